@@ -13,8 +13,8 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     /// The bytes recorded on disk as spent. Never less than `spent`, except for bytes that `AllowanceMeter.record` has
     /// added since the last write.
     public let durable: ClassTotals
-    /// For each class, the most bytes that a response or datagram could not spend, because they were not leased yet.
-    /// The next lease should cover them.
+    /// For each class, the size of the largest debit (for a response or datagram) that the current lease did not cover.
+    /// The next lease should cover this size.
     public let wanted: ClassTotals
     /// The number of the period to which the counts belong, as `AllowanceMeter.periodNumber`.
     public let periodNumber: UInt32

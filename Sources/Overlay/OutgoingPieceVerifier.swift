@@ -6,9 +6,9 @@ public protocol OutgoingPieceVerifier: Sendable {
     /// - Parameters:
     ///   - earlier: how many bytes directly before `bytes` were just sent. The kernel may still be reading them from
     ///     memory, so they are checked too.
-    ///   - isFilling: whether this node is still fetching the file, and sends these bytes to another node. Bytes that
-    ///     were verified once then count as verified, although the file keeps changing: the other node verifies them
-    ///     too.
+    ///   - isFilling: whether this node is still fetching the file, and sends these bytes to another node. If so, a
+    ///     write to the file does not invalidate earlier checks. This is safe, because the other node verifies the
+    ///     bytes too.
     func isVerified(
         _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
     ) -> Bool

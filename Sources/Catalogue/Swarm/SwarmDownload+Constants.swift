@@ -15,15 +15,15 @@ extension SwarmDownload {
         /// The most fetches at a time from one whole holder. The members of a large group use fewer.
         static let fetchesPerWhole = 8
         static let fetchesPerFile = 32
-        /// The shortest pause between two requests for a peer's bitfield, which shows the pieces that the peer has. The
-        /// pause lasts until the peer should have another full run. It grows by half each time the peer has nothing
-        /// new, up to `longestPoll`.
+        /// The shortest pause between two requests for a peer's bitfield, which shows the pieces that the peer has.
+        /// This node estimates how long the peer needs to fetch another full run, and pauses that long. The pause grows
+        /// by half each time the peer has nothing new, up to `longestPoll`.
         static let shortestPoll = Duration.milliseconds(100)
         static let longestPoll = Duration.seconds(1)
         /// If a peer has had nothing new for longer than `patience`, the pause between two requests to it may grow
-        /// beyond `longestPoll`. The limit is then the time beyond `patience`, multiplied by the number of peers and
-        /// divided by `idlePolls`, but at most `longestIdlePoll`. The pauses are long, because a request with its
-        /// answer costs more than a kilobyte.
+        /// beyond `longestPoll`. The pause can then reach (time without new pieces - `patience`) * number of peers /
+        /// `idlePolls`. It never exceeds `longestIdlePoll`. The pauses are long, because a request with its answer
+        /// costs more than a kilobyte.
         static let idlePolls = 24
         static let longestIdlePoll = Duration.seconds(1800)
         /// How long a peer may take to send its first bitfield before the others take over its runs.

@@ -108,7 +108,8 @@ extension MembershipProtocol {
         if silence.stage == .direct, silence.unanswered == 0 { health.improve() }
         let caughtUp = min(silence.catchUpCount, table[link: index].catchUp.count)
         table[link: index].catchUp.removeFirst(caughtUp)
-        // If the reply said that the member no longer has this node as a neighbour, there may be no next pulse.
+        // The reply can say that the member has dropped this node as a neighbour. If the link is now idle, this node
+        // schedules no further pulse.
         guard table.phase(index) != .idle else { return }
         // If not all news fitted into the pulse, the next pulse follows at once, as long as the neighbour acknowledges
         // news. If the neighbour has more news, the next pulse follows after a short pause. News that the neighbour
@@ -143,8 +144,8 @@ extension MembershipProtocol {
             if received != .none, table[link: index].urgentTraffic.spend(settings.urgentTraffic(self.pulse), at: now) {
                 beganAnew(index, at: now, &effects)
             }
-            // One of the two nodes has restarted. The range shows which part of its log the member assumes to be known
-            // here.
+            // One of the two nodes has restarted. The member assumes that this node now knows the member's log up to
+            // the end of the range, so this node continues from there.
             table[link: index].received = Cursor(epoch: range.epoch, position: range.through)
         } else if range.after <= received.position, range.through > received.position {
             table[link: index].received.position = range.through
