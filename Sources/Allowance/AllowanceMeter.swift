@@ -21,8 +21,8 @@ public struct AllowanceMeter: Sendable {
     private var reviewed: ClassTotals
     /// For each class, the largest debit that the lease did not cover, since the last renewal.
     private var wanted: ClassTotals = .zero
-    /// The value of `wanted.answers` when the last renewal was requested. `errorReserve` is kept so small that the rest
-    /// of the lease covers an answer of this size, if possible.
+    /// The value of `wanted.answers` when the last renewal was requested. `extend` reduces `errorReserve`, down to zero
+    /// if necessary, to leave room in the lease for an answer of this size.
     private var largestAskedAnswer = ByteCount.zero
     /// The part of the lease for answers that is kept for error responses. It is used only while no more leases can be
     /// written to disk.
@@ -315,8 +315,8 @@ public struct AllowanceMeter: Sendable {
         return next.usage
     }
 
-    /// The bytes kept for packets that have to be sent again are the reserved bytes divided by this number. The number
-    /// is a guess.
+    /// `handOver` divides the reserved bytes by this number and keeps that many extra bytes for retransmissions. The
+    /// number is a guess.
     private static let spareForRepeatedPackets: Int64 = 20
 
     public var usage: AllowanceSnapshot {

@@ -24,8 +24,8 @@ extension FileCatalogue {
         public var manifestQuestions = 3
         /// Fetches under way, over all files. Beyond: files wait in the order they were accepted.
         public var fetches = 64
-        /// Holders of a file that its first tracker informs about each other. Beyond: the other holders have to look
-        /// the file up.
+        /// Holders of one file to which the first tracker forwards announcements. Beyond: the other holders have to
+        /// look the file up.
         public var relays = 32
         /// Files that are announced in one request.
         public var announced = 64

@@ -49,11 +49,11 @@ extension AddressRange {
 /// Keeps track of all connections and of how long they have been idle or slow. Decides which new ones are admitted, and
 /// which existing ones are closed for them.
 ///
-/// Members are the other nodes of the network; all other clients are strangers. `reserve` of the slots are only for
-/// members, so that members always find a free slot. Strangers may use all other slots. When the strangers' slots are
-/// all busy, further connections are admitted on trial, since each may be a member's. If a connection on trial turns
-/// out to be a stranger's, it replaces an idle or slow connection of another stranger. If no stranger's connection is
-/// idle or slow, the new one is refused.
+/// Members are the other nodes of the network; all other clients are strangers. Some slots (`Limits.reserve`) are only
+/// for members, so that members always find a free slot. Strangers may use all other slots. When the strangers' slots
+/// are all busy, further connections are admitted on trial, since each may be a member's. If a connection on trial
+/// turns out to be a stranger's, it replaces an idle or slow connection of another stranger. If no stranger's
+/// connection is idle or slow, the new one is refused.
 struct ConnectionLimiter<Connection> {
     struct Limits {
         var connections: Int

@@ -256,8 +256,9 @@ final class Connection: ChannelDuplexHandler {
         if isLarge { followBacklog() }
     }
 
-    /// If the socket has not taken all bytes yet, checks the client's pace until the write `end` is complete, or until
-    /// all bytes are written if `end` is nil. Until then, the connection does not count as idle or lingering.
+    /// Starts to check the client's pace if the socket has not taken all bytes yet. The checks stop when the future
+    /// `end` completes or, if `end` is nil, when all bytes are written. Until then, the connection does not count as
+    /// idle or lingering.
     private func followBacklog(to end: EventLoopFuture<Void>? = nil) {
         guard socket.unwritten > 0, let context else { return }
         // An empty write completes when everything before it is written.
@@ -373,7 +374,7 @@ final class Connection: ChannelDuplexHandler {
         case .sending(let response): if !response.keepsPace() { closeAsSlow() }
         case .idle where !reader.isEmpty, .receiving:
             // If the body is late, the head is not cleared, because `refuse` reads the method from it. Only nodes send
-            // POST requests, and a refusal to a node has to be marked.
+            // POST requests, and an error response to a node needs the header that `markRefusal` adds.
             var isStranger = false
             if case .receiving(let body) = phase {
                 body.giveBack()

@@ -16,7 +16,7 @@ public struct JoinRequest: Hashable, Sendable {
     public let reachedAt: [Endpoint]
 
     static let version: UInt8 = 2
-    /// The most entries of `reachedAt`: the most endpoints of a card, and one more for the address in the card's URL.
+    /// Limits the length of `reachedAt`. It allows all endpoints of a card, plus the address in the card's URL.
     static let addressLimit = ContactCard.endpointLimit + 1
 
     /// - Parameter invite: nil to join an open network.

@@ -22,8 +22,8 @@ struct PlacementState: Sendable {
     /// If copies are still missing at this time, this node offers the file to members, although it is not the first
     /// tracker.
     var takeoverAt: Instant?
-    /// The member that last sent this node an announcement of the file, and when. If that member is a tracker, it is at
-    /// work, even if it does not answer over HTTP.
+    /// The member that last sent this node an announcement of the file, and when. A tracker that sent one recently
+    /// counts as active, even if it does not answer over HTTP.
     var toldBy: (member: NodeID, at: Instant)?
     /// When the holders of a withdrawn file are told of the withdrawal again.
     var recallAt: Instant?

@@ -90,8 +90,9 @@ extension FileCatalogue {
         return true
     }
 
-    /// The audiences of the postings that the withdrawal voids. If this node does not know these postings, but would
-    /// track the file if all members could know of it, they were probably for the whole network.
+    /// The audiences of the postings that the withdrawal voids. This node may not know these postings. It then assumes
+    /// that they were for the whole network, provided that it is their publisher or could be a tracker of such a
+    /// posting.
     private mutating func audiences(of withdrawal: Withdrawal) -> [PermittedHolders] {
         let file = withdrawal.file
         if withdrawal.publisher == own, let audience = withdrawals.audiencesToSign.removeValue(forKey: file) {
@@ -103,8 +104,8 @@ extension FileCatalogue {
         return withdrawal.publisher == own || members.isNearTracker(own, of: file) ? [.network] : []
     }
 
-    /// Sends the withdrawals of a tracked file to the holders that may not know of its present postings, so that they
-    /// give the file up.
+    /// Sends the withdrawals of a tracked file to the holders that its current postings do not permit, so that these
+    /// holders give the file up.
     private mutating func recallExcluded(_ file: FileID) {
         guard let entry = files[file], entry.placement != nil, !entry.postings.isEmpty else { return }
         let audience = audience(of: file)
@@ -137,7 +138,8 @@ extension FileCatalogue {
     }
 
     /// Whether this node should remember withdrawals of the file, because it knows the file or is one of its trackers,
-    /// at least according to some members. The publisher itself knows best who tracks its file.
+    /// at least according to some members. If the publisher itself sends the withdrawal, this node trusts its choice of
+    /// trackers.
     func isConcerned(with withdrawal: Withdrawal, from asker: NodeID) -> Bool {
         files[withdrawal.file] != nil || withdrawal.publisher == asker || isNearTracker(own, of: withdrawal.file)
     }
@@ -195,8 +197,8 @@ extension FileCatalogue {
         noteEnd(withdrawals.soonestEnd)
     }
 
-    /// If this node itself withdrew the file, tells the trackers of the withdrawal. The withdrawn postings may have been
-    /// for other members than the present one, and so have other trackers.
+    /// If this node itself withdrew the file, tells the trackers of the withdrawal. A withdrawn posting may have a
+    /// different audience from the current posting, and therefore different trackers.
     /// - Parameter told: trackers that have been told already.
     mutating func tellWithdrawal(of file: FileID, except told: [NodeID] = []) {
         guard withdrawals.sequence(of: file, by: own) != nil else { return }
