@@ -19,10 +19,10 @@ public struct FileCatalogue: Sendable {
     var withdrawals: WithdrawalTable
     var misbehaviourLog: MisbehaviourLog
     var publisherShares: DiskShareRefusals
-    var capacity = SpareCapacity()
+    var capacity = RemainingAllowanceAndDisk()
     var lookUps: TrackerLookUps
     var downloads: ReplicaDownloads
-    var calls = UnansweredCalls()
+    var calls = PendingCalls()
     /// Announcements that wait to be sent, by receiver.
     var outboxes: [NodeID: Outbox] = [:]
     /// After a restart, the files about which this node must still ask each tracker.
@@ -199,8 +199,7 @@ public struct FileCatalogue: Sendable {
     // MARK: Calls
 
     @discardableResult
-    mutating func call(_ request: CatalogueRequest, _ purpose: UnansweredCalls.Call.Purpose, to node: NodeID) -> CallID
-    {
+    mutating func call(_ request: CatalogueRequest, _ purpose: PendingCalls.Call.Purpose, to node: NodeID) -> CallID {
         let id = calls.begin(purpose, to: node)
         timers.add(.overdue(id), at: now + Constants.callPatience)
         turn.actions.append(.call(id, request, to: node))

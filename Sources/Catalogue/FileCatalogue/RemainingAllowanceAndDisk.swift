@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// The allowance and disk space that this node has left, as last measured.
-struct SpareCapacity: Sendable {
+struct RemainingAllowanceAndDisk: Sendable {
     /// The allowance left for copying files between nodes.
     var replication = ByteCount.zero
     /// The allowance left for sending files to readers.

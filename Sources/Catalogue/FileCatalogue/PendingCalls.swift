@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// The questions to other nodes that have not been answered yet.
-struct UnansweredCalls: Sendable {
+struct PendingCalls: Sendable {
     struct Call: Sendable {
         enum Purpose: Sendable {
             case announce([Outbox.Item])

@@ -1,0 +1,12 @@
+/// Why a request to another node failed.
+public enum CallFailure: Error, Hashable, Sendable {
+    /// The request was not sent: this node has no allowance for it now, too many other requests are in progress, or the
+    /// member has not proven that it answers at its URL.
+    case untried
+    case unreachable
+    case timedOut
+    /// The other node refused with this HTTP status.
+    case refused(status: Int)
+    /// The reply cannot be parsed, or its signatures are invalid.
+    case malformed
+}
