@@ -77,7 +77,7 @@ public struct AllowanceMeter: Sendable {
         overlayBesidesQuestions = spent[.overlay]
         overlayBeforeRun = spent[.overlay]
         strangers = StrangerBudget(limits, spent: spent)
-        precondition(TrafficClass.allCases.allSatisfy { spent[$0] <= durable[$0] }, "spent bytes were leased before")
+        precondition(TrafficClass.allCases.allSatisfy { spent[$0] <= durable[$0] }, "no more is spent than leased")
     }
 
     // MARK: Responses

@@ -72,7 +72,7 @@ extension VirtualNetwork {
         guard let bytes = nodes[run.node].disk.bytes[file], bytes.isFull,
             let posting = nodes[run.node].disk.holdings[file]?.manifest.value.posting
         else {
-            judge(.recordsMatchDisk, at: run.node, "calls a file complete that is not")
+            judge(.recordsMatchDisk, at: run.node, "reports an incomplete file as complete")
             return schedule(.event(.file(.damaged(file)), run), after: pause)
         }
         schedule(.event(.file(.completed(file, sha256: posting.sha256)), run), after: pause)

@@ -237,7 +237,7 @@ struct ConnectionLimiter<Connection> {
     }
 
     private mutating func vacate(_ index: Int) -> Connection {
-        guard let slot = slots[index] else { preconditionFailure("a slot that is vacated was taken") }
+        guard let slot = slots[index] else { preconditionFailure("only an occupied slot is vacated") }
         setPace(.brisk, index)
         count(-1, slot.kind, slot.origin)
         slots[index] = nil

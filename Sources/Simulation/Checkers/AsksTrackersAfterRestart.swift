@@ -47,6 +47,6 @@ struct AsksTrackersAfterRestart {
             settled(file, at: node)
             return nil
         }
-        return "is back, and offers \(file.brief) without having asked whether others still do"
+        return "has restarted, and offers \(file.brief) before a tracker has confirmed it"
     }
 }

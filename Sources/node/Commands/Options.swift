@@ -9,9 +9,10 @@ struct DataOption: ParsableArguments {
     @Option(
         name: .customLong("data"),
         help: ArgumentHelp(
-            "The node's data directory. Default: the directory in NODE_DATA. If that is not set: ~/.local/share/potluck, or "
-                + "$XDG_DATA_HOME/potluck if XDG_DATA_HOME is set and the first is missing or empty, or "
-                + "/var/lib/potluck if both are and the Debian package is installed.",
+            "The node's data directory. Default: NODE_DATA, or else the first of these that is not empty: "
+                + "~/.local/share/potluck, $XDG_DATA_HOME/potluck, /var/lib/potluck. A new node is created in "
+                + "/var/lib/potluck if the Debian package is installed, else in $XDG_DATA_HOME/potluck if that "
+                + "variable is set, else in ~/.local/share/potluck.",
             valueName: "directory"), completion: .directory)
     var data: String?
 
