@@ -24,7 +24,7 @@ import Testing
     private func base() throws -> SignatureBase {
         var parser = StructuredFieldValueParser(Array(input.utf8))
         guard case .innerList(let list)? = try parser.parseDictionaryFieldValue()["sig-b26"] else {
-            throw VerificationError.trustStoreFull
+            throw VerificationError.uncertified(identity(1).nodeID)
         }
         return try #require(SignatureBase(head, covering: list))
     }

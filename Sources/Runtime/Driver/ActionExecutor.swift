@@ -71,6 +71,7 @@ struct ActionExecutor: Sendable {
         case .changeLimits(let limits):
             account.amend(limits)
         case .route(let change):
+            if case .nodeGone(let member) = change { statementVerifier.noteForgotten(member) }
             routing.apply(change)
         case .resolved(let file, let outcome):
             peerRequests.resolved(file, outcome)

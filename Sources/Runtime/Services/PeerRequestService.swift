@@ -104,6 +104,7 @@ struct PeerRequestService: EdgeBackend {
             let request = try JoinAdmission.check(
                 body, signedBy: signer, own: identity.nodeID, isOpen: isOpen ?? currentNetwork.isOpen,
                 refusesPrivate: refusesPrivate, seenAs: address)
+            guard statementVerifier.mayCertify(signer, by: identity.nodeID) else { throw JoinRefusal.issuerLimit }
             let now = SystemClock.wallTime
             if let proof = request.proof {
                 let redemption = try await writeQueue.perform { database in

@@ -66,6 +66,8 @@ public enum JoinRefusal: Error, Hashable, Sendable {
     case inviteVoid
     /// The node's operator lets nobody join through it. The caller that knows the settings throws this.
     case notHere
+    /// The node has admitted as many members as it may. The caller that knows the certificates throws this.
+    case issuerLimit
     case badAgreementKey
     /// The newcomer gives a private address, which members outside its own network cannot reach.
     case privateAddress(Endpoint, seenAs: IPAddress?)
@@ -74,7 +76,8 @@ public enum JoinRefusal: Error, Hashable, Sendable {
     public var status: Int {
         switch self {
         case .malformed, .itself, .badAgreementKey: 400
-        case .anotherSigner, .badProof, .inviteNeeded, .inviteVoid, .notHere, .privateAddress: 403
+        case .anotherSigner, .badProof, .inviteNeeded, .inviteVoid, .notHere, .issuerLimit, .privateAddress:
+            403
         }
     }
 }
@@ -91,6 +94,8 @@ extension JoinRefusal: CustomStringConvertible {
         case .inviteNeeded: "This network needs an invite; ask one of its members to run `node invite`."
         case .inviteVoid: "The invite has expired, was used up, was revoked, or was not made here; ask for a new one."
         case .notHere: "This node admits no newcomers; ask another member of the network for an invite."
+        case .issuerLimit:
+            "This node has admitted \(StatementVerifier.issuerLimit) members, its limit; ask another one for an invite."
         case .badAgreementKey:
             "The join request contains an unusable agreement key; join with a new identity."
         case .privateAddress(let endpoint, let seenAs):

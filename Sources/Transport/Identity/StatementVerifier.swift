@@ -4,12 +4,14 @@ internal import Synchronization
 
 /// Knows the members of this node's network and their keys. All signatures of statements are verified here.
 ///
-/// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates never
-/// expire. They are kept even if a card is forgotten, so that statements of a departed publisher can still be verified.
+/// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates have
+/// no expiry date. They are kept even if a card is forgotten, so that statements of a departed publisher can still be verified.
 /// All servers and clients of a node share one verifier. Its lock is never held while a signature is verified.
 public final class StatementVerifier: Sendable {
-    /// The most certificates remembered: twice the number of members in the largest network. Further ones are refused.
+    /// The most certificates remembered: twice the number of members in the largest network. See `CertificateStore`.
     public static let limit = 20_000
+    /// The most members that a node other than the founder may admit.
+    public static let issuerLimit = 1_000
 
     private let state: Mutex<StatementVerifierState>
 
@@ -31,9 +33,18 @@ public final class StatementVerifier: Sendable {
         state.withLock {
             // Ignores a card of another network. It may arrive just after this node has changed networks.
             guard card.value.network == $0.founder else { return }
+            $0.store.members.insert(card.value.nodeID)
             if let certificate = card.value.certificate { _ = $0.admit(certificate) }
             $0.cards[card.value.nodeID] = card.value
         }
+    }
+
+    /// Notes that a node is no longer in the member table. Its certificate may now make room for others.
+    public func noteForgotten(_ id: NodeID) { state.withLock { _ = $0.store.members.remove(id) } }
+
+    /// Whether the members would accept a certificate of this issuer for the node.
+    public func mayCertify(_ node: NodeID, by issuer: NodeID) -> Bool {
+        state.withLock { $0.isAdmitted(node) || $0.store.hasRoom(forInviteeOf: issuer) }
     }
 
     /// Takes certificates in any order, and remembers those that are valid and lead to the founder.
@@ -44,7 +55,7 @@ public final class StatementVerifier: Sendable {
     public func card(of id: NodeID) -> ContactCard? { state.withLock { $0.cards[id] } }
 
     /// The admitted node with this short id.
-    public func nodeID(of id: ShortID) -> NodeID? { state.withLock { $0.names[id] } }
+    public func nodeID(of id: ShortID) -> NodeID? { state.withLock { $0.store.names[id] } }
 
     /// Whether the node with this id is the founder or has a certificate that was verified here.
     public func isAdmitted(_ id: NodeID) -> Bool { state.withLock { $0.isAdmitted(id) } }
@@ -62,7 +73,7 @@ public final class StatementVerifier: Sendable {
     /// All certificates ever verified, sorted by subject. A newcomer needs them to verify statements of departed
     /// members.
     public var certificates: [MembershipCertificate] {
-        state.withLock { $0.certificates.values.sorted { $0.subject < $1.subject } }
+        state.withLock { $0.store.certificates.values.sorted { $0.subject < $1.subject } }
     }
 
     /// How many statements `verifying` and `verifyPartially` have dropped so far.
@@ -141,7 +152,7 @@ public final class StatementVerifier: Sendable {
         let signer: NodeID? = state.withLock {
             switch statement.signer {
             case .node(let id): $0.isAdmitted(id) ? id : nil
-            case .member(let id): $0.names[id]
+            case .member(let id): $0.store.names[id]
             }
         }
         guard let signer else { throw .unknownSigner(statement.signer) }
@@ -167,7 +178,7 @@ public final class StatementVerifier: Sendable {
             throw .uncertified(certificate.subject)
         }
         try checkSignature(of: certificate, by: certificate.issuer)
-        guard state.withLock({ $0.admit(certificate) }) else { throw .trustStoreFull }
+        guard state.withLock({ $0.admit(certificate) }) else { throw .issuerLimit(certificate.issuer) }
     }
 
     private func checkSignature(of statement: some Statement, by signer: NodeID) throws(VerificationError) {
@@ -181,31 +192,22 @@ public final class StatementVerifier: Sendable {
 
 /// The data of a `StatementVerifier`, behind its lock.
 private struct StatementVerifierState {
-    let founder: NodeID
+    var store: CertificateStore
     var cards: [NodeID: ContactCard] = [:]
-    var certificates: [NodeID: MembershipCertificate] = [:]
     var bans: [NodeID: Ban] = [:]
-    /// The admitted node of each short id. If two nodes have the same short id, this is the node that was admitted
-    /// first.
-    var names: [ShortID: NodeID]
     var seen = VerifiedStatements()
     var rejections = 0
 
-    init(founder: NodeID) {
-        self.founder = founder
-        names = [founder.short: founder]
-    }
+    init(founder: NodeID) { store = CertificateStore(founder: founder) }
 
-    func isAdmitted(_ id: NodeID) -> Bool { id == founder || certificates[id] != nil }
+    var founder: NodeID { store.founder }
 
-    /// Remembers a certificate with a valid signature, unless its subject is admitted already. Returns false if there
-    /// is no room for it.
+    func isAdmitted(_ id: NodeID) -> Bool { store.isAdmitted(id) }
+
+    /// Remembers a certificate with a valid signature. Returns false if its issuer has reached its limit.
     mutating func admit(_ certificate: MembershipCertificate) -> Bool {
-        let subject = certificate.subject
-        guard !isAdmitted(subject) else { return true }
-        guard certificates.count < StatementVerifier.limit else { return false }
-        certificates[subject] = certificate
-        if names[subject.short] == nil { names[subject.short] = subject }
+        guard let removed = store.admit(certificate) else { return false }
+        for node in removed { cards[node] = nil }
         return true
     }
 }

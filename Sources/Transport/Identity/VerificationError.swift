@@ -11,8 +11,8 @@ public enum VerificationError: Error, Hashable, Sendable {
     case uncertified(NodeID)
     /// A card with an endpoint that cannot belong to a single host, for example a multicast address or port 0.
     case unusableEndpoint(NodeID)
-    /// This node already remembers as many certificates as it may (`StatementVerifier.limit`).
-    case trustStoreFull
+    /// This node has issued as many certificates as it may (`StatementVerifier.issuerLimit`).
+    case issuerLimit(NodeID)
 }
 
 extension VerificationError {
@@ -20,7 +20,7 @@ extension VerificationError {
     var mayBecomeValid: Bool {
         switch self {
         case .unknownSigner, .uncertified: true
-        case .badSignature, .otherNetwork, .unusableEndpoint, .trustStoreFull: false
+        case .badSignature, .otherNetwork, .unusableEndpoint, .issuerLimit: false
         }
     }
 }
@@ -35,7 +35,7 @@ extension VerificationError: CustomStringConvertible {
         case .otherNetwork(let founder): "the card belongs to the network founded by \(founder)"
         case .uncertified(let id): "node \(id) has no certificate that leads to this network's founder"
         case .unusableEndpoint(let id): "the card of node \(id) names an address or a port that no host can have"
-        case .trustStoreFull: "this node already has \(StatementVerifier.limit) certificates, its limit"
+        case .issuerLimit(let id): "node \(id) has already admitted \(StatementVerifier.issuerLimit) members, its limit"
         }
     }
 }
