@@ -21,12 +21,15 @@ public struct Restored: Sendable {
     /// Withdrawals that still need a signature.
     public var owed: [Withdrawal]
     public var denials: [DenyRule: DenialReason]
+    /// The members that sent wrong pieces of files.
+    public var misbehaviour: [NodeID: MisbehaviourCounts]
     public var ledger: LedgerState?
 
     public init(
         news: [Verified<MemberNews>] = [], statements: [Verified<NetworkStatement>] = [], lastVersion: UInt64 = 0,
         holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
-        denials: [DenyRule: DenialReason] = [:], ledger: LedgerState? = nil
+        denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
+        ledger: LedgerState? = nil
     ) {
         self.news = news
         self.statements = statements
@@ -35,6 +38,7 @@ public struct Restored: Sendable {
         self.withdrawals = withdrawals
         self.owed = owed
         self.denials = denials
+        self.misbehaviour = misbehaviour
         self.ledger = ledger
     }
 }

@@ -111,7 +111,8 @@ struct NodeRunner {
                 generator: generator.split()),
             catalogue: FileCatalogue(
                 own: identity.nodeID, holdings: restored.holdings, withdrawals: restored.withdrawals,
-                owed: restored.owed, denials: restored.denials, policy: settings.policy, generator: generator.split()),
+                owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
+                policy: settings.policy, generator: generator.split()),
             ledger: ledger, limits: ledger.limits, exchange: generator.split())
         let inbox = inbox
         account = LockedAllowance(

@@ -24,6 +24,7 @@ struct VirtualDisk {
     private(set) var withdrawals: [FileID: [NodeID: RememberedWithdrawal]] = [:]
     private(set) var owed: [FileID: Withdrawal] = [:]
     private(set) var denials: [DenyRule: DenialReason] = [:]
+    private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
     private(set) var ledger: LedgerState?
     /// The bytes that the disk records as spent in each allowance period. The keys are the starts of the periods. Some
     /// bytes are recorded before they are sent (the lease). An ended period is kept, because the node may still use the
@@ -146,6 +147,7 @@ struct VirtualDisk {
         case .holding(.withdrawalToSignRemoved(let file)): owed[file] = nil
         case .holding(.denial(let denial, let reason)): denials[denial] = reason
         case .holding(.denialLifted(let denial)): denials[denial] = nil
+        case .holding(.misbehaviour(let member, let counts)): misbehaviour[member] = counts
         case .ledger(let state):
             ledger = state
             meter[state.period.starts] = state.leased
@@ -211,7 +213,8 @@ struct VirtualDisk {
             withdrawals: withdrawals.values.flatMap(\.values).sorted {
                 ($0.file, $0.publisher) < ($1.file, $1.publisher)
             },
-            owed: owed.values.sorted { $0.file < $1.file }, denials: denials, ledger: ledger)
+            owed: owed.values.sorted { $0.file < $1.file }, denials: denials, misbehaviour: misbehaviour,
+            ledger: ledger)
     }
 
     private var knownNews: [Verified<MemberNews>] {

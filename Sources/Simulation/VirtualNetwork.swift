@@ -157,7 +157,8 @@ struct VirtualNetwork {
                 generator: nodes[index].chance.split()),
             catalogue: FileCatalogue(
                 own: id, holdings: restored.holdings, withdrawals: restored.withdrawals, owed: restored.owed,
-                denials: restored.denials, policy: HoldingPolicy(), generator: nodes[index].chance.split()),
+                denials: restored.denials, misbehaviour: restored.misbehaviour, policy: HoldingPolicy(),
+                generator: nodes[index].chance.split()),
             ledger: Ledger(limits: limits, period: stored ?? period(of: index), restored: restored.ledger),
             limits: limits, exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)
     }

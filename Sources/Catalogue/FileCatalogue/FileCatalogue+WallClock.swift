@@ -30,6 +30,7 @@ extension FileCatalogue {
             }
             clock.noteEnd(wall)
         }
+        if isConfirmed { endExclusions(at: wall) }
         if clock.hasEndPassed(at: now) { expire() }
         arrangeExpiry()
     }

@@ -46,19 +46,19 @@ public struct FileCatalogue: Sendable {
         var inquired: OrderedSet<NodeID> = []
     }
 
-    /// Creates the catalogue of a node that has not started yet. `holdings`, `withdrawals`, `owed` and `denials` were
+    /// Creates the catalogue of a node that has not started yet. The arguments from `holdings` to `misbehaviour` were
     /// read from the disk. `owed` are withdrawals that this node has yet to sign.
     public init(
         own: NodeID, holdings: [Holding], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
-        denials: [DenyRule: DenialReason] = [:], policy: HoldingPolicy, generator: SeededGenerator,
-        limits: Limits = Limits()
+        denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
+        policy: HoldingPolicy, generator: SeededGenerator, limits: Limits = Limits()
     ) {
         self.own = own
         self.limits = limits
         self.generator = generator
         members = KnownMembers(own: own)
         rules = PolicyAndDenials(policy: policy, denials: denials)
-        misbehaviourLog = MisbehaviourLog(limits: limits)
+        misbehaviourLog = MisbehaviourLog(misbehaviour, limits: limits)
         publisherShares = DiskShareRefusals(limits: limits)
         lookUps = TrackerLookUps(limits: limits)
         downloads = ReplicaDownloads(limits: limits)

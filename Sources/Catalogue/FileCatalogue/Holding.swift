@@ -39,6 +39,8 @@ public enum StoredCatalogueChange: Equatable, Sendable {
     /// Replaces an earlier denial of the same file or publisher.
     case denial(DenyRule, reason: DenialReason = .unwanted)
     case denialLifted(DenyRule)
+    /// A member sent a wrong piece. Replaces the member's earlier counts; nil removes them.
+    case misbehaviour(NodeID, MisbehaviourCounts?)
 }
 
 /// The result of fetching consecutive pieces from one source.

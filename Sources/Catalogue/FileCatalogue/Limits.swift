@@ -54,7 +54,8 @@ extension FileCatalogue {
         public var refused = 1024
         /// Remembered postings for which no holder sent a valid manifest. Beyond: the oldest is forgotten.
         public var missingManifests = 1024
-        /// Remembered members that were caught misbehaving. Beyond: the one caught longest ago is forgotten.
+        /// Remembered members that were caught misbehaving. Beyond: the one caught longest ago is forgotten, if possible
+        /// one that sent no wrong piece.
         public var caught = 256
         /// How often a member must be caught misbehaving before its copies no longer count. Being caught less often
         /// proves nothing, because a disk may corrupt data now and then.

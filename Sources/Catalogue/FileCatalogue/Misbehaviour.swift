@@ -11,7 +11,7 @@ public enum Misbehaviour: Hashable, Sendable, CaseIterable {
     case falseLength
 }
 
-/// How often a member was caught at each kind of misbehaviour since this node was started.
+/// How often a member was caught at each kind of misbehaviour.
 public struct MisbehaviourCounts: Equatable, Sendable {
     public var wrongPieces = 0
     public var falseDigests = 0
@@ -30,6 +30,12 @@ public struct MisbehaviourCounts: Equatable, Sendable {
 
     /// The sum over all kinds.
     public var total: Int { Misbehaviour.allCases.reduce(0) { $0 &+ self[$1] } }
+
+    /// Until when the member gets no readers: a week for each wrong piece, because a failing disk or line can be the
+    /// cause too, and at most a year. Nil if it sent no wrong piece.
+    public var excludedUntil: WallTime? {
+        wrongPieces > 0 ? last + .seconds(7 * 86_400) * min(wrongPieces, 52) : nil
+    }
 
     public subscript(misbehaviour: Misbehaviour) -> Int {
         get {
@@ -59,7 +65,8 @@ extension PostingKey {
     init(_ posting: Posting) { self.init(file: posting.file, publisher: posting.publisher) }
 }
 
-/// The members caught since this node was started, and the postings that proved false.
+/// The members that were caught, and the postings that proved false. Only the members that sent wrong pieces are
+/// remembered after a restart.
 struct MisbehaviourLog: Sendable {
     private let limits: FileCatalogue.Limits
     /// The member caught last is at the end.
@@ -68,8 +75,10 @@ struct MisbehaviourLog: Sendable {
     /// oldest entry first.
     private var refused: OrderedDictionary<PostingKey, UInt64> = [:]
 
-    init(limits: FileCatalogue.Limits) {
+    init(_ stored: [NodeID: MisbehaviourCounts], limits: FileCatalogue.Limits) {
         self.limits = limits
+        let byTime = stored.sorted { ($0.value.last, $0.key) < ($1.value.last, $1.key) }
+        for (member, counts) in byTime.suffix(limits.caught) { caught[member] = counts }
     }
 
     /// Records that a member was caught. Returns how often that has happened.
@@ -78,9 +87,20 @@ struct MisbehaviourLog: Sendable {
         counts[misbehaviour] &+= 1
         counts.last = wall ?? counts.last
         caught[member] = counts
-        if caught.count > limits.caught { caught.removeFirst() }
         return counts
     }
+
+    /// The member to forget if too many were caught. Members that sent wrong pieces are forgotten last, since false
+    /// postings under many identities could otherwise displace them.
+    var excess: NodeID? {
+        guard caught.count > limits.caught else { return nil }
+        return caught.first { $0.value.wrongPieces == 0 }?.key ?? caught.keys.first
+    }
+
+    mutating func forget(_ member: NodeID) { caught[member] = nil }
+
+    /// Whether the member has sent a wrong piece of any file. It gets no readers, because browsers verify nothing.
+    func hasSentWrongBytes(_ id: NodeID) -> Bool { caught[id].map { $0.wrongPieces > 0 } ?? false }
 
     /// Whether the member was caught so often that it is offered no files any more.
     func isDistrusted(_ id: NodeID) -> Bool { caught[id].map { $0.total >= limits.misdeeds } ?? false }
@@ -107,6 +127,30 @@ extension FileCatalogue {
             turn.actions.append(.caught(member, misbehaviour, file, times: times))
         }
         if counts.total == limits.misdeeds { recount(member) }
+        if misbehaviour == .wrongPiece {
+            turn.actions.append(.persist([.misbehaviour(member, counts)], then: []))
+            if times == 1 { markRoutesChanged(heldBy: member) }
+        }
+        if let excess = misbehaviourLog.excess { forgive(excess) }
+    }
+
+    /// Sends readers again to the members whose exclusion has ended.
+    mutating func endExclusions(at wall: WallTime) {
+        for (member, counts) in misbehaviourLog.caught where counts.excludedUntil.map({ $0 <= wall }) ?? false {
+            forgive(member)
+        }
+    }
+
+    private mutating func forgive(_ member: NodeID) {
+        let wasExcluded = misbehaviourLog.hasSentWrongBytes(member)
+        misbehaviourLog.forget(member)
+        guard wasExcluded else { return }
+        turn.actions.append(.persist([.misbehaviour(member, nil)], then: []))
+        markRoutesChanged(heldBy: member)
+    }
+
+    private mutating func markRoutesChanged(heldBy member: NodeID) {
+        for file in files.ids where files[file]?.heard(from: member) != nil { markRouteChanged(file) }
     }
 
     /// Whether a copy that this member claims to have counts as a copy. It does not if the member sent a wrong piece of
@@ -126,8 +170,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Members caught since the start, the one caught last at the end. If there are very many, only the latest are
-    /// kept.
+    /// The members that were caught, the one caught last at the end. If there are very many, only the latest are kept.
     public var liars: [(member: NodeID, misdeeds: MisbehaviourCounts)] {
         misbehaviourLog.caught.elements.map { ($0.key, $0.value) }
     }

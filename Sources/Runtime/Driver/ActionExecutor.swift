@@ -162,7 +162,7 @@ extension Logger {
 extension Misbehaviour {
     fileprivate var sentence: Logger.Message {
         switch self {
-        case .wrongPiece: "A node sent a piece that does not match the file; it is not asked for this file again."
+        case .wrongPiece: "A node sent a piece that does not match the file; no readers are sent to it for now."
         case .falseDigest: "A node posted a file with a digest that does not match its content; the posting is refused."
         case .falseLength: "A node posted a file with a length that does not match its content; the posting is refused."
         }

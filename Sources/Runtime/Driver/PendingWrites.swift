@@ -76,6 +76,7 @@ struct PendingWrites {
         case withdrawal(FileID, NodeID)
         case owed(FileID)
         case denial(DenyRule)
+        case misbehaviour(NodeID)
 
         init(_ record: StoredChange, _ forgotten: [ShortID: Int]) {
             switch record {
@@ -103,6 +104,7 @@ struct PendingWrites {
             case .holding(.withdrawalToSign(let withdrawal)): self = .owed(withdrawal.file)
             case .holding(.withdrawalToSignRemoved(let file)): self = .owed(file)
             case .holding(.denial(let denial, _)), .holding(.denialLifted(let denial)): self = .denial(denial)
+            case .holding(.misbehaviour(let member, _)): self = .misbehaviour(member)
             }
         }
     }

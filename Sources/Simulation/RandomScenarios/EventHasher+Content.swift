@@ -121,6 +121,7 @@ extension WireWriter {
         case .withdrawalToSignRemoved(let file): tag(12) { $0.write(file) }
         case .denial(let denial, let reason): tag(13, reason == .legal ? 1 : 0) { $0.write(told: denial) }
         case .denialLifted(let denial): tag(14) { $0.write(told: denial) }
+        case .misbehaviour(let member, let counts): tag(17, UInt64(counts?.total ?? 0)) { $0.write(member) }
         }
     }
 

@@ -36,6 +36,8 @@ struct ChecksummedTable {
     static let owedWithdrawals = ChecksummedTable("owed_withdrawals", key: ["file"], ["publisher", "statement"])
     static let privateLinks = ChecksummedTable("private_links", key: ["file"], ["content", "key"])
     static let denials = ChecksummedTable("denials", key: ["kind", "id"], ["is_legal"])
+    static let misbehaviour = ChecksummedTable(
+        "misbehaviour", key: ["member"], ["wrong_pieces", "false_digests", "false_lengths", "last_at"])
     static let ownVersion = ChecksummedTable("own_version", key: ["id"], ["version"])
     static let network = ChecksummedTable(
         "network", key: ["id"], ["founder", "key", "certificate", "card_version"])

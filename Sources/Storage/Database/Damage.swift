@@ -41,7 +41,7 @@ extension GRDB::Database {
             // (`onlyRow`).
             let tables: [ChecksummedTable] = [
                 .news, .certificates, .invites, .holdings, .progress, .withdrawals, .owedWithdrawals, .denials,
-                .privateLinks, .ownVersion, .networkStatements,
+                .privateLinks, .ownVersion, .networkStatements, .misbehaviour,
             ]
             let queries = tables.map { "SELECT * FROM \($0.name) WHERE \($0.isDamaged)" } + [Self.filesWithoutProgress]
             return try queries.contains { try Bool.fetchOne(self, sql: "SELECT EXISTS (\($0))") == true }
@@ -64,6 +64,7 @@ extension GRDB::Database {
         damage.denials = try setAside(.denials)
         damage.privateLinks = try setAside(.privateLinks)
         damage.others += try setAside(.ownVersion)
+        damage.others += try setAside(.misbehaviour)
         // Other members have these statements too.
         damage.others += try setAside(.networkStatements)
         // These files still have their manifests, so their pieces can be found again by reading their bytes.

@@ -46,7 +46,7 @@ extension Database {
                 lastVersion: UInt64(try Int64.fetchOne(database, sql: "SELECT version FROM own_version") ?? 0),
                 holdings: try database.holdings(), withdrawals: try database.withdrawals(),
                 owed: try database.values("SELECT statement FROM owed_withdrawals ORDER BY file"),
-                denials: try database.denials(),
+                denials: try database.denials(), misbehaviour: try database.misbehaviour(),
                 ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state)
         }
     }
@@ -155,6 +155,11 @@ extension GRDB::Database {
         case .denialLifted(let denial):
             let (kind, id) = Self.columns(of: denial)
             try run("DELETE FROM denials WHERE kind = ? AND id = ?", [kind, id.data])
+        case .misbehaviour(let member, let counts?):
+            let (id, last) = (member.bytes.data, counts.last.milliseconds)
+            try upsert(.misbehaviour, [id, counts.wrongPieces, counts.falseDigests, counts.falseLengths, last])
+        case .misbehaviour(let member, nil):
+            try run("DELETE FROM misbehaviour WHERE member = ?", [member.bytes.data])
         }
     }
 
@@ -216,6 +221,16 @@ extension GRDB::Database {
             denials[denial] = (row[2] as Bool) ? .legal : .unwanted
         }
         return denials
+    }
+
+    fileprivate func misbehaviour() throws -> [NodeID: MisbehaviourCounts] {
+        var members: [NodeID: MisbehaviourCounts] = [:]
+        let sql = "SELECT member, wrong_pieces, false_digests, false_lengths, last_at FROM misbehaviour"
+        for row in try Row.fetchAll(self, sql: sql) {
+            members[NodeID(try row.bytes32(at: 0))] = MisbehaviourCounts(
+                wrongPieces: row[1], falseDigests: row[2], falseLengths: row[3], last: WallTime(milliseconds: row[4]))
+        }
+        return members
     }
 
     /// Skips manifests that cannot be decoded because another version of Potluck wrote them. The bytes of these files

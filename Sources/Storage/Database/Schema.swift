@@ -18,6 +18,7 @@ enum Schema {
             ("9 who may learn of withdrawals", ninth),
             ("10 private links", tenth),
             ("11 statements about the network", eleventh),
+            ("12 members that sent wrong pieces", twelfth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -224,6 +225,18 @@ enum Schema {
             statement BLOB NOT NULL,
             checksum INTEGER NOT NULL,
             PRIMARY KEY (subject, issuer)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    private static let twelfth = """
+        -- How often each member that sent wrong pieces was caught, and when that last happened.
+        CREATE TABLE misbehaviour (
+            member BLOB PRIMARY KEY CHECK (length(member) = 32),
+            wrong_pieces INTEGER NOT NULL,
+            false_digests INTEGER NOT NULL,
+            false_lengths INTEGER NOT NULL,
+            last_at INTEGER NOT NULL,
+            checksum INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
         """
 }

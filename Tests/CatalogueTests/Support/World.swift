@@ -209,7 +209,8 @@ struct World: EventLoop {
         case .pieces(let file, let pieces): nodes[index].disk[file]?.pieces = pieces
         case .complete(let file, let sha256): nodes[index].disk[file]?.sha256 = sha256
         case .removed(let file): nodes[index].disk[file] = nil
-        case .withdrawal, .withdrawalForgotten, .withdrawalToSign, .withdrawalToSignRemoved, .denial, .denialLifted:
+        case .withdrawal, .withdrawalForgotten, .withdrawalToSign, .withdrawalToSignRemoved, .denial, .denialLifted,
+            .misbehaviour:
             break
         }
     }
