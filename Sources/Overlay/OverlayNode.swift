@@ -30,6 +30,8 @@ public struct OverlayNode: Sendable {
     /// Nil if this node takes no part in exchanging statements about the network.
     var exchange: StatementExchange?
     var proofs = URLProofs()
+    /// The tree of invites, as the catalogue and the router know it.
+    private var publishedInvitations: InviteTree?
     /// The member to which each pending call or fetch goes.
     var called: [CallID: NodeID] = [:]
     var fetched: [PieceFetchID: NodeID] = [:]
@@ -78,6 +80,7 @@ public struct OverlayNode: Sendable {
         switch event {
         case .start(let time, let isConfirmed):
             reportCapacity(at: now)
+            publishInvitations(at: now, into: &actions)
             catalogue.expect(members: membership.memberCount + 1)
             publishState(membership.own, isNew: false, at: now, into: &actions)
             for member in membership.members { publishState(member, isNew: false, at: now, into: &actions) }
@@ -204,6 +207,7 @@ public struct OverlayNode: Sendable {
     private mutating func perform(_ changes: [MembershipProtocol.Action], at now: Instant, into actions: inout [Action])
     {
         guard !changes.isEmpty else { return }
+        publishInvitations(at: now, into: &actions)
         for action in changes { perform(action, at: now, into: &actions) }
         resolveHeld(at: now, into: &actions)
     }
@@ -251,6 +255,16 @@ public struct OverlayNode: Sendable {
         tellCatalogue(of: member, at: now)
         guard member.id != membership.own.id else { return }
         if let notice = conditions.notice(of: member, isNew: isNew) { actions.append(.notice(notice)) }
+    }
+
+    /// Passes on the tree of invites if it has changed. This comes before the news of members, because the trackers of
+    /// files depend on both.
+    private mutating func publishInvitations(at now: Instant, into actions: inout [Action]) {
+        let tree = membership.invitations
+        guard tree != publishedInvitations else { return }
+        if !tree.isFlat || publishedInvitations?.isFlat == false { actions.append(.route(.invitations(tree))) }
+        publishedInvitations = tree
+        catalogue.handle(.invitations(tree), at: now, into: &catalogueActions)
     }
 
     mutating func tellCatalogue(of member: Member, at now: Instant) {

@@ -31,8 +31,8 @@ public struct TokenBucket: Equatable, Sendable {
         return true
     }
 
-    /// Returns one token that was spent but not needed.
-    public mutating func giveBack(_ rate: TokenRate) { fullAt = fullAt - rate.every }
+    /// Returns tokens that were spent but not needed.
+    public mutating func giveBack(_ rate: TokenRate, count: Int = 1) { fullAt = fullAt - rate.every * count }
 
     /// The time until the next token can be spent.
     public func untilNext(of rate: TokenRate, at now: Instant) -> Duration {

@@ -14,6 +14,8 @@ public struct Router: Sendable {
     private var redirectRates = RedirectRates()
     private var recent = RecentRequests()
     private var retryAfter = RetryAfterEstimate()
+    private var invitations: InviteTree?
+    private var copyQuotas = CopyQuotas()
 
     /// Smaller responses are served by the node that was asked, if it has the file: a redirect costs about as much.
     public static let smallResponse = ByteCount.kibibytes(64)
@@ -50,8 +52,21 @@ public struct Router: Sendable {
         case .fileGone(let id):
             files[id] = nil
             absences[id] = nil
+        case .invitations(let tree): invitations = tree
         }
     }
+
+    /// Permits this node to send `size` bytes of a file to a member that makes a copy. Returns nil if the member's
+    /// branch has already received several copies of the file from this node.
+    public mutating func grantCopy(
+        of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant
+    ) -> CopyGrant? {
+        let branch = (invitations ?? InviteTree(founder: own)).branch(of: member, seenFrom: own)
+        return copyQuotas.take(size, of: file.id, length: file.length, for: branch, at: now)
+    }
+
+    /// Must be called if fewer bytes were sent than the grant permits.
+    public mutating func settle(_ grant: CopyGrant, sent: ByteCount) { copyQuotas.settle(grant, sent: sent) }
 
     public subscript(file: FileID) -> RoutingFile? { files[file] }
 

@@ -189,6 +189,8 @@ public enum RoutingChange: Equatable, Sendable {
     case fileEnded(FileID, GoneReason)
     /// This node no longer knows anything about the file.
     case fileGone(FileID)
+    /// Which member invited which. Until it is reported, each member is a branch of its own.
+    case invitations(InviteTree)
 }
 
 /// Why a file is no longer offered: clients that ask for it are told that it is gone.

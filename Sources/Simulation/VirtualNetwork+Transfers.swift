@@ -32,6 +32,8 @@ struct VirtualTransfer {
     var inFlight: Range<Int>
     /// The number of the allowance period that paid for the slice that is being sent.
     var periodNumber: UInt32 = 0
+    /// For a response to a node: the permission to send the pieces, and the first of them.
+    var copy: (grant: CopyGrant, firstPiece: Int)?
 
     var kind: TrafficClass {
         switch sink {
@@ -101,16 +103,37 @@ extension VirtualNetwork {
         let geometry = PieceGeometry(length: length)
         let range = geometry.bytes(of: pieces)
         let size = ByteCount(range.upperBound - range.lowerBound) + Self.headCost
-        let transfer = VirtualTransfer(
+        var transfer = VirtualTransfer(
             file: file, geometry: geometry, source: source, sink: sink, pieces: pieces, reserved: size,
             inFlight: pieces.lowerBound..<pieces.lowerBound)
-        guard reserve(size, for: transfer.kind, at: source) else { return false }
+        guard grantCopy(&transfer) else { return false }
+        guard reserve(size, for: transfer.kind, at: source) else {
+            settleCopy(transfer)
+            return false
+        }
         checkServing(file, pieces, from: source, toClient: transfer.kind == .serving)
         numbers += 1
         let id = TransferID(number: numbers)
         transfers[id] = transfer
         paySlice(of: id)
         return true
+    }
+
+    /// Returns false if the receiver is a node whose branch has already received too much of the file.
+    private mutating func grantCopy(_ transfer: inout VirtualTransfer) -> Bool {
+        guard case .node(let run, _) = transfer.sink else { return true }
+        let size = ByteCount(transfer.geometry.bytes(of: transfer.pieces).count)
+        guard let process = nodes[transfer.source.node].process, let file = process.publicServer.router[transfer.file],
+            let grant = process.publicServer.router.grantCopy(of: file, size: size, to: nodes[run.node].id, at: now)
+        else { return false }
+        transfer.copy = (grant, transfer.pieces.lowerBound)
+        return true
+    }
+
+    private mutating func settleCopy(_ transfer: VirtualTransfer) {
+        guard let (grant, first) = transfer.copy, isRunning(transfer.source) else { return }
+        let sent = transfer.geometry.bytes(of: first..<max(first, transfer.inFlight.upperBound))
+        nodes[transfer.source.node].process?.publicServer.router.settle(grant, sent: ByteCount(sent.count))
     }
 
     // MARK: Sending
@@ -271,6 +294,7 @@ extension VirtualNetwork {
         guard let transfer = transfers.removeValue(forKey: id) else { return }
         let unsent = nodes[transfer.source.node].uplink.end(id, at: now)
         scheduleNextSlice(transfer.source.node)
+        settleCopy(transfer)
         release(transfer.reserved, of: transfer.kind, at: transfer.source)
         credit(unsent, to: transfer.kind, debitedIn: transfer.periodNumber, at: transfer.source)
     }

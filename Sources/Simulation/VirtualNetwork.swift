@@ -64,8 +64,9 @@ struct VirtualNetwork {
     }
 
     @discardableResult
-    mutating func create(share: ByteCount) -> Int {
-        create(Topology.Node(place: Self.place(nodes.count), share: share, period: conditions.period))
+    mutating func create(share: ByteCount, invitedBy inviter: Int = 0) -> Int {
+        create(
+            Topology.Node(place: Self.place(nodes.count), share: share, period: conditions.period, invitedBy: inviter))
     }
 
     @discardableResult
@@ -81,7 +82,9 @@ struct VirtualNetwork {
             period: machine.period,
             certificate: id == founder
                 ? nil
-                : MembershipCertificate(subject: id, issuer: founder, network: founder, issuedAt: Self.epoch).signed)
+                : MembershipCertificate(
+                    subject: id, issuer: nodes[machine.invitedBy].id, network: founder, issuedAt: Self.epoch
+                ).signed)
         places[id.short] = index
         var chance = generator.split()
         let access = NetworkLocation.Line.server.draw(using: &chance)

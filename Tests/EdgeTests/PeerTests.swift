@@ -175,6 +175,16 @@ struct PeerTests {
     }
 
     @Test
+    func `a member gets four copies of a file, and readers still get it afterwards`() async throws {
+        let world = try await EdgeWorld(length: 100_000)
+        var statuses: [Int] = []
+        for _ in 0..<6 { statuses.append(try await world.client().exchange(world.signed("GET", world.path)).status) }
+        #expect(statuses == [200, 200, 200, 200, 429, 429])
+        #expect(try await world.client().exchange(world.get()).status == 200)
+        await world.stop()
+    }
+
+    @Test
     func `piece hashes are there for clients that verify`() async throws {
         let world = try await EdgeWorld(length: 100)
         let posting = try #require(

@@ -20,6 +20,8 @@ extension FileCatalogue {
         /// All nodes that are banned from the network. Replaces the earlier list. Banned members must also be reported
         /// as not alive.
         case ban([NodeID])
+        /// Which member invited which. Replaces the earlier tree, and comes before the facts of new members.
+        case invitations(InviteTree)
         /// The ban against this node itself was lifted.
         case readmitted
         /// How much more this node can take on: the allowance left for copying files between nodes, and the free disk

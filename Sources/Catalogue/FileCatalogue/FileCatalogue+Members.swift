@@ -96,7 +96,7 @@ extension FileCatalogue {
     /// Announces the file to members that have become its trackers because this member appeared or disappeared.
     private mutating func followTrackers(of file: FileID, _ id: NodeID) {
         guard let known = files[file]?.trackers else { return }
-        if Rendezvous.isConcerned(known, by: id, for: file), audience(of: file).permits(id) {
+        if members.mayChange(known, of: file, by: id), audience(of: file).permits(id) {
             tellTrackers(of: file, onlyNew: true)
         }
     }

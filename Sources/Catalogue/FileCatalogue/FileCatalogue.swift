@@ -97,6 +97,7 @@ public struct FileCatalogue: Sendable {
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
         case .ban(let nodes): ban(nodes)
+        case .invitations(let tree): members.invitations = tree
         case .readmitted: readmitted()
         case .capacity(let replication, let freeDisk): measured(replication: replication, freeDisk: freeDisk)
         case .request(let request, let asker, let id): answer(request, from: asker, id)

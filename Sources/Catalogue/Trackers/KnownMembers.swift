@@ -23,6 +23,8 @@ struct KnownMembers: Sendable {
     }
 
     let own: NodeID
+    /// Nil until it is reported. Each node then counts as a branch of its own.
+    var invitations: InviteTree?
     private(set) var ids: [NodeID] = []
     private var flags: [MemberFlags] = []
     private var places: [Place] = []
@@ -143,6 +145,13 @@ struct KnownMembers: Sendable {
         return index
     }
 
+    /// The node that stands for all publishers that share a quota on this node with this one: the first node of their
+    /// branch. Nil for all publishers whose inviters are unknown.
+    func quotaGroup(of publisher: NodeID) -> NodeID? {
+        guard let tree = invitations else { return publisher }
+        return tree.lists(publisher) || index(of: publisher) != nil ? tree.branch(of: publisher, seenFrom: own) : nil
+    }
+
     // MARK: Trackers
 
     /// The members that are alive. This node always counts as alive.
@@ -150,18 +159,37 @@ struct KnownMembers: Sendable {
         ids.indices.lazy.filter { flags[$0].contains(.isAlive) || ids[$0] == own }.map { ids[$0] }
     }
 
+    /// The three members that rank highest. If they are all of one branch, one member may run all three, so the
+    /// highest member of another branch is added. It replaces none of them, because older nodes know no branches.
     /// - Parameter audience: the members that may know of the file. Only they can be its trackers.
     func trackers(of file: FileID, among audience: PermittedHolders = .network) -> [NodeID] {
-        first(Rendezvous.trackerCount, for: file, among: audience)
+        var trackers = first(Rendezvous.trackerCount, for: file, among: audience)
+        guard let tree = invitations, !tree.isFlat else { return trackers }
+        func branch(_ id: NodeID) -> NodeID? { tree.branch(of: id, seenFrom: tree.founder) }
+        var branches = Set(trackers.compactMap(branch))
+        func isOutsider(_ id: NodeID) -> Bool { branch(id).map { !branches.contains($0) } ?? false }
+        while branches.count < 2, let outsider = first(1, for: file, among: audience, where: isOutsider).first {
+            trackers.append(outsider)
+            branches = Set(trackers.compactMap(branch))
+        }
+        return trackers
     }
 
-    private func first(_ count: Int, for file: FileID, among audience: PermittedHolders) -> [NodeID] {
+    /// Whether a file's trackers may change when this member appears or disappears.
+    /// - Parameter trackers: the file's trackers so far.
+    func mayChange(_ trackers: [NodeID], of file: FileID, by id: NodeID) -> Bool {
+        invitations?.isFlat == false || Rendezvous.isConcerned(trackers, by: id, for: file)
+    }
+
+    private func first(
+        _ count: Int, for file: FileID, among audience: PermittedHolders,
+        where isEligible: (NodeID) -> Bool = { _ in true }
+    ) -> [NodeID] {
         switch audience {
-        case .network where file.isPrivate:
-            Rendezvous.first(count, of: aliveMembers.filter { !refuses(file, $0) }, for: file)
-        case .network: Rendezvous.first(count, of: aliveMembers, for: file)
+        case .network:
+            Rendezvous.first(count, of: aliveMembers, for: file) { !refuses(file, $0) && isEligible($0) }
         case .named(let nodes):
-            Rendezvous.first(count, of: nodes.lazy.filter { isAlive($0) && !refuses(file, $0) }, for: file)
+            Rendezvous.first(count, of: nodes, for: file) { isAlive($0) && !refuses(file, $0) && isEligible($0) }
         }
     }
 
@@ -185,6 +213,7 @@ struct KnownMembers: Sendable {
     /// slightly.
     func isNearTracker(_ id: NodeID, of file: FileID, among audience: PermittedHolders = .network) -> Bool {
         first(Rendezvous.nearTrackerCount, for: file, among: audience).contains(id)
+            || trackers(of: file, among: audience).contains(id)
     }
 }
 

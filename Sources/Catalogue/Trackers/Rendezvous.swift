@@ -34,14 +34,15 @@ enum Rendezvous {
         static func < (left: Self, right: Self) -> Bool { (left.weight, left.id) < (right.weight, right.id) }
     }
 
-    /// The `count` members that rank highest. Any live member can be chosen, even if it is new or if other trackers are
-    /// in the same address block. So somebody who runs many nodes may control all trackers of a file. If networks of
-    /// more than a few dozen members need a rule against this, the rule belongs here.
-    static func first(_ count: Int, of members: some Sequence<NodeID>, for file: FileID) -> [NodeID] {
+    /// The `count` eligible members that rank highest. `isEligible` is called only for members that rank high enough.
+    static func first(
+        _ count: Int, of members: some Sequence<NodeID>, for file: FileID,
+        where isEligible: (NodeID) -> Bool = { _ in true }
+    ) -> [NodeID] {
         var best: [Rank] = []
         for member in members {
             let rank = Rank(of: member, for: file)
-            guard best.count < count || rank > best[count - 1] else { continue }
+            guard best.count < count || rank > best[count - 1], isEligible(member) else { continue }
             best.insert(rank, at: best.firstPosition { $0 < rank })
             if best.count > count { best.removeLast() }
         }

@@ -1,12 +1,16 @@
 import NIOCore
 import Primitives
+import Routing
 
 /// Counts a reader's download and its bytes towards the limits of its address and prefix, while it is being served.
+/// For a member that makes a copy, counts the bytes towards the limit of its branch instead.
 struct ClientReservation {
     /// The reader's prefix. Nil if a proxy does not send its client's address. In this case, no limit applies.
     let prefix: AddressRange?
     /// The reserved bytes; nil if they are not limited.
     var bytes: ClientQuotas.Reservation?
+    /// Set if the client is a member.
+    var copy: CopyGrant?
 
     /// Counts what was sent, and extends the reservation as `ClientQuotas.slide` does.
     mutating func extend(sent: Int64, next: Int64, ahead: Int64, _ shared: SharedServerState) -> Bool {
@@ -17,6 +21,7 @@ struct ClientReservation {
 
     /// Gives back the rest of the reservation, because the response has ended or does not begin.
     func giveBack(sent: Int64, _ shared: SharedServerState) {
+        if let copy { return shared.services.routing.settle(copy, sent: ByteCount(sent)) }
         shared.downloads.giveBack(for: prefix)
         if let bytes { shared.quotas.settle(bytes, sent: sent, at: shared.services.wallTime()) }
     }

@@ -231,7 +231,8 @@ extension Connection {
     func refuseMember(because failure: SendFailure) {
         switch failure {
         case .unreadable: refuseUnreadable()
-        case .unaffordable, .overQuota:
+        case .overQuota(_, let pause, let sentence): askToRetry(.tooManyRequests, after: pause, sentence)
+        case .unaffordable:
             if services.account.cannotLease { return refuseWithoutLease() }
             askToRetry(after: .busyPause, "This node has no allowance left for copies.")
         }

@@ -10,7 +10,7 @@ enum SendFailure: Error, Equatable {
     case unaffordable
     /// The file cannot be read.
     case unreadable
-    /// The allowance has room, but the reader or its prefix has reached a limit.
+    /// The allowance has room, but the reader, its prefix, or a member's branch has reached a limit.
     case overQuota(EdgeCounts.Reason, pause: Duration, sentence: String)
 }
 
@@ -38,7 +38,7 @@ extension Connection {
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
             account: services.account)
         guard var budget else {
-            reservation?.giveBack(sent: 0, shared)
+            reservation.giveBack(sent: 0, shared)
             throw .unaffordable
         }
         skipsLingering = false
@@ -47,7 +47,7 @@ extension Connection {
             file = request.bytes.isEmpty ? nil : try open(request, isWatched: isWatched)
         } catch {
             budget.settle(services.account)
-            reservation?.giveBack(sent: 0, shared)
+            reservation.giveBack(sent: 0, shared)
             services.unreadable(request.file.id, error)
             throw .unreadable
         }
@@ -102,10 +102,9 @@ extension Connection {
     // MARK: Limits
 
     /// Reserves what the request needs, within the limits for its client. No single client or prefix may take all
-    /// download slots, or the node's whole allowance for a month (Sources/README.md, *Fairness*). Returns nil for
-    /// members, which have no limits.
-    private func reserve(for request: FileRequest) throws(SendFailure) -> ClientReservation? {
-        guard request.signer == nil else { return nil }
+    /// download slots, or the node's whole allowance for a month (Sources/README.md, *Fairness*).
+    private func reserve(for request: FileRequest) throws(SendFailure) -> ClientReservation {
+        if let member = request.signer { return try reserve(for: request, by: member) }
         let prefix = settings.trustedProxies.sitePrefix(of: request.client, from: peer)
         guard shared.takeDownload(for: prefix) else {
             throw .overQuota(
@@ -135,6 +134,17 @@ extension Connection {
         }
         shared.downloads.giveBack(for: prefix)
         throw failure
+    }
+
+    private func reserve(for request: FileRequest, by member: NodeID) throws(SendFailure) -> ClientReservation {
+        let size = ByteCount(request.bytes.count)
+        guard let grant = services.routing.grantCopy(of: request.file, size: size, to: member, at: services.now())
+        else {
+            throw .overQuota(
+                .reservation, pause: .unreachablePause,
+                sentence: "Your node and those of its branch have had several copies of this file; ask another holder.")
+        }
+        return ClientReservation(prefix: nil, copy: grant)
     }
 
     /// The address and the prefix that a request is counted for.

@@ -39,6 +39,15 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.untilServed(query, at: now) }
     }
 
+    /// Permits sending bytes of a file to a member; nil if its branch has already received several copies.
+    func grantCopy(of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant) -> CopyGrant? {
+        router.withLock { $0.grantCopy(of: file, size: size, to: member, at: now) }
+    }
+
+    func settle(_ grant: CopyGrant, sent: ByteCount) {
+        router.withLock { $0.settle(grant, sent: sent) }
+    }
+
     /// The nodes that many clients were redirected to since the last call.
     public func takeBusy(at now: Instant) -> [RedirectTraffic] {
         router.withLock { $0.takeBusy(at: now) }

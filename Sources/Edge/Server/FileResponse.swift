@@ -45,7 +45,7 @@ final class FileResponse {
     private var file: OutgoingFile?
     private var budget: ResponseBudget
     /// The reservation within the client's limits; nil for members.
-    private var reservation: ClientReservation?
+    private var reservation: ClientReservation
     private var bodyEnd: WithheldBodyEnd
     private var turn = Turn.none
     private var progress = TransferProgress()
@@ -66,7 +66,7 @@ final class FileResponse {
 
     init(
         to request: FileRequest, on connection: Connection, _ status: HTTPStatus, head: ByteBuffer, file: OutgoingFile?,
-        budget: ResponseBudget, reservation: ClientReservation?, end: WithheldBodyEnd
+        budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd
     ) {
         self.connection = connection
         self.request = request
@@ -275,9 +275,9 @@ final class FileResponse {
     /// has reached its limit.
     private func extendReservation() -> Bool {
         let (unsent, next) = (bodySent - bodyOnWire, min(Int64(budget.rest.count), ResponseBudget.slice))
-        let isWithin = reservation?.extend(
+        let isWithin = reservation.extend(
             sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, shared)
-        guard isWithin == false, reservation?.prefix == nil else { return isWithin ?? true }
+        guard !isWithin, reservation.prefix == nil else { return isWithin }
         connection.noteUnnamedClient()
         return true
     }
@@ -376,7 +376,7 @@ final class FileResponse {
         } else {
             account.credit(ByteCount(budget.paid), to: budget.traffic, debitedIn: budget.periodNumber)
         }
-        reservation?.giveBack(sent: 0, shared)
+        reservation.giveBack(sent: 0, shared)
         file?.close()
         connection.answer(request, insteadOfFile: failure)
     }
@@ -388,7 +388,7 @@ final class FileResponse {
         budget.settle(account)
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
         countTraffic(atLeast: 1)
-        reservation?.giveBack(sent: bodyOnWire, shared)
+        reservation.giveBack(sent: bodyOnWire, shared)
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)
         if budget.sent > 0 { connection.logAccess(status, body: bodyOnWire) }
         if isLoading {

@@ -60,7 +60,9 @@ extension MembershipProtocol {
         }.filter { !$0.isBanned }
         // A quorum of votes counts even if their issuers are no longer present, so that all nodes that know the votes
         // decide alike. Fewer votes are enough only if no other present member could vote.
-        return issuers.count >= settings.quorum || issuers.count(where: \.isPresent) >= votesNeeded(against: index)
+        let areEnough =
+            issuers.count >= settings.quorum || issuers.count(where: \.isPresent) >= votesNeeded(against: index)
+        return areEnough && areIndependent(issuers, against: member)
     }
 
     /// Whether the vote counts: it must be about the member's newest known statement. After a restart of this node, no

@@ -85,6 +85,7 @@ extension MembershipProtocol {
             let hasMoved = held.endpoints != card.endpoints || held.url != card.url
             if held.certificate != card.certificate { areBansStale = true }
             table.replace(index, with: news)
+            noteInviter(on: card.certificate)
             note(news, forwarding)
             // A node signs a new card at each start. For members that are not neighbours, this is the only sign of a
             // restart.
@@ -95,6 +96,7 @@ extension MembershipProtocol {
         }
         guard makeRoom(&effects), table.insert(news, since: now) != nil else { return false }
         areBansStale = true
+        noteInviter(on: card.certificate)
         note(news, forwarding, isIntroduction: true)
         noteComingOrGoing(of: card.nodeID)
         effects.records.append(.news(news))
@@ -191,7 +193,7 @@ extension MembershipProtocol {
 
     /// The issuers whose votes against the member are replaced by a new vote; nil if the new vote is not accepted. The
     /// new vote replaces the older vote of its own issuer. If there is no room left, it replaces a vote about an
-    /// unknown version, so that such votes cannot keep out all others.
+    /// unknown version or a second vote of a branch, so that such votes cannot keep out all others.
     private func replacedIssuers(by vote: FailureVote, against subject: Member) -> [ShortID]? {
         if let held = subject.votes.first(where: { $0.value.issuer == vote.issuer })?.value {
             let isBetter = isStanding(vote, against: subject) && !isStanding(held, against: subject)
@@ -199,7 +201,8 @@ extension MembershipProtocol {
         }
         guard subject.votes.count >= settings.voteLimit else { return [] }
         guard isStanding(vote, against: subject) else { return nil }
-        return subject.votes.first { !isStanding($0.value, against: subject) }.map { [$0.value.issuer] }
+        let unfounded = subject.votes.first { !isStanding($0.value, against: subject) }?.value.issuer
+        return (unfounded ?? redundantVoter(beside: vote, against: subject)).map { [$0] }
     }
 
     private mutating func take(
@@ -289,6 +292,7 @@ extension MembershipProtocol {
         if let certificate = certificate(of: id), formerCertificates.count < settings.memberLimit {
             formerCertificates[id] = certificate
         }
+        if formerCertificates[id] == nil { invitations.remove(id) }
         table.remove(at: index)
         effects.records.append(.forget(id))
         effects.changed(id)

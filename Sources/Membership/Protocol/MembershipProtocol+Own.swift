@@ -213,6 +213,7 @@ extension MembershipProtocol {
             $0.liveness = .alive
             $0.departure = nil
         }
+        noteInviter(on: card.value.certificate)
         effects.records += [.forget(own.id), .news(card.part(MemberNews.card))]
         effects.changed(own.id)
         take(news, .none, at: now, &effects)

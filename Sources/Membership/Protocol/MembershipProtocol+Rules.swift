@@ -6,11 +6,8 @@ extension MembershipProtocol {
     public var ownBan: BannedNode? { rules.ownBan { certificate(of: $0) } }
 
     /// Loads persisted statements, which the other members already have.
-    mutating func restore(
-        _ statements: [Verified<NetworkStatement>], _ certificates: [Verified<MembershipCertificate>]
-    ) {
+    mutating func restore(_ statements: [Verified<NetworkStatement>]) {
         var nothing = Effects()
-        remember(certificates)
         for statement in rules.charterFirst(statements) { _ = keep(statement, &nothing) }
         updateBans(&nothing)
     }
@@ -45,6 +42,7 @@ extension MembershipProtocol {
             effects.records += rules.statements.map { .statementForgotten($0.value.key) }
             rules = NetworkRules(own: own.id, founder: network, followsBans: settings.followsBans)
             formerCertificates = [:]
+            invitations = InviteTree(founder: network)
         }
         remember(certificates)
         areBansStale = true
@@ -86,11 +84,12 @@ extension MembershipProtocol {
         return table.members.card(index).value.card?.certificate
     }
 
-    private mutating func remember(_ certificates: [Verified<MembershipCertificate>]) {
+    mutating func remember(_ certificates: [Verified<MembershipCertificate>]) {
         for certificate in certificates.map(\.value) where formerCertificates.count < settings.memberLimit {
             let known = formerCertificates[certificate.subject]
             if known.map({ $0.issuedAt < certificate.issuedAt }) ?? true {
                 formerCertificates[certificate.subject] = certificate
+                noteInviter(on: self.certificate(of: certificate.subject))
             }
         }
     }

@@ -104,6 +104,8 @@ public struct MembershipProtocol: Sendable {
     public internal(set) var banned: [BannedNode] = []
     /// Members were added, or their certificates replaced, since `banned` was computed.
     var areBansStale = false
+    /// Which node invited which, including former members.
+    public internal(set) var invitations: InviteTree
     /// The certificates of nodes that are no longer in the table.
     var formerCertificates: [NodeID: MembershipCertificate] = [:]
     /// Limits how many statements by members without authority are stored.
@@ -125,13 +127,16 @@ public struct MembershipProtocol: Sendable {
         self.generator = generator
         table = MembershipTable(own: Member(card: own, since: .zero))
         rules = NetworkRules(own: own.value.nodeID, founder: own.value.network, followsBans: settings.followsBans)
+        invitations = InviteTree(founder: own.value.network)
         vivaldi = Vivaldi(place: own.value.place, generator: self.generator.split())
         rateControl = GossipRateControl(monthly: own.value.monthlyShare, quartile: own.value.monthlyShare)
         controlledInterval = rateControl.interval(links: 0)
         ownStatements = OwnStatements(lastVersion: lastVersion)
         lastNumber = UInt32(truncatingIfNeeded: self.generator.next())
+        noteInviter(on: own.value.certificate)
+        remember(certificates)
         restore(known)
-        restore(statements, certificates)
+        restore(statements)
     }
 
     public mutating func handle(_ event: Event, at now: Instant, into actions: inout [Action]) {

@@ -80,10 +80,18 @@ extension VirtualNetwork {
             let left = node.process?.publicServer.meter.usage.promise ?? .zero
             let publisherShare = node.freeDisk.percent(HoldingPolicy.publisherPercentDefault)
             return left / 20 > length && node.freeDisk / 20 > length
-                && node.disk.taken(by: publishers) + length <= publisherShare
+                && node.disk.taken(by: branches(of: publishers, seenFrom: index)) + length <= publisherShare
         }
         guard copies.count < wanted, !willing.isEmpty else { return nil }
         return "\(file.brief) has \(copies.count) copies of \(wanted), and \(willing.count) nodes could take one"
+    }
+
+    /// All nodes whose files count towards the same part of a node's disk as those of these publishers.
+    private func branches(of publishers: Set<NodeID>, seenFrom observer: Int) -> Set<NodeID> {
+        var tree = InviteTree(founder: nodes[0].id)
+        for node in nodes { tree.note(inviter: nodes[node.machine.invitedBy].id, of: node.id) }
+        let branches = publishers.map { tree.branch(of: $0, seenFrom: nodes[observer].id) }
+        return Set(nodes.map(\.id).filter { branches.contains(tree.branch(of: $0, seenFrom: nodes[observer].id)) })
     }
 
     /// Says which nodes of the core still have data of a file that should be gone; nil if no node has such data.

@@ -165,6 +165,8 @@ extension WireWriter {
             write(file)
             write(told: absence)
         case .fileGone(let file): tag(5) { $0.write(file) }
+        // The tree follows from the cards, which are hashed.
+        case .invitations: tag(7)
         }
     }
 

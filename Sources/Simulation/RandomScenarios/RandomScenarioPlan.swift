@@ -57,6 +57,7 @@ struct RandomScenarioPlan {
         drawTroubles(&chance)
         drawActions(&chance)
         drawTears(&chance)
+        drawInviters(&chance)
         scheduledActions.sort { $0.at < $1.at }
     }
 
@@ -190,7 +191,7 @@ struct RandomScenarioPlan {
         }
     }
 
-    /// Called last, so that the random numbers drawn here do not change any other choice.
+    /// Called late, so that the random numbers drawn here do not change the choices above.
     private mutating func drawTears(_ chance: inout SeededGenerator) {
         for fault in topology.faults where fault.kind == .tornWrites {
             for _ in 0..<Int.random(in: 1...3, using: &chance) {
@@ -202,6 +203,17 @@ struct RandomScenarioPlan {
                 // Other nodes fetch copies of this file, so that they write pieces during the fault.
                 schedule(at: at + .seconds(1), .post(.kibibytes(1500), replicas: 4, expiresIn: nil))
             }
+        }
+    }
+
+    /// In half of the scenarios, the founder has invited all nodes. In the others, any earlier node has, or one member
+    /// has invited nearly all.
+    private mutating func drawInviters(_ chance: inout SeededGenerator) {
+        guard Bool.random(using: &chance) else { return }
+        let hasOneInviter = Bool.random(using: &chance)
+        for index in topology.nodes.indices.dropFirst(2) {
+            let isUsual = hasOneInviter && Int.random(in: 0..<8, using: &chance) > 0
+            topology.nodes[index].invitedBy = isUsual ? 1 : Int.random(in: 0..<index, using: &chance)
         }
     }
 

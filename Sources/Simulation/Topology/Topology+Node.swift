@@ -21,6 +21,8 @@ extension Topology {
         var startsAt: Duration = .zero
         /// The node's row in the matrix of measured round trips; nil if the node has no row.
         var host: Int?
+        /// The earlier node that has signed this node's certificate. The first node is the founder.
+        var invitedBy = 0
     }
 
     /// Whether a member is honest, or how it deceives others.

@@ -3,6 +3,8 @@ internal import Primitives
 
 /// Limits how much of this node's disk the files of one publisher may take (Sources/README.md, *Fairness*). A member
 /// that declined a publisher's file for this reason is offered only shorter files of this publisher for some hours.
+///
+/// The publishers of one branch (see `InviteTree`) have one share together.
 extension FileCatalogue {
     /// The disk space that one publisher's files may take: a part of the space that this node has for the files of
     /// others, as last measured.
@@ -25,16 +27,29 @@ extension FileCatalogue {
         return files == 0 || posting.length <= publisherShare - size
     }
 
-    /// The disk space that a publisher's files take now or will take after their downloads, not counting this file.
+    /// Whether the files of these publishers count towards the same share.
+    func sharesQuota(_ publisher: NodeID?, with other: NodeID) -> Bool {
+        publisher.map { members.quotaGroup(of: $0) == members.quotaGroup(of: other) } ?? false
+    }
+
+    /// The disk space that the files of a publisher's branch take now or will take after their downloads, not counting
+    /// this file.
     private func taken(by publisher: NodeID, beside file: FileID) -> (files: Int, size: ByteCount) {
-        let occupied = files.occupied[publisher] ?? KnownFiles.DiskUse()
-        var taken = (files: occupied.files, size: occupied.size)
-        if let holding = files[file]?.holding, !holding.isOwn, holding.manifest.value.posting.publisher == publisher {
+        var taken = (files: 0, size: ByteCount.zero)
+        for (other, use) in files.occupied where sharesQuota(other, with: publisher) {
+            taken.files += use.files
+            taken.size += use.size
+        }
+        if let holding = files[file]?.holding, !holding.isOwn,
+            sharesQuota(holding.manifest.value.posting.publisher, with: publisher)
+        {
             taken.files -= 1
             taken.size -= holding.manifest.value.posting.length
         }
         for other in downloads.order where other != file && files[other]?.holding == nil {
-            guard let download = downloads[other], download.publishers.first == publisher else { continue }
+            guard let download = downloads[other], sharesQuota(download.publishers.first, with: publisher) else {
+                continue
+            }
             taken.files += 1
             taken.size += download.swarm.geometry.length
         }

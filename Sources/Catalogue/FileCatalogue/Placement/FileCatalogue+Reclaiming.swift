@@ -35,7 +35,8 @@ extension FileCatalogue {
     /// share of the disk.
     mutating func makeRoom(for posting: Posting) {
         guard !isWithinShare(posting) else { return }
-        for file in idleCopies() where files[file]?.holding?.manifest.value.posting.publisher == posting.publisher {
+        for file in idleCopies()
+        where sharesQuota(files[file]?.holding?.manifest.value.posting.publisher, with: posting.publisher) {
             guard !isWithinShare(posting) else { return }
             giveUpIdleCopy(file)
         }

@@ -1,0 +1,62 @@
+/// Which node invited which, from the founder down.
+///
+/// A member can invite any number of identities of its own. So votes and quotas are counted by branch: a node together
+/// with all nodes that it has invited, directly or through others.
+public struct InviteTree: Equatable, Sendable {
+    /// The most inviters that are followed from a node towards the founder. A node with more belongs to no branch.
+    public static let depthLimit = 256
+
+    public let founder: NodeID
+    /// Omits the nodes that the founder invited, which are all nodes in most networks. A node whose inviter is unknown
+    /// is listed as its own inviter.
+    private var inviters: [NodeID: NodeID] = [:]
+
+    public init(founder: NodeID) { self.founder = founder }
+
+    /// Whether the founder has invited all nodes, so that each is a branch of its own.
+    public var isFlat: Bool { inviters.isEmpty }
+
+    /// Whether the node was noted with another inviter than the founder, or with an unknown one.
+    public func lists(_ node: NodeID) -> Bool { inviters[node] != nil }
+
+    /// - Parameter inviter: nil if it is unknown. The node and those that it invited then belong to no branch.
+    public mutating func note(inviter: NodeID?, of node: NodeID) {
+        let entry = inviter == founder ? nil : inviter ?? node
+        if node != founder, inviters[node] != entry { inviters[node] = entry }
+    }
+
+    /// Removes a node. The nodes that it invited then belong to no branch. Takes time linear in the size of the tree.
+    public mutating func remove(_ node: NodeID) {
+        inviters[node] = nil
+        if inviters.values.contains(node) { note(inviter: nil, of: node) }
+    }
+
+    /// The node, its inviter, and so on, without the founder. Nil if these inviters do not lead to the founder.
+    public func lineage(of node: NodeID) -> [NodeID]? {
+        guard node != founder else { return [] }
+        var (lineage, current) = ([node], node)
+        while let inviter = inviters[current] {
+            guard inviter != current, lineage.count <= Self.depthLimit else { return nil }
+            lineage.append(inviter)
+            current = inviter
+        }
+        return lineage
+    }
+
+    /// The first node of the branch that `node` belongs to; nil if it belongs to none.
+    ///
+    /// The observer and its inviters each count alone, and each other node that one of them invited begins a branch. So
+    /// the members that a common inviter has invited are separate branches for each other, and one branch for the rest.
+    public func branch(of node: NodeID, seenFrom observer: NodeID) -> NodeID? {
+        guard inviters[node] != nil else { return node }
+        let trusted = lineage(of: observer) ?? [observer]
+        guard !trusted.contains(node) else { return node }
+        var current = node
+        for _ in 0...Self.depthLimit {
+            guard let inviter = inviters[current], !trusted.contains(inviter) else { return current }
+            guard inviter != current else { return nil }
+            current = inviter
+        }
+        return nil
+    }
+}

@@ -1,0 +1,62 @@
+internal import Primitives
+
+/// Permission to send bytes of a file to a member that makes a copy.
+public struct CopyGrant: Equatable, Sendable {
+    fileprivate let key: CopyQuotas.Key
+    fileprivate let size: ByteCount
+    fileprivate let length: ByteCount
+}
+
+/// Limits how much of each file this node sends to the members of one branch (see `InviteTree`). Without the limit, a
+/// member could download copies until the allowance of every holder is gone.
+///
+/// Honest members need much less: new holders fetch most pieces from each other, and each fetches a piece once.
+struct CopyQuotas: Sendable {
+    fileprivate struct Key: Hashable, Sendable {
+        let file: FileID
+        /// Nil for all members that belong to no branch.
+        let branch: NodeID?
+    }
+
+    /// A file's length counts as this many tokens. It is more than a file has pieces, so rounding costs little.
+    private static let tokensPerCopy = 1 << 18
+    /// Four copies at once, and one more each week. The numbers are a guess.
+    private static let rate = TokenRate(burst: 4 * tokensPerCopy, every: .seconds(7 * 86_400) / tokensPerCopy)
+    /// The most pairs of a file and a branch. Beyond that, the half that has used the least is forgotten.
+    static let limit = 16_384
+
+    private var buckets: [Key: TokenBucket] = [:]
+
+    var count: Int { buckets.count }
+
+    /// Returns nil if the branch has already received too much of the file.
+    mutating func take(
+        _ size: ByteCount, of file: FileID, length: ByteCount, for branch: NodeID?, at now: Instant
+    ) -> CopyGrant? {
+        if buckets.count >= Self.limit { forgetLeastUsed(at: now) }
+        let key = Key(file: file, branch: branch)
+        guard buckets[key, default: TokenBucket()].spend(Self.rate, count: Self.tokens(size, of: length), at: now)
+        else { return nil }
+        return CopyGrant(key: key, size: size, length: length)
+    }
+
+    /// Gives back the part of the grant that was not sent.
+    mutating func settle(_ grant: CopyGrant, sent: ByteCount) {
+        let unused = Self.tokens(grant.size, of: grant.length) - Self.tokens(sent, of: grant.length)
+        if unused > 0 { buckets[grant.key]?.giveBack(Self.rate, count: unused) }
+    }
+
+    private static func tokens(_ size: ByteCount, of length: ByteCount) -> Int {
+        guard length > .zero else { return 0 }
+        return Int((min(max(size, .zero), length).bytes * Int64(tokensPerCopy) + length.bytes - 1) / length.bytes)
+    }
+
+    private mutating func forgetLeastUsed(at now: Instant) {
+        let byUse = buckets.sorted { one, other in
+            let left = (one.value.left(of: Self.rate, at: now), other.value.left(of: Self.rate, at: now))
+            return (left.0, one.key.file, one.key.branch?.bytes ?? .zero)
+                < (left.1, other.key.file, other.key.branch?.bytes ?? .zero)
+        }
+        for (key, _) in byUse.dropFirst(Self.limit / 2) { buckets[key] = nil }
+    }
+}

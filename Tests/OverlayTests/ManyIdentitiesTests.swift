@@ -1,0 +1,97 @@
+import Allowance
+import Catalogue
+import Glibc
+import Membership
+import Overlay
+import Primitives
+import Testing
+
+@testable import Simulation
+
+/// One member runs a quarter of all nodes. They send wrong bytes, vote against others, and download all they can.
+///
+/// The variable `MANY_IDENTITIES_NODES` sets the size of the network.
+@Suite struct ManyIdentitiesTests {
+    private struct Attack {
+        var network: VirtualNetwork
+        let honest: Range<Int>
+        let hostile: Range<Int>
+        var files: [FileID] = []
+        var fetches: UInt64 = 1 << 40
+        /// Whether an honest node has ever considered another one dead.
+        var hasKilled = false
+
+        static let length = ByteCount.kibibytes(512)
+        static let pulse = Duration.seconds(30)
+
+        /// - Parameter isOneBranch: false if the founder has invited each of the identities.
+        init(isOneBranch: Bool) {
+            let count = getenv("MANY_IDENTITIES_NODES").flatMap { Int(String(cString: $0)) } ?? 40
+            (honest, hostile) = (0..<count * 3 / 4, count * 3 / 4..<count)
+            var conditions = VirtualNetworkSettings()
+            conditions.pulse = Self.pulse
+            network = VirtualNetwork(seed: 1, conditions: conditions)
+            for index in 0..<count {
+                let inviter = isOneBranch && index > hostile.lowerBound ? hostile.lowerBound : 0
+                network.create(share: .gigabytes(1), invitedBy: inviter)
+                if hostile.contains(index) { network.nodes[index].honesty = .sendsBadPieces }
+            }
+            network.introduceAll()
+            for index in 0..<count { network.start(index) }
+            network.run(for: Self.pulse * 4)
+            for publisher in 1...4 { files.append(network.post(Self.length, on: publisher, replicas: 3)) }
+            network.run(for: Self.pulse * 4)
+        }
+
+        /// All identities vote against one publisher, and download its file.
+        mutating func round(against publisher: Int) {
+            let victim = network.nodes[publisher].id
+            for index in hostile {
+                let run = network.currentRun(of: index)
+                let version = network.nodes[index].process?.overlay.membership[victim]?.status?.value.version ?? 0
+                let vote = FailureVote(subject: victim.short, issuer: network.nodes[index].id.short, version: version)
+                network.deliver(.signed(UnsignedStatement.news(.vote(vote)).signed), to: run)
+                fetches += 1
+                network.fetch(PieceFetchID(fetches), files[publisher - 1], 0..<2, by: run, from: victim)
+            }
+            let (honest, end) = (honest, network.now + Self.pulse)
+            let isDead = network.run(for: Self.pulse) { network in
+                honest.contains { network.nodes[$0].process?.overlay.membership[victim]?.condition == .dead }
+            }
+            network.run(for: end - network.now)
+            hasKilled = hasKilled || isDead
+        }
+
+        /// How many copies of its file the publisher has sent.
+        func copiesSent(by publisher: Int) -> Int64 {
+            let sent = network.nodes[publisher].sentBytes.sent(in: network.period(of: publisher))
+            return sent[.replication].bytes / Self.length.bytes
+        }
+    }
+
+    @Test func `they get no node declared dead, no file lost, no reader refused, and few copies`() {
+        var attack = Attack(isOneBranch: true)
+        let before = (1...4).map(attack.copiesSent)
+        for round in 0..<12 { attack.round(against: round % 4 + 1) }
+        #expect(!attack.hasKilled)
+        for publisher in 1...4 {
+            #expect(attack.copiesSent(by: publisher) - before[publisher - 1] <= 4)
+            let file = attack.files[publisher - 1]
+            #expect(!attack.network.trackers(of: file).allSatisfy(attack.hostile.contains))
+            #expect(attack.network.holders(of: file).contains(publisher))
+            for outcome in attack.network.askEverywhere(for: file)[attack.honest] {
+                // A browser can be sent to an identity that this node has not caught yet.
+                if case .spoilt? = outcome { continue }
+                #expect(outcome.isServed, "\(String(describing: outcome))")
+            }
+        }
+        #expect(attack.network.violations.isEmpty, "\(attack.network.violations)")
+    }
+
+    @Test func `the same nodes succeed if the founder has invited each of them`() {
+        var attack = Attack(isOneBranch: false)
+        for round in 0..<4 { attack.round(against: round + 1) }
+        #expect(attack.hasKilled)
+        #expect(attack.copiesSent(by: 1) >= attack.hostile.count)
+    }
+}
