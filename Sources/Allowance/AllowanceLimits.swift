@@ -65,7 +65,7 @@ public struct AllowanceLimits: Hashable, Sendable {
     /// limit.
     /// - Parameter used: the bytes used in the period.
     public func roomToday(for kind: TrafficClass, beside used: ClassTotals) -> ByteCount? {
-        // Until the current day is known, all of `used` may have been sent today.
+        // Until the current day is known, all used bytes count as sent today.
         ofDay?.room(for: kind, beside: usedToday(of: used) ?? used)
     }
 
@@ -88,10 +88,9 @@ public struct AllowanceLimits: Hashable, Sendable {
     /// The part of `used` that was sent today; nil until the current day is known.
     public func usedToday(of used: ClassTotals) -> ClassTotals? { day.map { (used - $0.before).max(.zero) } }
 
-    /// Bytes that were counted as spent, but were not sent, are usually given back. Returns whether this is no longer
-    /// allowed for bytes counted before these limits replace `older`. This is the case if there is a daily limit now,
-    /// and either a new day has begun or `older` had no daily limit. The bytes may have been counted on an earlier day,
-    /// so giving them back could enlarge today's limit.
+    /// Bytes that were counted as spent, but were not sent, are usually given back. Returns true if the change from the
+    /// older limits ends such refunds: there is a daily limit now, and either the limit or the day is new. A refund of
+    /// bytes from an earlier day would enlarge today's limit.
     func invalidatesRefunds(from older: AllowanceLimits) -> Bool {
         guard daily != nil, let day else { return false }
         return older.daily == nil || older.day?.period != day.period

@@ -167,7 +167,7 @@ public struct AllowanceMeter: Sendable {
     public var canAnswerRequests: Bool { hasForQuestions(eighths: 3) }
 
     /// Whether the overlay's class has bytes left for announcements over HTTP. This limit is the highest, so that a
-    /// publisher that may send no other requests can still tell other nodes that it withdraws a file.
+    /// publisher can still announce a withdrawal when it has no bytes left for other requests.
     public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
 
     private func hasForQuestions(eighths: Int64) -> Bool {

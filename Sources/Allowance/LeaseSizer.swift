@@ -5,7 +5,7 @@ import Primitives
 ///
 /// Bytes that were sent earlier count less: half as much after each second, however often `learn` is called. So after a
 /// burst, a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the leased
-/// bytes that were not sent are lost. Usually, these are no more bytes than the node sent in the last second.
+/// bytes that were not sent are lost. The loss is usually at most what the node sent in the last second.
 struct LeaseSizer: Sendable {
     /// The time over which sending is averaged. A lease lasts for about this time.
     static let memory = Duration.seconds(1)
@@ -32,8 +32,8 @@ struct LeaseSizer: Sendable {
             let recently = Double(recent[kind].bytes) * kept + Double(sent.bytes) * counted
             recent[kind] = min(ByteCount(Int64(recently)), AllowanceLimits.largestShare)
             // If sending had to wait until a lease was on disk, the bytes sent show how fast the disk is, not how much
-            // is needed. So leases grow as long as sending has to wait: about twofold a second, and at most twofold at
-            // once.
+            // is needed. So leases grow as long as sending has to wait: about twofold a second, and at most twofold per
+            // call.
             let growth = 1 + min(elapsed / memory, 1)
             let grown =
                 usage.wanted[kind] > .zero
@@ -44,8 +44,8 @@ struct LeaseSizer: Sendable {
         spent = usage.spent
     }
 
-    /// The fraction of earlier bytes that still counts after `lengths` times the duration `memory`. The fraction halves
-    /// in each such duration, and falls nearly linearly during it.
+    /// The fraction of earlier bytes that still counts after a time, given in multiples of `memory`. The fraction
+    /// halves with each whole multiple, and falls nearly linearly in between.
     private static func kept(after lengths: Double) -> Double {
         let whole = min(lengths.rounded(.down), 100)
         return Double(sign: .plus, exponent: -Int(whole), significand: 1) / (1 + min(lengths - whole, 1))

@@ -55,8 +55,8 @@ public struct Ledger: Sendable {
         case remaining(ByteCount)
     }
 
-    /// Continues the stored record. Begins a new one if there is none, or if the stored period has ended.
-    /// `AllowanceMeter` must be created with `limits`, and with `state.leased` both as spent and as durable.
+    /// Continues the stored record. Begins a new one if there is none, or if the stored period has ended. Next, create
+    /// `AllowanceMeter(limits: limits, spent: state.leased, durable: state.leased)`.
     /// - Parameter day: the calendar's current day, if it is certain.
     public init(limits: AllowanceLimits, period: Period, restored: LedgerState?, day: Period? = nil) {
         self.limits = limits
@@ -90,12 +90,11 @@ public struct Ledger: Sendable {
         throughput.learn(from: usage, at: now)
         let leased = grant(to: usage)
         if leased == state.leased, leased == usage.durable {
-            // The meter already has this lease, and it gets a lease only once that is on disk. So there is nothing to
-            // write.
+            // The meter already has this lease, so the lease is on disk and there is nothing to write.
             actions.append(.extend(leased))
         } else {
-            // The meter does not have this lease yet. Even if `state` already contains the lease, the write to disk may
-            // not be complete. So the state is written again.
+            // The meter does not have this lease yet. Even if `state` already contains the lease, the write to disk
+            // might not be complete. So the state is written again.
             state.leased = leased
             actions.append(.persist(state, then: [.extend(leased)]))
         }

@@ -12,10 +12,9 @@ public struct Period: Hashable, Sendable {
         self.ends = ends
     }
 
-    /// When the next period begins: normally at `ends`. After the operator has changed the periods, `current` may
-    /// overlap this one. If `current` ends later than this period, the next period begins at the end of `current`. If
-    /// `current` ends earlier, the result is nil: the start of the next period is known only once the calendar has
-    /// reached the period in which this one ends.
+    /// When the next period begins: normally at `ends`. If the operator has changed the periods, the calendar's period
+    /// can overlap this one. The next period then begins when the calendar's period ends. Nil if the calendar's period
+    /// ends before this one: the answer is known only when the calendar reaches a later period.
     /// - Parameter current: the calendar's current period.
     public func end(beside current: Period) -> WallTime? {
         if current.starts >= ends { return current.starts }

@@ -2,10 +2,10 @@ public import Primitives
 
 /// Limits what the node spends on answers to *strangers*: nodes that are not members, and whose requests it refuses.
 /// Anybody can send such requests. So all these answers together get only a small part of the class `answers`, and
-/// nothing of the traffic between members. With each period, and with each day that has a limit, a new part begins.
+/// nothing of the class `overlay`. The part is renewed each period, and each day that has a limit.
 ///
-/// The part is 1/`divisor` of what the class had left when the node started. So strangers cannot use up the class, however
-/// often the node is started again.
+/// The part is 1/`divisor` of what the class had left when the node started. So strangers cannot use up the class,
+/// however often the node restarts.
 struct StrangerBudget: Sendable {
     static let divisor: Int64 = 8
 
@@ -33,8 +33,8 @@ struct StrangerBudget: Sendable {
         spentBeforeRun = (spent.answers, (limits.usedToday(of: spent) ?? spent).answers)
     }
 
-    /// Uses this many bytes for one answer. Returns false if they do not fit. Then strangers get no other answer either,
-    /// not even a shorter one, until there is a new part.
+    /// Uses this many bytes for one answer. Returns false if they do not fit. Then strangers get no other answer
+    /// either, not even a shorter one, until their part is renewed.
     mutating func use(_ size: ByteCount, within limits: AllowanceLimits) -> Bool {
         let left = min(ofPeriod(limits).left, ofDay(limits)?.left ?? .max)
         used += min(size, left)
@@ -70,6 +70,6 @@ struct StrangerBudget: Sendable {
 public struct StrangerShortage: Hashable, Sendable {
     /// The size of the part.
     public let part: ByteCount
-    /// Whether the next part begins with the next day; otherwise it begins with the next period.
+    /// True if the part is renewed with the next day, false if with the next period.
     public let endsWithDay: Bool
 }

@@ -9,7 +9,7 @@ public enum TrafficClass: UInt8, CaseIterable, Sendable, Hashable {
     case replication
     /// Datagrams and HTTP requests between nodes.
     case overlay
-    /// Redirects, errors and other small answers to clients, and refusals of nodes that are not members.
+    /// Redirects, errors and other small answers to clients, and refusals sent to nodes that are not members.
     case answers
 }
 

@@ -5,8 +5,7 @@ internal import Glibc
 /// The files of a host are named after it: `potluck.example.org.pem` contains the certificate chain,
 /// `potluck.example.org.key` the private key, and `potluck.example.org.failures` the failures of earlier requests.
 ///
-/// Only the owner can read it. Files appear only when they are complete. Two processes must not use it at the same
-/// time.
+/// Only the owner can read the folder, and only one process may use it at a time. Files appear only when complete.
 public struct CertificateFolder: Sendable {
     private let path: String
     private let report: @Sendable (CertificateError) -> Void

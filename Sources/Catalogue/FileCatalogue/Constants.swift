@@ -20,11 +20,10 @@ extension FileCatalogue {
         /// not find the file, up to `longestNegativeLifetime`.
         public static let negativeLifetime = Duration.seconds(5)
         public static let longestNegativeLifetime = Duration.seconds(300)
-        /// Limits look-ups that find nothing: `burst` of them at once, then one more in each interval. Beyond that,
-        /// clients that ask for files unknown here are told to come back later. Look-ups that find something do not
-        /// count. A look-up that asks three trackers sends about 3.5 kB. When less than half of the burst is left, a
-        /// look-up asks only one tracker and sends 1.2 kB. So a lasting flood of look-ups costs 10 MB a day, after a
-        /// burst of 0.6 MB.
+        /// Limits look-ups that find nothing to a burst, and then to one in each interval. Beyond that, clients that
+        /// ask for files unknown here are told to come back later. Look-ups that find something do not count. A look-up
+        /// that asks three trackers sends about 3.5 kB. When less than half of the burst is left, a look-up asks only
+        /// one tracker and sends 1.2 kB. So a lasting flood of look-ups costs 10 MB a day, after a burst of 0.6 MB.
         public static let failedLookUpBudget = TokenRate(burst: 256, every: .seconds(10))
         /// How long clients are told to wait if too many look-ups are under way. Most look-ups end within a round trip.
         public static let lookUpPause = Duration.seconds(2)
@@ -41,8 +40,8 @@ extension FileCatalogue {
 
         /// How many look-ups in a row may end in doubt before clients are told that a file is gone. A look-up ends in
         /// doubt if one tracker remembers that the file was withdrawn and another tracker does not answer. The silent
-        /// tracker may know a publisher that still offers the file. If it is only restarting, it answers one of these
-        /// look-ups. The number is a guess.
+        /// tracker may know a publisher that still offers the file. If that tracker is only restarting, it answers one
+        /// of these look-ups. The number is a guess.
         public static let inconclusiveLookUpLimit = 3
         /// The shortest pause between two messages that tell a file's holders of changes to a posting.
         public static let relayPause = Duration.seconds(10)
@@ -76,21 +75,21 @@ extension FileCatalogue {
         /// member may have accepted the offer, although its answer did not arrive. The announcement may have to be sent
         /// three times, each after a time-out and a pause.
         public static let lostAnswerPatience = Duration.seconds(10)
-        /// An incomplete copy counts as stuck, and may be replaced by another one, after this time plus one second for
-        /// each `slowestFill` bytes of the file.
+        /// An incomplete copy counts as stuck, and can be replaced, after `fillPatience + length / slowestFill`
+        /// seconds.
         public static let fillPatience = Duration.seconds(600)
         public static let slowestFill = ByteCount.kibibytes(64)
         /// The pause before a file is offered again to a member that declined it.
         public static let declinedRest = Duration.seconds(600)
         /// The pause before a file is offered again to a member that did not answer.
         public static let unansweredRest = Duration.seconds(60)
-        /// A member may decline a file because the publisher has used up its share of the member's disk. For this time,
-        /// the member is then offered only shorter files of that publisher. If the disks of a thousand members are
-        /// full, asking all of them once costs 1.2 MB. This pause limits the cost to 5 MB a day, however many files
-        /// need copies.
+        /// If a member declines a file because the publisher has used up its share of the member's disk, the member is
+        /// offered only shorter files of that publisher for this time. If the disks of a thousand members are full,
+        /// asking all of them once costs 1.2 MB. This pause limits the cost to 5 MB a day, however many files need
+        /// copies.
         public static let shareDeclineRest = Duration.seconds(6 * 3600)
         /// The shortest pause after an offer that could not be sent, for example because the member has not proven its
-        /// URL, or because this node has no allowance for requests. This may change at any moment, so the pause is
+        /// URL, or because this node has no allowance for requests. Either cause can end at any moment, so the pause is
         /// short. If no offer can be sent for some time, the pause grows to half of that time, but at most to
         /// `declinedRest`.
         public static let untriedRest = Duration.seconds(5)
@@ -113,8 +112,7 @@ extension FileCatalogue {
         public static let retirement = Duration.seconds(10)
         /// Copies farther apart than this are in different regions: about the width of a continent.
         public static let regionKilometres = 4000
-        /// How long holders of a withdrawn file may take to announce that they gave it up, before they are told of the
-        /// withdrawal again.
+        /// The pause before a withdrawal is sent again to holders that have not announced giving the file up.
         public static let recallPause = Duration.seconds(60)
         /// If postings of a file state different lengths, a tracker asks a holder for the piece hashes, which prove the
         /// true length. This is the pause before it asks the next holder.
@@ -142,10 +140,9 @@ extension FileCatalogue {
         /// A copy that is made only to shorten the round trips must reduce the mean round trip of all readers by at
         /// least this many milliseconds.
         public static let leastSaving = 3.0
-        /// Members that could take a copy are ranked by: milliseconds saved × (remaining allowance to the power of this
-        /// number).
+        /// Members that could take a copy are ranked by about `millisecondsSaved * pow(allowanceLeft, spareExponent)`.
         public static let spareExponent = 0.5
-        /// A copy is idle if readers lately took less than this part of the file's length from it.
+        /// A copy is idle if the bytes that readers lately took from it are less than this part of its length.
         public static let idlePart = 0.25
 
         // Expiry, restarts and leaving.

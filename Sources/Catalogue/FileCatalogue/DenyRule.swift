@@ -11,8 +11,8 @@ public enum DenyRule: Hashable, Sendable {
 public enum DenialReason: Hashable, Sendable {
     /// The operator does not want to hold or serve it.
     case unwanted
-    /// The operator may not serve it, for example by order of a court. Clients are told that the reason is a legal one,
-    /// and a denied file is not even served if it was posted here.
+    /// The operator is forbidden to serve it, for example by a court. Clients are told that the reason is a legal one.
+    /// A denied file is not served, even if it was posted here.
     case legal
 }
 

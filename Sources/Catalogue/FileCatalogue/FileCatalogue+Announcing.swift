@@ -125,8 +125,8 @@ extension FileCatalogue {
             if other == holder || holder == own && change == .renewed {
                 send(file, to: other, everything: true)
             } else if change == .changed {
-                // Sends only this change. If there are very many holders, sending each everything known of the file
-                // would cost too much.
+                // Sends only this change. If there are very many holders, sending everything to all of them would cost
+                // too much.
                 send(file, to: other, .holders([holder]))
             }
         }
@@ -182,8 +182,7 @@ extension FileCatalogue {
         var postings: [Posting] = []
         var withdrawn: [Withdrawal] = []
         var sent: [Outbox.Item] = []
-        // An older node refuses a whole request if it contains a private file. So private files have requests of their
-        // own.
+        // Older versions refuse any request that contains a private file, so such files are sent separately.
         while sent.count < limits.announced, let (file, part) = outbox.next(isPrivate: sent.first?.file.isPrivate) {
             let entry = files[file]
             let heard: [FileEntry.ReceivedAnnouncement]
@@ -220,7 +219,7 @@ extension FileCatalogue {
         if sent.contains(where: { isUnsaved($0.file) }) { awaitDisk() }
     }
 
-    /// Whether this node's own posting or withdrawal of the file may not be on disk yet.
+    /// Whether this node's own posting or withdrawal of the file might not be on disk yet.
     func isUnsaved(_ file: FileID) -> Bool { files[file]?.isUnsaved ?? false || withdrawals.unsaved[file] != nil }
 
     /// Delays the latest action until all records are durable, because the action tells other nodes something that is

@@ -6,7 +6,7 @@ extension FileCatalogue {
     mutating func ban(_ nodes: [NodeID]) {
         let changed = rules.banned.symmetricDifference(nodes)
         rules.banned = Set(nodes)
-        // The start checks all files.
+        // `start` reviews all files anyway.
         guard !changed.isEmpty, clock.isRunning else { return }
         for file in files.ids {
             let postings = files[file]?.postings ?? []
@@ -24,7 +24,7 @@ extension FileCatalogue {
         for file in files.ids where files[file]?.holding != nil { announce(file) }
     }
 
-    /// Whether the file has no posting in force, and at least one of a banned publisher.
+    /// Whether the file has a posting by a banned publisher, and no posting in force.
     func isBanned(_ entry: FileEntry) -> Bool {
         entry.postings.contains { rules.banned.contains($0.value.publisher) } && inForce(entry).isEmpty
     }

@@ -102,11 +102,11 @@ extension FileCatalogue {
         case unroute(FileID)
         /// The result of `wanted`.
         case resolved(FileID, LookUpOutcome)
-        /// For the operator: a member was caught misbehaving. `times` is how often the member was caught at this kind
-        /// of misbehaviour so far.
+        /// For the operator: a member was caught misbehaving. Includes how often the member was caught at this kind so
+        /// far.
         case caught(NodeID, Misbehaviour, FileID, times: Int)
-        /// For the operator: a file was declined because its publisher's files, with this total size, have used up
-        /// their share of the disk. Reported once, and again only after a file of this publisher was accepted.
+        /// For the operator: a file was declined because its publisher has used up its share of the disk. Includes the
+        /// size of that publisher's files. Reported once, and again only after a file of this publisher was accepted.
         case shareTaken(NodeID, ByteCount)
         /// This node can leave the network. Either other members hold its files and know that this node no longer does,
         /// or the deadline has passed.

@@ -15,8 +15,7 @@ extension FileCatalogue {
         return true
     }
 
-    /// Removes the postings that state another SHA-256 than the computed one, and notes their publishers' false
-    /// statements.
+    /// Removes the postings whose SHA-256 differs from the computed one, and blames their publishers.
     mutating func refuseFalseDigests(about file: FileID, sha256: Bytes32) {
         for posting in files[file]?.postings ?? [] {
             guard posting.value.publisher != own, posting.value.sha256 != sha256 else { continue }
@@ -31,8 +30,8 @@ extension FileCatalogue {
         note(.falseDigest, by: posting.publisher, of: posting.file)
     }
 
-    /// Stores the length that the piece hashes prove, removes the postings that state another one, and notes their
-    /// publishers' false statements. For a private file, the hashes also prove which key opens it.
+    /// Stores the length that the piece hashes prove, removes the postings that state a different length, and blames
+    /// their publishers. For a private file, the hashes also prove which key opens it.
     mutating func prove(_ manifest: Manifest) {
         let (file, length) = (manifest.file, manifest.geometry.length)
         files[file]?.provenLength = length

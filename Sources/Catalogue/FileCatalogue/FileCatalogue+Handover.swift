@@ -77,8 +77,8 @@ extension FileCatalogue {
     }
 
     /// Lists the files of which no other member has a complete copy. Copies that other members took over are already
-    /// deleted. Files posted here stay on this node's disk. They may have no other holder, because a posting may allow
-    /// none or ask for no copies.
+    /// deleted. Files posted here stay on this node's disk. They can lack other holders, because a posting can permit
+    /// no holders or ask for no copies.
     private mutating func settleAlone() {
         let alone = files.ids.filter { file in
             guard let entry = files[file], entry.holding != nil else { return false }

@@ -22,7 +22,7 @@ extension FileCatalogue {
             for file in files.ids where files[file]?.trackers.contains(facts.id) == true {
                 send(file, to: facts.id, everything: false)
             }
-            // If it was too old for private files before, it may have been updated, and may now track some.
+            // The member might have been updated to a version that can track private files.
             for file in files.ids where file.isPrivate { tellTrackers(of: file, onlyNew: true) }
         }
     }
@@ -79,8 +79,7 @@ extension FileCatalogue {
             // delay.
             if entry.placement != nil { reconsider(file, id, isAlive: isAlive) }
             if !isAlive, entry.freshUntil != nil { holderLost(file, id) }
-            // If this holder came back before the trackers were asked for other holders, it can serve the file as
-            // before, and they need not be asked.
+            // This holder is back and can serve the file as before, so the trackers need not be asked for others.
             if isAlive, entry.freshUntil != nil, entry.heard(from: id)?.isWhole ?? false, isServed(entry) {
                 stopAwaitingTrackers(of: file)
             }
@@ -111,8 +110,8 @@ extension FileCatalogue {
         markRouteChanged(file)
     }
 
-    /// Checks the copies of a tracked file again if this member's appearance or disappearance may change their number,
-    /// or which tracker places them.
+    /// Rechecks a tracked file when a member appears or disappears, if that can change the number of copies or the
+    /// tracker that places them.
     private mutating func reconsider(_ file: FileID, _ id: NodeID, isAlive: Bool) {
         guard var placement = files[file]?.placement, let entry = files[file] else { return }
         let isHolder = entry.heard(from: id).map { $0.state != .gone } ?? false

@@ -36,7 +36,7 @@ extension FileCatalogue {
         files[file].flatMap { $0.revalidation == nil ? $0.holding : nil }
     }
 
-    /// The manifest of a file that this node can serve, with a posting that the asker may know.
+    /// The manifest of a file that this node can serve, with a posting that the asker is allowed to see.
     private func manifest(of file: FileID, for asker: NodeID) -> Manifest? {
         guard let manifest = servable(file)?.manifest.value else { return nil }
         if manifest.posting.isVisible(to: asker) { return manifest }
@@ -58,8 +58,8 @@ extension FileCatalogue {
         // this node would give up a file although only one of two publishers withdrew it, or although its publisher has
         // posted it again. The withdrawn postings come last, so that the withdrawals already apply to them.
         func isVoided(_ posting: Posting) -> Bool { withdrawals.contains { $0.voids(posting) } }
-        // The sender may know that the usual trackers are too old for private files. When they refuse this file, this
-        // node knows that too, and tracks the file in their place.
+        // The sender might have chosen this node because the usual trackers run versions without private files. This
+        // node passes the file on to them, and tracks it in their place if they refuse it.
         let newPrivate = Set(
             postings.map(\.file).filter { file in
                 file.isPrivate && files[file]?.holding == nil && files[file]?.placement == nil
@@ -113,8 +113,8 @@ extension FileCatalogue {
         } ?? false
     }
 
-    /// Whether the posting was not stored because the file has too many postings, but can be stored now. This is so if
-    /// its publisher is now known to hold the file.
+    /// Whether a posting that found no room among the file's postings can be stored now, because its publisher is now
+    /// known to hold the file.
     private func isCrowdedOut(_ posting: Posting) -> Bool {
         guard let entry = files[posting.file], entry.postings.count >= limits.postings, isInForce(posting) else {
             return false
@@ -156,7 +156,7 @@ extension FileCatalogue {
         return isTaken
     }
 
-    /// Tells the file's trackers what another node has told this node, which is not one of them.
+    /// Forwards news of a file to its trackers. Used if this node received the news but is not a tracker.
     private mutating func passOn(_ file: FileID, from asker: NodeID) {
         for tracker in trackers(of: file) where tracker != asker && tracker != own {
             send(file, to: tracker, everything: true)
@@ -178,7 +178,7 @@ extension FileCatalogue {
             let known = files[announcement.file]?.heard(from: announcement.holder)?.announcement.value
             guard let known, known.version > announcement.version else { continue }
             if announcement.holder == asker {
-                // The sender's clock was ahead once, so an earlier announcement has a higher version. When the sender
+                // The sender's clock used to be ahead, so an earlier announcement has a higher version. When the sender
                 // receives that announcement, it will use an even higher version.
                 send(announcement.file, to: asker, everything: true)
             } else if announcement.holder == own, known.state != announcement.state {

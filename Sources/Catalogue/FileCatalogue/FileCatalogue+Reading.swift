@@ -86,8 +86,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Whether any file that was posted here in this range of time asks for copies, but no other member has announced a
-    /// copy yet.
+    /// Whether any file posted here in this range of time asks for copies and has no other known holder yet.
     public func isWaitingForCopies(postedIn time: Range<WallTime>) -> Bool {
         files.ids.contains { file in
             guard let entry = files[file], let holding = entry.holding, holding.isOwn else { return false }

@@ -13,7 +13,7 @@ extension FileCatalogue {
             note(.falseLength, by: posting.value.publisher, of: file)
             return true
         }
-        // This node has the pieces, which prove the key.
+        // The piece hashes held here prove which key is right.
         if let holding = entry.holding, holding.manifest.value.posting.keyHash != posting.value.keyHash { return true }
         if let known = entry.holding?.sha256, known != posting.value.sha256, posting.value.publisher != own {
             refuse(posting.value)

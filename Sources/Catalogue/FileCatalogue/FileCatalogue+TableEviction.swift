@@ -10,8 +10,8 @@ internal import Primitives
 /// displaced.
 extension FileCatalogue {
     /// Makes room for one more file of this publisher. Returns false if no file can be displaced. A file can be
-    /// displaced only if it is neither held nor fetched here, and if its publisher has more files than the new file's
-    /// publisher will have with the new file.
+    /// displaced only if it is neither held nor fetched here, and if its publisher has more files than this publisher,
+    /// counting the new one.
     mutating func makeTableRoom(for file: FileID, by publisher: NodeID?) -> Bool {
         if files[file] != nil || files.count < limits.files { return true }
         if forgetStalest() { return true }
@@ -28,7 +28,7 @@ extension FileCatalogue {
                 counted.displaceable.removeLast()
                 continue
             }
-            // The publisher that loses a file must have more files than the other one will have. Otherwise the two
+            // The publisher that loses a file must have more files than the gaining one will have. Otherwise the two
             // would displace each other's files in turn.
             guard counted.standing(of: entry) > wanted else { return false }
             counted.displaceable.removeLast()

@@ -6,7 +6,7 @@ public import Primitives
 ///
 /// A pure state machine: `handle` takes events and returns actions. The runtime delivers `.wake` at `nextDeadline`.
 ///
-/// Each part of the work has a type that keeps its state: `TrackerLookUps`, `ReplicaDownloads`, `PlacementState` for each
+/// Each part of the work keeps its state in a type: `TrackerLookUps`, `ReplicaDownloads`, `PlacementState` for each
 /// tracked file, `WithdrawalTable`, and others. The extensions connect these parts.
 public struct FileCatalogue: Sendable {
     public let own: NodeID
@@ -47,7 +47,7 @@ public struct FileCatalogue: Sendable {
     }
 
     /// Creates the catalogue of a node that has not started yet. The arguments from `holdings` to `misbehaviour` were
-    /// read from the disk. `owed` are withdrawals that this node has yet to sign.
+    /// read from the disk. `owed` lists the withdrawals that this node has yet to sign.
     public init(
         own: NodeID, holdings: [Holding], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],

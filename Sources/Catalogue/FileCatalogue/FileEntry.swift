@@ -26,8 +26,8 @@ struct FileEntry: Sendable {
     var heard: [ReceivedAnnouncement] = []
     /// This node's copy on disk.
     var holding: Holding?
-    /// Whether the latest posting by this node may not be on disk yet. Other nodes are told of the posting only when it
-    /// is on disk.
+    /// Whether the latest posting by this node might not be on disk yet. Other nodes are told of the posting only when
+    /// it is on disk.
     var isUnsaved = false
     /// Set while this node, after a restart, asks the trackers whether the file is still offered. Meanwhile, this node
     /// does not serve the file.

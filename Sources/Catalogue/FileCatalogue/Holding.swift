@@ -56,7 +56,7 @@ public enum PieceFetchOutcome: Equatable, Sendable {
     case unwritable
 }
 
-/// The data about an offered file from which routing chooses the node that serves a client.
+/// The facts about an offered file that routing needs to choose a node for a client.
 public struct FileRoute: Equatable, Sendable {
     public struct Holder: Equatable, Sendable {
         public let id: NodeID

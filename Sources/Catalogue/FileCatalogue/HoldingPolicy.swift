@@ -59,7 +59,7 @@ struct PolicyAndDenials: Sendable {
     /// Whether the file is denied for legal reasons. Then this node sends it to nobody, even if it was posted here.
     func isBlocked(_ file: FileID) -> Bool { denials[.file(file)] == .legal }
 
-    /// Why a file is denied that has only these postings. One legal reason is enough.
+    /// The reason for denying a file with these postings: legal if any of the denials is.
     func reason(against postings: [Verified<Posting>]) -> DenialReason {
         let isLegal = postings.contains { posting in
             isBlocked(posting.value.file) || denials[.publisher(posting.value.publisher)] == .legal

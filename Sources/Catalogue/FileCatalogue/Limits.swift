@@ -35,9 +35,8 @@ extension FileCatalogue {
         /// Remembered withdrawals of one publisher other than this node. Beyond: its oldest is forgotten.
         public var withdrawalsPerPublisher = 1000
         /// Remembered withdrawals of one file. Beyond: a new withdrawal is ignored, unless it is this node's own or
-        /// withdraws a posting that is known here. In these two cases, it displaces a withdrawal that never withdrew a
-        /// posting known here. If there is none, it displaces the withdrawal that is needed for the shortest time. This
-        /// node's own withdrawal is never displaced.
+        /// voids a posting known here. Such a withdrawal displaces one that voided no posting known here, or else the
+        /// one that is needed for the shortest time. This node's own withdrawal is never displaced.
         public var withdrawalsPerFile = 16
         /// Denied files and publishers. Beyond: a new denial is ignored.
         public var denials = 10_000
@@ -54,13 +53,13 @@ extension FileCatalogue {
         public var refused = 1024
         /// Remembered postings for which no holder sent a valid manifest. Beyond: the oldest is forgotten.
         public var missingManifests = 1024
-        /// Remembered members that were caught misbehaving. Beyond: the one caught longest ago is forgotten, if possible
-        /// one that sent no wrong piece.
+        /// Remembered misbehaving members. Beyond: the one caught longest ago is forgotten, if possible one that sent
+        /// no wrong piece.
         public var caught = 256
         /// How often a member must be caught misbehaving before its copies no longer count. Being caught less often
         /// proves nothing, because a disk may corrupt data now and then.
         public var misdeeds = 3
-        /// How often a damaged file is fetched again before the copy is given up.
+        /// A copy is given up when the whole file has been found damaged this many times.
         public var damages = 3
         /// How often single pieces of a file are fetched again before the copy is given up. A file that was posted here
         /// is never given up, but further damaged pieces are fetched again only after `longestSearch`.

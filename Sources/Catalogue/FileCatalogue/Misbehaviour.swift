@@ -31,8 +31,8 @@ public struct MisbehaviourCounts: Equatable, Sendable {
     /// The sum over all kinds.
     public var total: Int { Misbehaviour.allCases.reduce(0) { $0 &+ self[$1] } }
 
-    /// Until when the member gets no readers: a week for each wrong piece, because a failing disk or line can be the
-    /// cause too, and at most a year. Nil if it sent no wrong piece.
+    /// Until when the member gets no readers: a week for each wrong piece, at most a year. The exclusion ends because
+    /// the cause can be a failing disk or line. Nil if it sent no wrong piece.
     public var excludedUntil: WallTime? {
         wrongPieces > 0 ? last + .seconds(7 * 86_400) * min(wrongPieces, 52) : nil
     }

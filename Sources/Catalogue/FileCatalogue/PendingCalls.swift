@@ -17,7 +17,7 @@ struct PendingCalls: Sendable {
             /// To find out whether the member answers at all.
             case presence
 
-            /// The private files that the question tells the member of.
+            /// The private files that the question reveals to the member.
             var privateFiles: [FileID] {
                 switch self {
                 case .announce(let items): items.map(\.file).filter(\.isPrivate)

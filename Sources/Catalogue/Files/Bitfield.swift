@@ -9,7 +9,7 @@ public struct Bitfield: Hashable, Sendable {
     /// One bit for each piece, 64 in a word, the first in the lowest bit. Bits beyond `count` are zero.
     private var words: [UInt64]
 
-    /// Creates a bitfield in which all pieces are present if `full`, otherwise missing.
+    /// Creates a bitfield in which all pieces are present, or all are missing.
     public init(count: Int, full: Bool = false) {
         precondition((0...PieceGeometry.pieceLimit).contains(count), "a file has no more pieces than its limit")
         self.count = count

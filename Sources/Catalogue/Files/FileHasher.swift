@@ -35,8 +35,8 @@ extension FileID {
 /// Hashes a file of unknown length while it is read. Its memory grows by at most 32 bytes for each piece.
 ///
 /// The piece size depends on the file's length, which is only known at the end. So the hasher begins with the smallest
-/// piece size, and merges pairs of piece hashes whenever the bytes so far require larger pieces. They never require
-/// smaller ones, because the piece size does not shrink as the length grows.
+/// piece size, and merges pairs of piece hashes whenever the bytes so far require larger pieces. Pieces are never
+/// split, because the piece size does not shrink as the length grows.
 public struct FileHasher: Sendable {
     private var blocks = BlockHasher()
     private var row = PieceRow()

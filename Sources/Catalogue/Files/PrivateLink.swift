@@ -5,7 +5,7 @@ public import Primitives
 ///
 /// The link has the hash of the content, like other links, and a key. The nodes know the file by another ID, which they
 /// compute from both. So a link with a wrong key, or without one, leads to an ID that no file has, and every node
-/// answers as for any file that does not exist. Whoever has the same content can compute its hash, but not the ID.
+/// answers as for any file that does not exist. Having the same content reveals its hash, but not the ID.
 public struct PrivateLink: Hashable, Sendable {
     /// The ID that the file would have if it were not private.
     public let content: FileID

@@ -31,7 +31,7 @@ public enum CatalogueAnswer: Hashable, Sendable {
         case notPermitted = 3
         case noDisk = 4
         case noAllowance = 5
-        /// The node already fetches or tracks as many files as it may, or does not know the answer yet.
+        /// The node has reached its limit of fetched or tracked files, or does not know the answer yet.
         case busy = 6
         /// The offer names no holders, or does not list this node among the members that should fetch the file.
         case malformed = 7

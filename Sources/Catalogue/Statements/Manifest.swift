@@ -26,9 +26,8 @@ public struct Manifest: Hashable, Sendable {
 }
 
 extension Manifest {
-    /// The manifest as downloaders get it: it has the ID in their link, and does not tell which nodes may hold the file.
-    /// The publisher's signature covers more than that, so it is left out too. The piece hashes prove the file without
-    /// it.
+    /// The manifest as downloaders get it: it has the ID from their link, and hides the permitted holders. The
+    /// publisher's signature no longer matches, so it is left out too. The piece hashes alone prove the file.
     public var forDownloaders: Manifest {
         guard posting.audience != .network || posting.keyHash != nil else { return self }
         let hidden = Posting(

@@ -45,8 +45,8 @@ public struct Posting: Statement {
     public var signature: Signature
 
     /// Creates an unsigned draft if no signature is given. Returns `nil` if a text, a list or the length exceeds its
-    /// limit, if the name or the media type is invalid, or if the hash of the key is missing for a private file, or
-    /// given for another one.
+    /// limit, or if the name or the media type is invalid. A private file must have a key hash, and other files must
+    /// not.
     public init?(
         file: FileID, publisher: NodeID, length: ByteCount, name: String, mediaType: String, sha256: Bytes32,
         audience: PermittedHolders, keyHash: Bytes32? = nil, replicas: UInt8, postedAt: WallTime, expires: WallTime?,

@@ -21,16 +21,16 @@ extension SwarmDownload {
         static let shortestPoll = Duration.milliseconds(100)
         static let longestPoll = Duration.seconds(1)
         /// If a peer has had nothing new for longer than `patience`, the pause between two requests to it may grow
-        /// beyond `longestPoll`. The pause can then reach (time without new pieces - `patience`) * number of peers /
-        /// `idlePolls`. It never exceeds `longestIdlePoll`. The pauses are long, because a request with its answer
-        /// costs more than a kilobyte.
+        /// beyond `longestPoll`. Its limit is then
+        /// `min((idleTime - patience) * peerCount / idlePolls, longestIdlePoll)`. The pauses are long, because a
+        /// request with its answer costs more than a kilobyte.
         static let idlePolls = 24
         static let longestIdlePoll = Duration.seconds(1800)
         /// How long a peer may take to send its first bitfield before the others take over its runs.
         static let joinPatience = Duration.seconds(3)
-        /// How long a peer may go without new pieces before the others take over its runs. The time is at least
-        /// `patienceFactor` times as long as this node itself had to wait between two pieces, up to `longestPatience`.
-        /// So peers that wait for a slow publisher do not count as dead.
+        /// How long a peer may go without new pieces before the others take over its runs. The time grows to
+        /// `min(patienceFactor * longestWait, longestPatience)`, where `longestWait` is this node's own longest gap
+        /// between two pieces. So peers that wait for a slow publisher do not count as dead.
         static let patience = Duration.seconds(5)
         static let patienceFactor: Int64 = 3
         static let longestPatience = Duration.seconds(120)

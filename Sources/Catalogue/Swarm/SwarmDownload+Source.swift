@@ -15,7 +15,7 @@ extension SwarmDownload.Source {
         }
     }
 
-    /// Whether this peer may still get more pieces.
+    /// Whether this peer is still expected to get more pieces.
     var isFilling: Bool {
         switch role {
         case .whole: false

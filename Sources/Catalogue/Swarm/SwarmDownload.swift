@@ -137,7 +137,7 @@ public struct SwarmDownload: Sendable {
         sources[index].role = .peer(pieces)
     }
 
-    /// Notes that a peer does not know the file. It may not have been offered the file yet.
+    /// Notes that a peer does not know the file. Perhaps the offer has not reached it yet.
     mutating func missed(_ peer: NodeID, at now: Instant) {
         guard let index = index(of: peer) else { return }
         sources[index].isAsked = false
@@ -194,7 +194,7 @@ public struct SwarmDownload: Sendable {
         lastStored = now
     }
 
-    /// Notes the result of a check of pieces on disk: they are intact if `isSound`, otherwise damaged.
+    /// Notes whether a check found these pieces on disk intact or damaged.
     mutating func correct(_ pieces: Range<Int>, isSound: Bool) {
         for piece in pieces where have[piece] != isSound {
             have[piece] = isSound

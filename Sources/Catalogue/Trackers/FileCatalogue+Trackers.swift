@@ -3,8 +3,8 @@ public import Primitives
 /// Which members track a file, and which may learn that it exists.
 ///
 /// The trackers of a file that is posted for a list of members are members on that list, so no other member learns of
-/// the file. Older nodes still choose the trackers among all members, and tell those of the file. A tracker that is not
-/// on the list passes the posting on to the right ones, and forgets it soon.
+/// the file. Older versions still choose the trackers among all members. If such a tracker is not on the list, it
+/// passes the posting on to the right trackers, and soon forgets it.
 extension FileCatalogue {
     /// The members that may learn that the file exists, as far as this node knows.
     func audience(of file: FileID) -> PermittedHolders {
@@ -24,13 +24,12 @@ extension FileCatalogue {
         members.isFirstTracker(of: file, among: audience(of: file), besides: other)
     }
 
-    /// Whether the member is a tracker of the file, or may be one according to a node whose list of members differs
-    /// slightly.
+    /// Whether the member is a tracker of the file, or could be one with a slightly different list of members.
     func isNearTracker(_ id: NodeID, of file: FileID) -> Bool {
         members.isNearTracker(id, of: file, among: audience(of: file))
     }
 
-    /// Whether the member may make other members hold the file of this posting. Older nodes choose trackers among all
+    /// Whether the member is entitled to offer this posting's file to others. Older nodes choose trackers among all
     /// members, even if the posting is for a list.
     func mayOffer(_ posting: Posting, _ tracker: NodeID) -> Bool {
         tracker == own || members.isNearTracker(tracker, of: posting.file, among: PermittedHolders(knowing: [posting]))
@@ -76,7 +75,7 @@ extension Posting {
 }
 
 extension PermittedHolders {
-    /// The members that may know a file with these postings: everyone if one posting is for the whole network,
+    /// The members allowed to know a file with these postings: everyone if one posting is for the whole network,
     /// otherwise the publishers and the members on their lists.
     init(knowing postings: some Sequence<Posting>) {
         var known = PermittedHolders.named([])

@@ -79,7 +79,7 @@ struct KnownMembers: Sendable {
             return nil
         }
         let before = self[index]
-        // The member may have been updated.
+        // The member restarted, perhaps with a newer version.
         if facts.since > before.since { olderMembers.remove(facts.id) }
         flags[index] = MemberFlags(facts)
         places[index] = facts.place ?? Self.unknownPlace
@@ -145,8 +145,8 @@ struct KnownMembers: Sendable {
         return index
     }
 
-    /// The node that stands for all publishers that share a quota on this node with this one: the first node of their
-    /// branch. Nil for all publishers whose inviters are unknown.
+    /// Identifies the group of publishers that share this publisher's quota here: the first node of their branch. Nil
+    /// for all publishers whose inviters are unknown.
     func quotaGroup(of publisher: NodeID) -> NodeID? {
         guard let tree = invitations else { return publisher }
         return tree.lists(publisher) || index(of: publisher) != nil ? tree.branch(of: publisher, seenFrom: own) : nil
@@ -159,8 +159,8 @@ struct KnownMembers: Sendable {
         ids.indices.lazy.filter { flags[$0].contains(.isAlive) || ids[$0] == own }.map { ids[$0] }
     }
 
-    /// The three members that rank highest. If they are all of one branch, one member may run all three, so the
-    /// highest member of another branch is added. It replaces none of them, because older nodes know no branches.
+    /// The three members that rank highest. If they are all of one branch, one operator might run all three, so the
+    /// highest member of another branch is added. It replaces none of them, because older versions ignore branches.
     /// - Parameter audience: the members that may know of the file. Only they can be its trackers.
     func trackers(of file: FileID, among audience: PermittedHolders = .network) -> [NodeID] {
         var trackers = first(Rendezvous.trackerCount, for: file, among: audience)
@@ -209,8 +209,7 @@ struct KnownMembers: Sendable {
         return nodes.contains(own) && !nodes.contains { index(of: $0).map(ranksHigher) ?? false }
     }
 
-    /// Whether the member is a tracker of the file, or may be one according to a node whose list of members differs
-    /// slightly.
+    /// Whether the member is a tracker of the file, or could be one with a slightly different list of members.
     func isNearTracker(_ id: NodeID, of file: FileID, among audience: PermittedHolders = .network) -> Bool {
         first(Rendezvous.nearTrackerCount, for: file, among: audience).contains(id)
             || trackers(of: file, among: audience).contains(id)

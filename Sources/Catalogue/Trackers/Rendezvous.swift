@@ -34,7 +34,8 @@ enum Rendezvous {
         static func < (left: Self, right: Self) -> Bool { (left.weight, left.id) < (right.weight, right.id) }
     }
 
-    /// The `count` eligible members that rank highest. `isEligible` is called only for members that rank high enough.
+    /// The eligible members that rank highest, at most `count`. `isEligible` is called only for members that rank high
+    /// enough.
     static func first(
         _ count: Int, of members: some Sequence<NodeID>, for file: FileID,
         where isEligible: (NodeID) -> Bool = { _ in true }

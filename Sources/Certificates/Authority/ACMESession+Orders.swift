@@ -85,7 +85,7 @@ extension ACMESession {
             content.value(request.bytes.base64URL)
         }
         try await post(content.bytes, to: ready.finalize)
-        // The status may still be `ready`: the server that answers may not know yet that another server of the
+        // The status may still be `ready`: the server that answers might not know yet that another server of the
         // authority received the signing request.
         let finished: ACMEOrder = try await read(url) { $0.status == .processing || $0.status == .ready }
         guard finished.status == .valid, let certificate = finished.certificate else { throw finished.failure }

@@ -7,8 +7,7 @@ struct ACMESession {
     private static let nonceLimit = 500
     /// How often a request is repeated because the authority no longer accepts its nonce.
     private static let nonceRetries = 2
-    /// Until the authority has finished, it is asked again and again. These are the first and the longest pause in
-    /// between.
+    /// The first and the longest pause between polls while the authority has not finished.
     private static let pauses = (first: Duration.milliseconds(500), longest: Duration.seconds(8))
 
     let directory: ACMEDirectory

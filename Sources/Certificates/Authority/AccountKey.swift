@@ -66,8 +66,8 @@ public struct AccountKey: Sendable {
         return body.bytes
     }
 
-    /// Writes the public key as a JSON Web Key (RFC 7517). The fingerprint is a hash of this text, so it requires
-    /// exactly these fields, in this order.
+    /// Writes the public key as a JSON Web Key (RFC 7517). The fingerprint is a hash of this text, so the fields and
+    /// their order must not change.
     private func writePublicKey(into json: inout JSONText) {
         let point = key.publicKey.rawRepresentation
         json.object { json in

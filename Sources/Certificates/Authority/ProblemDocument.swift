@@ -12,8 +12,7 @@ struct ProblemDocument: Decodable {
     var status: Int?
     var title: String?
     var detail: String?
-    /// The URL of a page with further information. If the operator has to agree to terms of service, this is possible
-    /// there.
+    /// The URL of a page with further information. The operator can agree to terms of service there.
     var instance: String?
     /// Explanations for single hosts, if there were several in the request.
     var subproblems: [Part]?

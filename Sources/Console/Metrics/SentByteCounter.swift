@@ -4,9 +4,8 @@ import Synchronization
 
 /// Counts the bytes that were sent in each traffic class since the node started.
 ///
-/// The allowance record contains similar sums, but they cannot serve as counters, because they may decrease: they begin
-/// at zero in each period. They also fall slightly if bytes were counted before they were sent, and some of them are
-/// not sent after all.
+/// The allowance record contains similar sums, but they cannot serve as counters, because they can decrease. They begin
+/// at zero in each period, and fall slightly when bytes counted in advance are not sent after all.
 final class SentByteCounter: Sendable {
     private struct State {
         var periodStarts: WallTime?

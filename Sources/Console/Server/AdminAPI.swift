@@ -20,8 +20,8 @@ public enum AdminAPI {
         public static let files = "/v1/files"
         public static let estimate = "/v1/estimate"
         public static let posts = "/v1/posts"
-        /// Posts private files. The path is another one, so that an older daemon refuses such a post. With a parameter, it
-        /// would ignore the parameter and post the file for everybody.
+        /// Posts private files. The path is separate, so that an older daemon refuses such a post. That daemon would
+        /// ignore an unknown parameter and post the file for everybody.
         public static let privatePosts = "/v1/private-posts"
         public static let invites = "/v1/invites"
         public static let revocations = "/v1/revocations"

@@ -20,12 +20,12 @@ public protocol NodeAdministration: Sendable {
     func post(
         _ request: PostRequest, body: any AsyncSequence<[UInt8], any Error> & Sendable
     ) async throws -> Verified<Manifest>
-    /// Makes an invite that can be used `uses` times within its lifetime.
+    /// Makes an invite that can be used this many times within its lifetime.
     func invite(uses: Int, lifetime: Duration) async throws -> String
     /// The invites that this node made and that can still be used, the first to expire first.
     func invites() async throws -> [InviteUsageView]
-    /// Revokes the invites that the words stand for (see `RevocationRequest`). Revokes none of them if a word does not
-    /// stand for exactly one. Returns the invites as they were before.
+    /// Revokes the invites that the words identify (see `RevocationRequest`). Revokes nothing unless each word
+    /// identifies exactly one invite. Returns the invites as they were before.
     func revoke(_ words: [String]) async throws -> [InviteUsageView]
     /// Joins the network of a peer, named by address, URL or invite.
     func join(_ peer: String) async throws -> JoinResult
@@ -116,10 +116,9 @@ public struct NodeFacts: Equatable, Sendable {
     /// When the daily limit is next reset; nil if there is no daily limit.
     public var dayEnds: WallTime?
     public var history: NodeHistory
-    /// The reports that other members have sent to this node, by file. Those of each file are in order, the latest
-    /// first.
+    /// The reports that other members have sent to this node, by file, the latest first.
     public var reports: [FileID: [ReceivedReportView]] = [:]
-    /// The links to the private files that were posted here, by the IDs by which the nodes know these files.
+    /// The links to the private files that were posted here, keyed by `PrivateLink.file`.
     public var privateLinks: [FileID: PrivateLink] = [:]
 
     public init(
@@ -174,7 +173,7 @@ public struct PostRequest: Equatable, Sendable {
     /// Whether the name, type and expiry replace those of an earlier post of the same content. If not, `keeping`
     /// combines the two posts, so that existing links stay valid.
     public var isReplacing = false
-    /// Whether only people who have the link can open the file. `isReplacing` then also gives it a new link.
+    /// Whether only people who have the link can open the file. With `isReplacing`, the file also gets a new link.
     public var isPrivate = false
 
     /// The most copies that can be asked for.

@@ -212,7 +212,7 @@ extension FileCatalogue {
 
     // MARK: Ending
 
-    /// Gives up a file of which nothing is on disk yet. This node has announced no copy and may not know the holders.
+    /// Gives up a file of which nothing is on disk yet. This node has announced no copy and might not know the holders.
     /// So it forgets the file at once, and looks it up when the next client requests it.
     mutating func abandon(_ file: FileID) {
         guard downloads[file] != nil else { return }

@@ -178,7 +178,8 @@ struct ManifestSearch: Sendable {
         return underWay > 0
     }
 
-    /// How many questions were asked after each holder was asked once; `nil` in the first round, which has no pauses.
+    /// The number of questions since the first round through the holders; `nil` in the first round, which has no
+    /// pauses.
     var repetitions: Int? { asked < holders.count ? nil : asked - holders.count }
 
     mutating func rest(until moment: Instant) { askAt = moment }

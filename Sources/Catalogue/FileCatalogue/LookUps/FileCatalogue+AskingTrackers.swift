@@ -1,7 +1,7 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// Finds a file that this node does not know by asking the file's trackers, the first one first.
+/// Finds a file that this node does not know by asking the file's trackers in order of rank.
 extension FileCatalogue {
     mutating func wanted(_ file: FileID) {
         guard clock.isRunning else {
@@ -196,7 +196,7 @@ extension FileCatalogue {
 
     /// Whether this node, or a tracker that it asked, remembers a withdrawal of the file. Another publisher may still
     /// offer the file. Nodes keep withdrawals across a restart, but not postings, so a node that remembers the
-    /// withdrawal may not know the other publisher's posting. The file is only gone if no reachable tracker knows a
+    /// withdrawal might not know the other publisher's posting. The file is only gone if no reachable tracker knows a
     /// posting.
     func isWithdrawalKnown(_ file: FileID) -> Bool {
         !withdrawals[file].isEmpty || !(files[file]?.withdrawals.isEmpty ?? true)

@@ -1,7 +1,7 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// A look-up that is under way: this node asks the file's trackers, the first one first.
+/// A look-up that is under way: this node asks the file's trackers in order of rank.
 struct LookUp: Sendable {
     /// Trackers not asked yet, the next one at the end.
     var waiting: [NodeID]
@@ -36,8 +36,7 @@ struct LookUp: Sendable {
     /// know the file.
     private static let quorum = 2
 
-    /// Whether the look-up can end: enough trackers do not know the file that a client wants, and the others are silent
-    /// or late.
+    /// Whether a client's look-up can end: enough trackers do not know the file, and the others are silent or late.
     func isDecided(at now: Instant, isSilent: (NodeID) -> Bool) -> Bool {
         guard isWanted, ignorant.count + (isTracker ? 1 : 0) >= Self.quorum else { return false }
         return waiting.allSatisfy(isSilent) && (underWay == 0 || now >= began + Self.trackerPatience)
@@ -83,7 +82,7 @@ struct TrackerLookUps: Sendable {
 
     // MARK: The budget
 
-    /// Counts a look-up against the limit for look-ups that find nothing, because the file may not exist.
+    /// Counts a look-up against the limit for look-ups that find nothing, since its result is still unknown.
     /// - Returns: `nil` if the look-up may begin, otherwise how long the client should wait.
     mutating func admit(at now: Instant) -> Duration? {
         budget.spend(Constants.failedLookUpBudget, at: now)
@@ -106,7 +105,7 @@ struct TrackerLookUps: Sendable {
     @discardableResult
     mutating func noteFailure(of file: FileID, wasAnswered: Bool = true, doubts: Int = 0, at now: Instant) -> Instant {
         let times = failures.removeValue(forKey: file)?.times ?? 0
-        // If a tracker did not answer, it may do so soon. So the time does not grow.
+        // A silent tracker might answer soon, so the time does not grow.
         let doublings = wasAnswered ? min(times, 20) : 0
         let until = now + min(Constants.negativeLifetime * (1 << doublings), Constants.longestNegativeLifetime)
         failures[file] = Failure(

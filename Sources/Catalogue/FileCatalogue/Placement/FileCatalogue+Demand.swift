@@ -52,7 +52,7 @@ extension FileCatalogue {
             // the copy is made even if many copies were made lately.
             var affordable = downloads * Constants.copyPart + (supply < length ? 1 : 0) - copied
             if areReadersWaiting, supply < length { affordable = max(1, affordable) }
-            // Holders may claim any number of bytes. The value is limited first, because a number too large for an
+            // Holders can claim any number of bytes. The value is limited first, because a number too large for an
             // integer would stop the program.
             count = Int(min(affordable, Double(max(1, whole.count + 1 - coming.count))))
         } else {
@@ -71,7 +71,7 @@ extension FileCatalogue {
         return chosen
     }
 
-    /// Members that may take another copy. Those that would shorten the readers' round trips most come first. A
+    /// Members that can take another copy. Those that would shorten the readers' round trips most come first. A
     /// member's allowance limits how many downloads it can shorten.
     private func candidates(
         for posting: Posting, beside excluded: Set<NodeID>, _ distances: ReaderDistances, leastSaving: Double

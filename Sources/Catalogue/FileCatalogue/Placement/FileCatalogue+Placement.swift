@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Each file has three trackers: members that are chosen by hashing. The first live tracker makes sure that there are
-/// as many copies as the publisher wants.
+/// Each file has three or four trackers: members that are chosen by hashing. The first live tracker makes sure that
+/// there are as many copies as the publisher wants.
 extension FileCatalogue {
     mutating func track(_ file: FileID) {
         guard let entry = files[file], entry.placement == nil, let posting = mainPosting(entry)?.value, let wall else {
@@ -121,10 +121,9 @@ extension FileCatalogue {
         return true
     }
 
-    /// How many copies are missing: the posting wants them, but they neither exist nor are being made. A stuck copy
-    /// counts as missing, so another one is made. But the number of these replacements is limited to the number of
-    /// copies that the posting wants. If the replacements get stuck too, the cause is probably not at their nodes, and
-    /// further copies would get stuck as well.
+    /// How many wanted copies neither exist nor are being made. A stuck copy counts as missing, so it is replaced, but
+    /// there are at most as many replacements as wanted copies. If the replacements get stuck too, the cause is
+    /// probably not at their nodes, and further copies would get stuck as well.
     private func missing(
         _ posting: Posting, _ entry: FileEntry, _ holders: [FileEntry.ReceivedAnnouncement], _ placement: PlacementState
     ) -> Int {
@@ -253,9 +252,9 @@ extension FileCatalogue {
 
     // MARK: Waiting
 
-    /// How long a member may take to answer an offer before this node checks whether the member answers at all. If
-    /// copies are missing and the first tracker has not acted for this time, the other trackers check whether the first
-    /// one answers.
+    /// If an offer stays unanswered for this time, this node checks whether the member answers at all. If copies are
+    /// missing and the first tracker has not acted for this time, the other trackers check whether the first one
+    /// answers.
     private static let answerPatience = Duration.seconds(2)
 
     /// Members that may still become holders, except those that do not answer over HTTP.
@@ -269,8 +268,8 @@ extension FileCatalogue {
         return heard.at + Constants.fillPatience + .seconds(length.bytes / Constants.slowestFill.bytes)
     }
 
-    /// Schedules the next check. It takes place as soon as an accepted offer should have led to an announcement, a
-    /// member may be asked again, or a holder has been away for too long.
+    /// Schedules the next check for the earliest of these times: an answer or announcement is due, a member's pause
+    /// ends, or a holder has been away for too long.
     private mutating func arrangeLook(_ file: FileID, _ placement: inout PlacementState) {
         let missed = files[file]?.heard.filter { isExpected($0, at: now) } ?? []
         var next = missed.compactMap { members[$0.holder]?.since }.min().map { $0 + Constants.returnPatience }

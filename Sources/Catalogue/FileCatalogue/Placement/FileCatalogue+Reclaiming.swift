@@ -31,8 +31,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Gives up idle copies of other files of the posting's publisher, until the posted file fits into the publisher's
-    /// share of the disk.
+    /// Gives up idle copies in the publisher's share of the disk until the posted file fits into that share.
     mutating func makeRoom(for posting: Posting) {
         guard !isWithinShare(posting) else { return }
         for file in idleCopies()

@@ -90,9 +90,8 @@ extension FileCatalogue {
         return true
     }
 
-    /// The audiences of the postings that the withdrawal voids. This node may not know these postings. It then assumes
-    /// that they were for the whole network, provided that it is their publisher or could be a tracker of such a
-    /// posting.
+    /// The audiences of the postings that the withdrawal voids. If this node does not know these postings, it assumes
+    /// that they were for the whole network, but only if it published them or could be their tracker.
     private mutating func audiences(of withdrawal: Withdrawal) -> [PermittedHolders] {
         let file = withdrawal.file
         if withdrawal.publisher == own, let audience = withdrawals.audiencesToSign.removeValue(forKey: file) {
@@ -104,8 +103,7 @@ extension FileCatalogue {
         return withdrawal.publisher == own || members.isNearTracker(own, of: file) ? [.network] : []
     }
 
-    /// Sends the withdrawals of a tracked file to the holders that its current postings do not permit, so that these
-    /// holders give the file up.
+    /// Sends a tracked file's withdrawals to the holders that are no longer permitted, so that they give it up.
     private mutating func recallExcluded(_ file: FileID) {
         guard let entry = files[file], entry.placement != nil, !entry.postings.isEmpty else { return }
         let audience = audience(of: file)
@@ -197,7 +195,7 @@ extension FileCatalogue {
         noteEnd(withdrawals.soonestEnd)
     }
 
-    /// If this node itself withdrew the file, tells the trackers of the withdrawal. A withdrawn posting may have a
+    /// If this node itself withdrew the file, sends the withdrawal to the trackers. A withdrawn posting may have a
     /// different audience from the current posting, and therefore different trackers.
     /// - Parameter told: trackers that have been told already.
     mutating func tellWithdrawal(of file: FileID, except told: [NodeID] = []) {

@@ -27,14 +27,14 @@ public struct RememberedWithdrawal: Equatable, Sendable {
         publisher == member || audiences.contains { $0.permits(member) }
     }
 
-    /// The members that could know of each of the withdrawn postings.
+    /// For each withdrawn posting, the members that could know of it.
     var informed: [PermittedHolders] {
         audiences.map { audience in
             if case .named(let nodes) = audience { .named(nodes + [publisher]) } else { .network }
         }
     }
 
-    /// The same withdrawal, which also applies to the postings of an earlier one by the same publisher.
+    /// This withdrawal, extended to the postings that an earlier one by the same publisher voided.
     func including(_ earlier: RememberedWithdrawal) -> RememberedWithdrawal {
         let all = audiences + earlier.audiences.filter { !audiences.contains($0) }
         return RememberedWithdrawal(

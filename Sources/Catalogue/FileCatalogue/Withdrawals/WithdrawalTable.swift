@@ -18,13 +18,13 @@ struct WithdrawalTable: Sendable {
     private var tombstones = SortedFileDictionary<Tombstone>()
     private var counts: [NodeID: Int] = [:]
     private(set) var count = 0
-    /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, the old
-    /// posting would outlive the new one, so it is withdrawn.
+    /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
+    /// permitted holder, it withdraws the old posting.
     var toSign = SortedFileDictionary<Withdrawal>()
     /// The audiences of the postings that the withdrawals in `toSign` void. After a restart, this is unknown, and all
     /// members may learn of the withdrawal.
     var audiencesToSign: [FileID: PermittedHolders] = [:]
-    /// This node's withdrawals that may not be on disk yet, by file. The next announcement of the file is signed only
+    /// This node's withdrawals that might not be on disk yet, by file. The next announcement of the file is signed only
     /// once the withdrawal is on disk. The value is the version of that announcement.
     var unsaved: [FileID: UInt64] = [:]
 
