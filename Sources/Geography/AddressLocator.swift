@@ -13,8 +13,8 @@ public enum GeoSource: Equatable, Sendable {
 
 /// Tells where on Earth an address is. Look-ups are fast, since they use data that was loaded before.
 ///
-/// The files may change, so the owner calls `refresh` regularly, which reads changed files. Until the new files have
-/// been read completely, the earlier data is used.
+/// The owner calls `refresh` regularly to read changed files. Until the new files have been read completely, the
+/// earlier data is used.
 public final class AddressLocator: Sendable {
     private let origin: Origin
     private let state: Mutex<State>
@@ -162,7 +162,7 @@ private struct FileStamp: Equatable {
 }
 
 extension AddressLocator.Origin {
-    /// The current state of all files that the locator may read.
+    /// The current state of all files that the locator might read.
     fileprivate var files: [FileStamp] {
         switch self {
         case .folders(let folders, let tables):

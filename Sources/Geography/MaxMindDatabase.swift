@@ -48,8 +48,8 @@ final class MaxMindDatabase: @unchecked Sendable {
 
     enum Precision: Comparable { case none, country, city }
 
-    /// The file finds addresses through a binary tree. This many of the tree's nodes, spread evenly, are checked for
-    /// damage. So even in the largest databases, several nodes of each memory page are checked.
+    /// How many nodes of the file's search tree are checked for damage, evenly spread. So even in the largest
+    /// databases, several nodes of each memory page are checked.
     private static let samples: UInt32 = 1 << 16
 
     /// Whether parts of the file are damaged. The metadata is at the end of the file, and can be intact while the rest

@@ -7,7 +7,7 @@ public struct BanRequest: Codable, Equatable, Sendable {
     /// Whether to lift the ban instead.
     public var isUndone: Bool
     public var reason: String?
-    /// Whether to ban also those that the node has invited, those that they have invited, and so on; nil means no.
+    /// Whether to also ban all nodes that the banned node has invited, directly or through others; nil means no.
     public var withInvited: Bool?
 
     public init(node: String, isUndone: Bool, reason: String? = nil, withInvited: Bool? = nil) {
@@ -25,13 +25,13 @@ public struct BanView: Codable, Equatable, Sendable {
     public var by: NodeReference
     /// Nil if the operator gave none.
     public var reason: String?
-    /// Whether the ban includes those that the node has invited, those that they have invited, and so on.
+    /// Whether the ban includes all nodes that the banned node has invited, directly or through others.
     public var withInvited: Bool
     public var since: WallTime
     /// Whether this node excludes the banned node because of this ban.
     public var isInEffect: Bool
     /// Whether all members follow the ban, because its issuer is the founder or a deputy.
     public var isForAll: Bool
-    /// After a ban was lifted: the member because of whose ban this node still excludes the other one.
+    /// After a ban was lifted: the issuer of another ban that still excludes the node here.
     public var stillBannedBy: NodeReference?
 }

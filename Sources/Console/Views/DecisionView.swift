@@ -21,8 +21,8 @@ public struct DecisionView: Codable, Equatable, Sendable {
     /// The holders that could serve the file, the best first.
     public var candidates: [CandidateView]
     public var exclusions: [ExclusionView]
-    /// The chosen node and those that are equally good. Each request gets a random one of them. Nil if no other node is
-    /// equally good.
+    /// The chosen node and those that are equally good. Each request goes to one of them at random. Nil if no other
+    /// node is equally good.
     public var equals: [NodeReference]?
     /// If the client has reached the limit for one reader: when this node will serve the file to it again. Nil if this
     /// node would serve the file now.

@@ -19,8 +19,8 @@ public struct FileView: Codable, Equatable, Sendable {
     /// How many complete copies there are on nodes that answer, besides the publisher's own.
     public var replicas: Int
     public var replicasWanted: Int
-    /// How many copies there can be on the members that answer, up to `replicasWanted`. In a small network, this is
-    /// less than `replicasWanted`. Nil if the file is not offered.
+    /// How many of the wanted copies the members that answer can hold. A small network cannot hold all. Nil if the file
+    /// is not offered.
     public var replicasPossible: Int?
     /// When the file was posted. If `withdrawnAt` is set, the time of the post is no longer known, and this is the time
     /// of the withdrawal.
@@ -31,8 +31,8 @@ public struct FileView: Codable, Equatable, Sendable {
     public var otherNames: [String]?
     /// When the file was withdrawn here. Nil if it was not withdrawn, or if its posting is still known.
     public var withdrawnAt: WallTime?
-    /// True if this node's operator denies the file for legal reasons, otherwise nil. A file that was posted here is
-    /// still offered then, but not by this node.
+    /// True if this node's operator denies the file for legal reasons, otherwise nil. If such a file was posted here,
+    /// other nodes still offer it.
     public var isDeniedForLegalReasons: Bool?
     /// True if only people who have the link can open the file, otherwise nil.
     public var isPrivate: Bool?
@@ -86,7 +86,7 @@ public struct FileDetailView: Codable, Equatable, Sendable {
 /// A member that may hold the file and has no complete copy.
 public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
     public enum State: String, Codable, Sendable {
-        /// It has no part of the file yet, and may take a copy.
+        /// It has no part of the file yet, but could take a copy.
         case waiting
         case receiving
         /// It does not answer.
@@ -169,17 +169,16 @@ public struct PostedView: Codable, Equatable, Sendable {
     public var replicasWanted: Int
     /// When the file expires; nil for never.
     public var expires: WallTime?
-    /// The properties that the file has instead of the requested ones, because the same content was posted before. Nil
-    /// if the file has the requested ones.
+    /// The properties kept from an earlier post of the same content, in place of the requested ones. Nil if the file
+    /// has the requested ones.
     public var kept: KeptPropertiesView?
     /// The earlier post, if this node offered the same content already.
     public var earlier: EarlierPostView?
     /// True if only people who have the link can open the file, otherwise nil.
     public var isPrivate: Bool?
-    /// The links to the same content that the post has ended; nil if there are none.
+    /// Earlier links to the same content that no longer work because of this post; nil if there are none.
     public var endedLinks: [String]?
-    /// If the file is private: the link to an earlier post of the same content that everybody can open. Nil if there is
-    /// none.
+    /// If the file is private: the link to an earlier, public post of the same content. Nil if there is none.
     public var openLink: String?
 }
 

@@ -25,7 +25,7 @@ public struct InviteView: Codable, Equatable, Sendable {
 }
 
 /// An invite that this node made, and its use so far. `GET /v1/invites` returns a list of those that can still be used,
-/// the first to expire first. `POST /v1/revocations` returns those that it revoked, as they were before.
+/// ordered by expiry. `POST /v1/revocations` returns those that it revoked, as they were before.
 public struct InviteUsageView: Codable, Equatable, Sendable {
     /// The invite's public key in base32. It is not secret: nobody can join with it.
     public var id: String

@@ -2,8 +2,8 @@ public import Primitives
 
 /// The part of a node's past that its operator can see.
 public struct NodeHistory: Equatable, Sendable {
-    /// Whether this node's network ever had another member, even one that is forgotten. A founder that had other
-    /// members has to leave before it can join another network.
+    /// Whether this node's network ever had another member, even a member that is now forgotten. A founder that had
+    /// other members has to leave before it can join another network.
     public var hadMembers: Bool
     /// The networks that this node has left, in the order in which it left them.
     public var leftNetworks: [LeftNetwork]

@@ -9,13 +9,13 @@ extension NodeSnapshot {
 
     func bans() -> [BanView] { rules.bans.map { view($0) } }
 
-    /// The ban because of which this node excludes another one; nil if there is none.
+    /// The ban that makes this node exclude the given node; nil if there is none.
     func ban(of node: NodeID) -> BanView? {
         let banned = overlay.membership.banned
         return banned.sortedIndex(of: node) { $0.node }.map { view(banned[$0].ban) }
     }
 
-    /// The ban because of which other members exclude this node; nil if there is none.
+    /// The ban that makes other members exclude this node; nil if there is none.
     var ownBan: BanView? { overlay.membership.ownBan.map { view($0.ban) } }
 
     func view(_ ban: Ban) -> BanView {

@@ -2,7 +2,7 @@ import Catalogue
 import Primitives
 
 extension NodeSnapshot {
-    /// The nodes that may hold a file posted for this list of `node.yaml`; every member if `list` is nil.
+    /// The permitted holders according to the named list in `node.yaml`; every member if `list` is nil.
     func audience(named list: String?) throws(AdminError) -> PermittedHolders {
         guard let list else { return .network }
         guard let nodes = facts.lists[list] else {

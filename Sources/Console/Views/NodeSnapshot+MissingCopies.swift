@@ -53,7 +53,7 @@ extension NodeSnapshot {
         return Array((able + others.filter { !$0.canFinish }).prefix(Self.namedLimit))
     }
 
-    /// Whether other members tried to connect to this node and failed. This node had asked them to try.
+    /// Whether other members failed to connect to this node when it asked them to.
     private var isUnreached: Bool { facts.troubles.contains { $0.kind == .portBlocked } }
 
     private func isPresent(_ node: NodeID) -> Bool { node == facts.id || overlay.membership[node]?.isPresent == true }
@@ -95,6 +95,6 @@ extension NodeSnapshot {
 }
 
 extension MemberWithoutCopyView {
-    /// Whether the member may have a complete copy soon.
+    /// Whether the member could have a complete copy soon.
     public var canFinish: Bool { obstacle == nil && (state == .waiting || state == .receiving) }
 }

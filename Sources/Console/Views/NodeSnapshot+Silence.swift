@@ -3,15 +3,14 @@ import Overlay
 import Primitives
 
 // Members that do not answer. The membership protocol may change the condition of such a member, even to alive, before
-// the member answers again. The views show the member as silent until it answers. They always give the same time for
-// the start of its silence.
+// the member answers again. The views show the member as silent until it answers. Meanwhile, the time shown for the
+// start of its silence does not change.
 
 extension NodeSnapshot {
     /// The most silent members that are listed.
     private static let namedLimit = 32
-    /// If a member does not answer over HTTP, it may have stopped completely. This node needs some time to notice that.
-    /// So the member is reported as answering datagrams but not HTTP only after this time, or after it has sent another
-    /// datagram.
+    /// How long to wait before a member is reported as failing only over HTTP. It might have stopped completely, which
+    /// takes time to notice. Another datagram from the member ends the wait.
     private static let patience = Duration.seconds(30)
 
     var silentMembers: [SilentMemberView]? {

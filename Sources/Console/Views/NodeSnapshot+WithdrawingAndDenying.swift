@@ -69,7 +69,7 @@ extension NodeSnapshot {
             unheard: unheard.isEmpty ? nil : unheard)
     }
 
-    /// Members that may have a copy. After a restart, a node does not know which members hold its files until they
+    /// Members that might have a copy. After a restart, a node does not know which members hold its files until they
     /// report their copies. The members returned here have not done so yet.
     private func unheard(of posting: Posting) -> [NodeReference] {
         guard posting.postedAt < facts.startedAt else { return [] }
@@ -115,7 +115,7 @@ extension NodeSnapshot {
         }
     }
 
-    /// Finds the file or node that the operator wants to deny. If it is denied already, the reason has to be another.
+    /// Finds the file or node that the operator wants to deny. Throws if it is already denied for this reason.
     func denial(of text: String, for reason: DenialReason = .unwanted) throws(AdminError) -> DenyRule {
         let denial = try meant(by: text)
         guard overlay.catalogue.reason(for: denial) != reason else {

@@ -49,8 +49,8 @@ struct NodeSnapshot {
 
     /// - Parameters:
     ///   - audience: the nodes that may hold copies; nil if the operator named no list.
-    ///   - earlier: a file of this node that is probably posted again. Its posting supplies `replicas` and `audience`
-    ///     if they are nil.
+    ///   - earlier: a file of this node that is probably being posted again. Its posting has the defaults for
+    ///     `replicas` and `audience`.
     func estimate(
         length: ByteCount, replicas: Int?, for audience: PermittedHolders? = nil, after earlier: FileID? = nil
     ) -> EstimateView {
@@ -73,8 +73,8 @@ struct NodeSnapshot {
 
     /// The link to a file. It begins with the network's name if there is one, otherwise with this node's URL. Empty if
     /// the file is private and was not posted here.
-    /// - Parameter audience: the nodes that may hold the file. The network's name may lead readers to any member. So if
-    ///   not all members may know of the file, the link begins with this node's URL.
+    /// - Parameter audience: the nodes that may hold the file. If only some members may, the link begins with this
+    ///   node's URL, since the network's name can lead readers to any member.
     func link(to file: FileID, name: String, for audience: PermittedHolders = .network) -> String {
         let networkURL = audience == .network ? facts.networkURL : nil
         return link(to: file, name: name, at: networkURL ?? facts.secureURL ?? facts.url)?.description ?? ""

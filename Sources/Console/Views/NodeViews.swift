@@ -46,7 +46,7 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var secureURL: String?
     /// The name that this node has in common with other members; nil if there is none.
     public var networkName: NetworkNameView?
-    /// The ban because of which other members exclude this node; nil if there is none.
+    /// The ban that makes other members exclude this node; nil if there is none.
     public var ban: BanView?
     /// The files here that other members have reported, the one with the latest report first; nil if there are none.
     /// Files that were denied since then are left out.
@@ -137,8 +137,7 @@ public struct DatagramsView: Codable, Equatable, Sendable {
         ["undecryptable", "replayed", "stale"].reduce(0) { $0 &+ (dropped[$1] ?? 0) }
     }
 
-    /// Whether there are so many `doubted` datagrams that restarts of nodes and bad connections cannot be the only
-    /// cause.
+    /// Whether `doubted` is too high to be explained by restarts of nodes and bad connections.
     public var isAttacked: Bool { doubted > 100 && doubted > received / 100 }
 }
 
@@ -166,7 +165,7 @@ public struct MemberCounts: Codable, Equatable, Sendable {
     public var suspect = 0
     public var dead = 0
     public var left = 0
-    /// How many of the `alive` members do not answer this node over HTTP.
+    /// How many of the live members do not answer this node over HTTP.
     public var withoutHTTP: Int?
     /// Members that are banned from the network, whether they answer or not.
     public var banned: Int?
@@ -220,11 +219,10 @@ public struct PeerView: Codable, Equatable, Sendable {
     public var silentSince: WallTime?
     /// Whether another server answers at the member's URL.
     public var leadsElsewhere: Bool?
-    /// The member that admitted the node to the network: the one that made its invite, or that it asked if the network
-    /// is open. Nil for the founder.
+    /// The member that made the node's invite or, in an open network, accepted its request to join. Nil for the
+    /// founder.
     public var invitedBy: NodeReference?
-    /// The ban because of which this node excludes the member, which may be one against a member that invited it. Nil
-    /// if there is none.
+    /// The ban that makes this node exclude the member. It can be a ban of the member's inviter. Nil if there is none.
     public var ban: BanView?
 
     public enum Condition: String, Codable, Sendable, CaseIterable {

@@ -26,7 +26,7 @@ public struct ReportRecipientView: Codable, Equatable, Sendable {
     public enum Outcome: String, Codable, Sendable {
         /// It has received the report.
         case told
-        /// It does not answer, or this node could send it nothing.
+        /// It does not answer, or this node was unable to send the report.
         case unreached
         /// It runs an older version, which does not know reports.
         case outdated

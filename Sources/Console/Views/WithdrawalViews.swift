@@ -23,9 +23,9 @@ public struct WithdrawnView: Codable, Equatable, Sendable {
     /// Networks that this node left after it had posted the file. Their members may have copies. They learn of the
     /// withdrawal only if this node joins their network again.
     public var leftNetworks: [LeftNetwork]?
-    /// How many of `holders` do not answer now. They delete the file when they answer again. Nil if all answer.
+    /// How many of the holders do not answer now. They delete the file when they answer again. Nil if all answer.
     public var holdersAway: Int?
-    /// If no holder is known: the members that do not answer and may have a copy. They delete it when they answer
+    /// If no holder is known: the members that do not answer and might have a copy. They delete it when they answer
     /// again.
     public var unheard: [NodeReference]?
 }

@@ -38,7 +38,7 @@ public enum ItemLookup {
             .split(whereSeparator: \.isWhitespace).joined(separator: " ")
     }
 
-    /// `"a, b or c"`. Of many candidates, names the first few and counts the others.
+    /// `"a, b or c"`. If there are many candidates, names the first few and counts the rest.
     public static func choice(of candidates: [String]) -> String {
         let named = candidates.prefix(namedLimit)
         let others = candidates.count - named.count

@@ -98,18 +98,17 @@ final class EncryptedSocketAdapter: ChannelDuplexHandler {
         self.connection = connection
     }
 
-    /// Requests more bytes if those that have arrived contain no data for `Connection` yet, such as during the
-    /// handshake. The TLS handler relies on the channel's own requests to read, but `Connection` ignores these
-    /// requests.
+    /// Reads on if `Connection` got no data from the last read, as during the handshake. The TLS handler relies on the
+    /// channel's own requests to read, but `Connection` ignores these requests.
     func channelReadComplete(context: ChannelHandlerContext) {
         connection.hasReceived = false
         context.fireChannelReadComplete()
         if !connection.hasReceived { context.read() }
     }
 
-    /// Called when the TLS handler ends the output or closes the channel, for example because the client did. The
-    /// connection's costs are settled before the channel closes, since the kernel does not have them afterwards. The
-    /// output is ended on the socket itself, since the channel could otherwise close too early (see
+    /// Called when the TLS handler ends the output or closes the channel, for example after the client has closed. The
+    /// connection's costs are settled before the channel closes, since the kernel then drops its counters. The output
+    /// is ended on the socket itself, since the channel could otherwise close too early (see
     /// `ClientSocketOptions.endOutput`).
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         switch mode {

@@ -6,7 +6,7 @@ internal import Transport
 /// nodes, and an authority may contact any of them, so members pass their answers on to each other (see
 /// `ACMEChallengeResponse`).
 ///
-/// This node sends them only in response to requests for the network's name. Otherwise, a member could obtain
+/// This node sends these answers only in response to requests for the network's name. Otherwise, a member could obtain
 /// certificates for other names of this machine.
 public final class NetworkNameAnswers: Sendable {
     /// The answer to this token is the ID of the node. With this answer, members find out which node answers at an

@@ -5,38 +5,36 @@ import Transport
 /// Limits how much of a node's monthly allowance one reader gets. It counts the bytes sent lately to each address and
 /// to each prefix (Sources/README.md, *Fairness*).
 ///
-/// - One address may get a part of the node's remaining allowance. An address that gets no other files may get a file
-///   twice, even if that is more than this part. It may get a file once more after one day, three days, seven days and
-///   so on, as long as the node's allowance is enough for many more copies.
+/// - One address may get a part of the node's remaining allowance. If it downloads only one file, it may get that file
+///   twice, even beyond this part. It may get a further copy after one day, three days, seven days and so on, as long
+///   as the allowance is enough for many more copies.
 /// - Thousands of readers share a prefix: a mobile carrier, a university, an office. So a prefix is limited only while
 ///   the allowance is scarce. This limit never applies to an address's first download of a file.
 ///
-/// Only bytes that were really sent in this period count. In the sum of all files, they count half as much with each
-/// day that passes. In the number of copies of one file, they always count fully. The sums are kept in a count-min
-/// sketch, a table of fixed size in which clients share counters. So a sum is never too low. With 8 GB served in a day,
-/// it is half a megabyte too high on average.
+/// Only bytes that were really sent in this period count. A client's sum over all files is halved each day; its count
+/// for a single file is not. The sums are kept in a count-min sketch, a table of fixed size in which clients share
+/// counters. So a sum is never too low. With 8 GB served in a day, it is half a megabyte too high on average.
 final class ClientQuotas: Sendable {
     static let columns = 32_768
     /// An address that gets no other files may get a file this many times, even if that is more than its part of the
     /// allowance.
     static let copies: Int64 = 2
-    /// An address may get 1/`part` of the remaining allowance for all files together: a quarter.
+    /// An address may get `remaining / part` bytes of all files together.
     static let part: Int64 = 4
-    /// While the allowance is scarce, an address may get any file any number of times, up to 1/`scarcePart` (a
-    /// fiftieth) of the remaining allowance. Beyond that, `copies` limits each file, and `part` limits all files
-    /// together.
+    /// While the allowance is scarce, an address may get any file any number of times, up to `remaining / scarcePart`
+    /// bytes. Beyond that, `copies` limits each file, and `part` limits all files together.
     static let scarcePart: Int64 = 50
     /// An address may get further copies of a file as long as the period's remaining allowance is enough for this many
     /// copies. The pause before each further copy is twice as long as the last one. So an address gets at most six
     /// copies in a month, which are at most a third of what the node can send.
     static let spareCopies: Int64 = 12
-    /// While the allowance is scarce, a prefix may get as many bytes, of all files together, as this many copies of the
-    /// requested file have, or a fifth of what is left (`prefixPart`) if that is more. The first copy for each of its
-    /// addresses is always permitted.
+    /// While the allowance is scarce, a prefix may get `max(prefixCopies * length, remaining / prefixPart)` bytes of
+    /// all files together, where `length` is that of the requested file. The first copy for each of its addresses is
+    /// always permitted.
     static let prefixCopies: Int64 = 10
     static let prefixPart: Int64 = 5
-    /// A reader who resumes a download or watches a film in parts is sent some bytes twice. 1/`repeatedPart` of the
-    /// file is allowed for this.
+    /// A reader who resumes a download or watches a film in parts is sent some bytes twice. `length / repeatedPart`
+    /// extra bytes are allowed for this.
     private static let repeatedPart: Int64 = 8
 
     /// The client that a request is counted for.
@@ -94,8 +92,8 @@ final class ClientQuotas: Sendable {
 
     enum Outcome {
         case taken(Reservation)
-        /// Other responses to the client have reserved the rest of its limit. They may not need all of it, so the
-        /// client may retry soon.
+        /// Other responses to the client have reserved the rest of its limit. They might not use all of it, so an early
+        /// retry can succeed.
         case held
         /// The client has reached its limit. It may get the file after `pause` seconds.
         case served(pause: Int64)
@@ -147,8 +145,8 @@ final class ClientQuotas: Sendable {
         }
     }
 
-    /// Counts what a response has sent so far, and extends its reservation to `ahead` bytes, or at least to the `next`
-    /// bytes that it needs for its next step. Returns false if the client's limits do not permit even `next` bytes.
+    /// Counts what a response has sent so far, and extends its reservation to `ahead` bytes or, failing that, to `next`
+    /// bytes (its next step). Returns false if the client's limits permit neither.
     func slide(_ reservation: inout Reservation, sent: Int64, next: Int64, ahead: Int64, _ allowance: AllowanceState)
         -> Bool
     {

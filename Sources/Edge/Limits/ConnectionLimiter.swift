@@ -46,12 +46,12 @@ extension AddressRange {
     }
 }
 
-/// Keeps track of all connections and of how long they have been idle or slow. Decides which new ones are admitted, and
-/// which existing ones are closed for them.
+/// Keeps track of all connections and of how long they have been idle or slow. Decides which new connections are
+/// admitted, and which are closed to make room.
 ///
 /// Members are the other nodes of the network; all other clients are strangers. Some slots (`Limits.reserve`) are only
 /// for members, so that members always find a free slot. Strangers may use all other slots. When the strangers' slots
-/// are all busy, further connections are admitted on trial, since each may be a member's. If a connection on trial
+/// are all busy, further connections are admitted on trial, since each might be a member's. If a connection on trial
 /// turns out to be a stranger's, it replaces an idle or slow connection of another stranger. If no stranger's
 /// connection is idle or slow, the new one is refused.
 struct ConnectionLimiter<Connection> {
@@ -70,8 +70,8 @@ struct ConnectionLimiter<Connection> {
     }
 
     enum Admission {
-        /// The connection is admitted. `instead` is the connection, if any, that has lost its slot for this, because it
-        /// was idle longest or slow. It has to be closed.
+        /// The connection is admitted. If it took the slot of an idle or slow connection (`instead`), the caller has to
+        /// close that connection.
         case admitted(Ticket, instead: Connection?)
         /// All slots are taken by connections that are being served.
         case full
@@ -164,7 +164,7 @@ struct ConnectionLimiter<Connection> {
         _ = vacate(ticket.slot)
     }
 
-    /// Removes up to `most` of the connections that have been idle longest, strangers first.
+    /// Removes up to this many idle connections: strangers first, and the longest idle first.
     mutating func shed(_ most: Int) -> [Connection] {
         var shed: [Connection] = []
         while shed.count < most,
@@ -186,8 +186,8 @@ struct ConnectionLimiter<Connection> {
     }
 
     enum ServiceDecision {
-        /// The client may be served. `instead` is the connection, if any, that has lost its slot for this. It has to be
-        /// closed.
+        /// The client may be served. If it took the slot of another connection (`instead`), the caller has to close
+        /// that connection.
         case served(instead: Connection?)
         case refused
     }

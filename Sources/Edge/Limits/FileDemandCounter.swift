@@ -25,7 +25,7 @@ public final class FileDemandCounter: Sendable {
         }
     }
 
-    /// Notes that no holder could afford to send a reader the file.
+    /// Notes that a reader was refused because no holder could afford to send the file.
     func turnedAway(from file: FileID) {
         waiting.withLock { files in if files.count < Self.limit { files.insert(file) } }
     }

@@ -6,9 +6,8 @@ final class NegativeCache: Sendable {
     /// The number of files remembered: enough for the look-ups of a few seconds, even at a rate far above any real one.
     /// They use half a megabyte.
     static let size = 8192
-    /// How long a file counts as not found. This must not be longer than the time for which the catalogue remembers
-    /// that a look-up found nothing (5 s at first, longer after repeated look-ups). Otherwise, a file that was just
-    /// posted would be found later than necessary.
+    /// How long a file counts as not found. The catalogue remembers a failed look-up for at least 5 s. A longer time
+    /// here would delay finding a file that was just posted.
     static let lifetime = Duration.seconds(5)
 
     /// The time from which each file may be looked up again.

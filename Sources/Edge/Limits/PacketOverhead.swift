@@ -20,16 +20,16 @@ struct PacketOverhead: Equatable, Sendable {
     static let usual6 = PacketOverhead(
         segment: PacketHeaders.segment(isIPv6: true), frame: PacketHeaders.tcp(isIPv6: true))
 
-    /// The bytes that a proxy adds to each packet: these for its own headers, and `tlsHeaders` for TLS. Measured with
-    /// nginx, Apache and Caddy.
+    /// The bytes that a proxy adds to each packet for its own headers, and for TLS. Measured with nginx, Apache and
+    /// Caddy.
     static let proxyHeaders: Int64 = 5
     static let tlsHeaders: Int64 = 17
-    /// For a proxy's TLS handshake with a reader, which mostly consists of certificates.
+    /// The bytes of a proxy's TLS handshake with a reader: mostly certificates.
     static let tlsHandshake: Int64 = 4096
 
-    /// Of this many bytes, one is expected to be sent again. Measured with readers that have small buffers: the kernel
-    /// resends 4 of 100 packets, but since these are the longest ones, it resends 8 of 100 bytes. Bytes that are sent
-    /// again to a proxy on this machine cost nothing.
+    /// Retransmissions are expected to add `count / againPart` bytes. Measured with readers that have small buffers:
+    /// the kernel resends 4 of 100 packets, but since these are the longest ones, it resends 8 of 100 bytes. Bytes that
+    /// are sent again to a proxy on this machine cost nothing.
     static let againPart: Int64 = 12
 
     /// The cost of `count` bytes in packets of their own, without retransmissions.

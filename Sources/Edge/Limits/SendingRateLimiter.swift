@@ -32,8 +32,8 @@ final class SendingRateLimiter: Sendable {
         for (resume, size) in ready { resume(size) }
     }
 
-    /// How many bytes may be sent now, counted on the wire. If this is nil, the caller has to wait until `resume` is
-    /// called with the number.
+    /// How many bytes may be sent now, counted on the wire. Nil if the caller has to wait; `resume` gets the number
+    /// later.
     func take(on loop: any EventLoop, orResume resume: @escaping Resume) -> Int64? {
         guard isLimited.load(ordering: .relaxed) else { return .max }
         let (size, mustTick): (Int64?, Bool) = state.withLock { state in

@@ -5,8 +5,8 @@ import Primitives
 ///
 /// Sizes are bytes on the wire. The caller passes the current time.
 struct SendingTurns<Sender> {
-    /// The most bytes that may be sent at once after a pause, given as the seconds that they take at the full rate.
-    /// This time is so short that no second exceeds the rate by more than a fiftieth.
+    /// The size of the bucket, in seconds at the full rate. It is so small that the rate is never exceeded by more than
+    /// 2 % within a second.
     static var burst: Double { 0.015 }
     /// The least number of turns in a second.
     static var fewestTurns: Int64 { 250 }
@@ -39,7 +39,7 @@ struct SendingTurns<Sender> {
         (sent, countedSince) = (0, now)
     }
 
-    /// How many bytes may be sent now. Nil if the sender has to wait until `next` returns the sender.
+    /// How many bytes may be sent now. Nil if the sender was queued; `next` gives it a turn later.
     mutating func take(_ sender: @autoclosure () -> Sender, at now: Instant) -> Int64? {
         guard rate != nil else { return .max }
         fill(at: now)

@@ -15,7 +15,7 @@ public protocol EdgeBackend: Sendable {
 
     /// If the routing table does not have the file, asks the nodes that know its holders (its trackers). Returns when a
     /// holder can serve the file, when none can be expected any more, or after 3 s. Clients are told that a file does
-    /// not exist only if the outcome is `settled`, which means that the look-up is complete.
+    /// not exist only if the look-up is complete (`settled`).
     func resolve(_ file: FileID) async -> LookUpOutcome
 
     /// Makes the node check whether these holders answer over HTTP. Called when a client is about to be redirected to

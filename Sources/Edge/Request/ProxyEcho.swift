@@ -11,14 +11,14 @@ public struct ProxyEcho: Equatable, Sendable {
     /// Whether the proxy sends its client's address.
     public var namesClient: Bool
 
-    /// The path to request. Its name has the characters that proxies change if they decode names and encode them again.
+    /// The path to request. Its file name has characters that change if a proxy decodes and re-encodes it.
     public static let requestedPath = "/f/\(mark)/a%20b%3Bc%3Dd%26e%2Bf%252A%27%28%C3%BC%29~%21.txt"
     /// The path of a request that tests whether the proxy stores whole responses. The response has more bytes than fit
     /// into all buffers in memory between the node and a client. If the proxy takes all of them while its client hardly
     /// reads, it writes them to disk.
     public static let largePath = "/f/\(mark)/large"
     static let largeLength = 40 << 20
-    /// If the proxy has not taken the whole large response after this time, it takes bytes only as fast as its clients.
+    /// A proxy that needs longer than this to take the large response counts as not buffering.
     static let bufferingTime = TimeAmount.seconds(2)
     /// The node answers every path that contains this text, since some proxies add something to the beginning of a path
     /// or remove it.

@@ -18,9 +18,9 @@ public enum RequestTarget: Hashable, Sendable {
 
 extension HTTPRequestHead {
     /// Parses the path, percent-decoded once. Empty segments are ignored: people and proxies add and remove slashes,
-    /// and no two resources of this server have paths that differ only in the number of slashes. Anything that another
-    /// parser could take for a different path is refused: dot segments, encoded slashes, NUL and other control
-    /// characters, invalid encodings, text that is not UTF-8.
+    /// and no two resources of this server have paths that differ only in the number of slashes. Paths that another
+    /// parser could read differently are refused: dot segments, encoded slashes, NUL and other control characters,
+    /// invalid encodings, text that is not UTF-8.
     public func target() throws(HTTPError) -> RequestTarget {
         var rest = bytes[path]
         guard let first = Self.nextSegment(of: &rest) else { return .front }

@@ -10,14 +10,14 @@ struct RequestedLink {
     let key: LinkKey?
     /// The name in the link, percent-decoded.
     let name: [UInt8]
-    /// The ID by which the nodes know the file that readers get with this link. If the key is wrong, no file has it.
+    /// The ID by which the nodes know the linked file. With a wrong key, this ID matches no file.
     let file: FileID
 
     init(_ id: FileID, name: [UInt8]) {
         (self.id, self.name) = (id, name)
         key = nil
-        // Members know the IDs of private files. Readers who learn such an ID from a member cannot open the file with
-        // it: they are sent to an ID that no file has, so their answer is the same as for any unknown file.
+        // Members know the IDs of private files. Such an ID must not let a reader open the file. So it is replaced by
+        // an ID that matches no file, and the reader gets the answer for an unknown file.
         file = id.isPrivate ? FileID(of: id, withKey: .zero) : id
     }
 

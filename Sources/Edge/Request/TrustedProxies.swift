@@ -3,10 +3,9 @@ public import Primitives
 /// The proxies in front of this node. Their statements about the client's address are believed.
 public struct TrustedProxies: Sendable {
     public let blocks: [AddressRange]
-    /// True if the operator has listed no proxy. Then every host on this machine or a private network may be a proxy.
-    /// The client addresses that such a host states are used to locate clients and to count them separately. These
-    /// addresses may be false, so they must not harm the real clients that have them, for example by using up their
-    /// limits.
+    /// True if the operator has listed no proxy. Any host on this machine or a private network is then accepted as a
+    /// proxy. The client addresses that such a host states are used to locate clients and to count them separately. A
+    /// false address must not harm its real owner, for example by using up the owner's limits.
     public let isAssumed: Bool
 
     public init(_ blocks: [AddressRange] = []) {

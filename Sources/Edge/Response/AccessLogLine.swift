@@ -38,7 +38,7 @@ struct AccessLogLine {
     }
 
     /// Replaces the keys in links to private files with the word “key”. Members that hold a copy also write a log, and
-    /// nobody who reads it may open the file.
+    /// reading a log must not give access to the file.
     private static func hidingKeys(in text: ArraySlice<UInt8>) -> [UInt8] {
         let slash = UInt8(ascii: "/")
         var parts = text.split(separator: slash, omittingEmptySubsequences: false).map { Array($0) }

@@ -1,7 +1,7 @@
 import Primitives
 
 extension String {
-    /// The text for an HTML page, with links from the URLs and e-mail addresses in it.
+    /// The text as HTML, with URLs and e-mail addresses turned into links.
     var linkedHTML: String {
         split(separator: " ", omittingEmptySubsequences: false).map { Self.link($0) }.joined(separator: " ")
     }

@@ -7,7 +7,7 @@ import Primitives
 /// The file on disk is shorter than it should be.
 struct TruncatedFile: Error {}
 
-/// An open file that is being sent. Other programs may write to it while it is sent, so its bytes are verified.
+/// An open file that is being sent. Other programs might write to it meanwhile, so its bytes are verified.
 struct OutgoingFile {
     let handle: NIOFileHandle
     private let id: FileID

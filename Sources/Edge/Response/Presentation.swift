@@ -12,11 +12,11 @@ struct Presentation: Sendable {
     let disposition: String
 
     /// - Parameters:
-    ///   - name: the name as posted. `mediaType` is as posted, too.
+    ///   - name: the name as posted.
     ///   - asked: the decoded name in the link. The same content may have been posted under several names, here or
-    ///     elsewhere, but a node knows only one of them. So the file is sent under the name in the link. If the link's
-    ///     ending differs from that of the posted name, the media type is also chosen by the link's ending. A type that
-    ///     may contain scripts is never replaced in this way.
+    ///     elsewhere, but a node knows only one of them. So the file is sent under the name in the link. If that name
+    ///     has a different extension, the extension also decides the media type. A type that can contain scripts is
+    ///     never replaced in this way.
     init(name: String, mediaType: String, asked: [UInt8] = []) {
         var (name, mediaType) = (name, mediaType)
         if !asked.elementsEqual(name.utf8), let link = String(validating: asked, as: UTF8.self), Posting.isName(link) {

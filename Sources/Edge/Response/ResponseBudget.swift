@@ -9,8 +9,8 @@ import Transport
 /// 64 MiB are reserved (`window`), since media players rarely read such a range to its end. The body is sent in slices
 /// of at most 1 MiB (`slice`). Each slice is paid before it is handed to the kernel, the first one together with the
 /// head. Each payment includes a surplus for retransmissions. The unused part of the surplus is given back when the
-/// kernel has sent the slice. So the reservation contains only the surplus for the next slice. Each later slice gets
-/// its surplus only if the allowance then has room for it.
+/// kernel has sent the slice. So the reservation contains only the surplus for the next slice. The surplus for each
+/// later slice is reserved when that slice is due, if the allowance has room.
 struct ResponseBudget: Sendable {
     /// Bytes handed to the kernel at once: enough to make the cost of a call negligible, few enough that an aborted
     /// response wastes little (a guess).
@@ -95,7 +95,7 @@ struct ResponseBudget: Sendable {
         return .send(slice, head: isFirst)
     }
 
-    /// Also reserves the end of an open-ended range, if the allowance has room for it.
+    /// Reserves all the rest of an open-ended range, if the allowance has room for it.
     mutating func reserveRest(_ account: LockedAllowance) {
         isOpenEnded = false
         slide(account)

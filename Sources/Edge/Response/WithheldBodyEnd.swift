@@ -3,8 +3,8 @@
 ///
 /// `sendfile` sends a file from the page cache without a copy, so a write to the file changes bytes that are still
 /// being sent. Therefore the end of the body is copied before it is sent. The last bytes of this copy are held back
-/// until the client has taken everything before the copy. Then the file is checked, and the last bytes are sent if the
-/// file is unchanged.
+/// until the client has taken all bytes that precede the copy. Then the file is checked, and the last bytes are sent if
+/// the file is unchanged.
 struct WithheldBodyEnd {
     /// Bytes copied at the end. The client takes most of the earlier bytes while the copy is still being sent, so few
     /// clients have to wait for the bytes held back. With eight thousand slow clients, the copies use at most 1 GiB.

@@ -6,7 +6,7 @@ import NIOPosix
 /// The TCP socket of a client's connection, for operations that NIO has no interface for.
 struct ClientSocketOptions {
     /// Limit for unsent bytes in the kernel while the node's sending rate is limited. When a client continues after a
-    /// pause, the kernel may send all of these bytes at once, faster than the limited rate.
+    /// pause, the kernel can send all of these bytes at once, faster than the limited rate.
     private static let limitedBuffer: CInt = 64 << 10
 
     private let channel: any Channel

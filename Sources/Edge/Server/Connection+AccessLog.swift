@@ -1,7 +1,7 @@
 import Primitives
 
 extension Connection {
-    /// Adds a response to the access log if a reader gets it, and not a node or a certificate authority.
+    /// Adds a response to the access log, unless it goes to a node or a certificate authority.
     /// - Parameter body: how many bytes of the body were sent.
     func logAccess(_ status: HTTPStatus, body: Int64) {
         guard let log = services.accessLog, isFromReader, !isOwnRequest else { return }

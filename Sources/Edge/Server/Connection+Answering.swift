@@ -24,8 +24,7 @@ extension Connection {
     var isSecure: Bool { isEncrypted || isFromProxy && (head.namesHTTPS ?? services.isBehindHTTPS()) }
 
     /// Tells the operator about a proxy that `trustedProxies` does not list, or that does not send its clients'
-    /// addresses. A proxy that does not send the addresses is recognised by HTTP/1.0: such proxies often use it, and
-    /// readers hardly ever do.
+    /// addresses. The second kind is recognised by its use of HTTP/1.0, which readers hardly ever use.
     private func noteProxy() {
         let proxies = settings.trustedProxies
         if isFromProxy { usage?.noteProxy(isLocal: isOnThisMachine, isSecure: isSecure) }
@@ -137,8 +136,8 @@ extension Connection {
         }
         let client = client
         noteProxy()
-        // Members request a file by the name in their manifest. This may differ from the name known here, so the ending
-        // of a member's link has no special meaning.
+        // Members request a file by the name in their manifest. That name can differ from the name known here, so a
+        // suffix such as `.manifest` is not special in their links.
         switch signer == nil ? FileResourceKind(name: link.name, of: file) : .bytes {
         case .mirrorList: return answerMirrorList(of: file, at: link)
         case .manifest: return answerManifest(of: link)
@@ -175,8 +174,8 @@ extension Connection {
         if signer != nil { serveMember(request) } else { serveReader(request) }
     }
 
-    /// The file that the link leads to. Readers need the key of a private file. Members that may hold the file do not:
-    /// they request it by the ID by which the nodes know it.
+    /// The file that the link leads to. Readers need the key of a private file. Permitted holders need no key: they
+    /// request the file by the ID that nodes use for it.
     private func file(_ link: RequestedLink, for signer: NodeID?) -> RoutingFile? {
         guard let signer else { return services.routing.file(link.file) }
         return services.routing.file(link.id).flatMap { !link.id.isPrivate || $0.isPermitted(signer) ? $0 : nil }

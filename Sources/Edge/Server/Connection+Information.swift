@@ -60,7 +60,7 @@ extension Connection {
         respond(JSONText.mirrorList(of: file, at: link, decision, own: services.own))
     }
 
-    /// Explains to which node this one would send the client. Only members learn of the other holders.
+    /// Explains which node would serve the client. Only members learn of the other holders.
     func explainDecision(about file: RoutingFile, at link: RequestedLink, toMember isMember: Bool) {
         let query = query(about: file, at: link)
         let decision = services.routing.explain(query, at: services.now())

@@ -66,8 +66,8 @@ extension Connection {
         !services.statementVerifier.isAdmitted(node) || services.statementVerifier.ban(of: node) != nil
     }
 
-    /// Tells the sender to go on with the body of its request. Returns false if the allowance does not cover that. If
-    /// strangers have used up their part, they are not told, and have to send the body without that.
+    /// Tells the sender to go on with the body of its request. Returns false if the allowance has no room for this.
+    /// Strangers get no `100 Continue` once their part of the allowance is used up.
     private func askForBody(isStranger: Bool) -> Bool {
         let line: StaticString = "HTTP/1.1 100 Continue\r\n\r\n"
         let (size, traffic) = (ByteCount(line.utf8CodeUnitCount), isStranger ? TrafficClass.answers : .overlay)
@@ -133,7 +133,8 @@ extension Connection {
                 return PeerResponse(status: error.status, body: Array((error.sentence + "\n").utf8), isRefusal: true)
             }
         } then: { connection, response in
-            // An introduction makes its sender a member, and a newcomer that is admitted gets no refusal.
+            // An accepted introduction or request to join makes its sender a member. So only banned nodes and refused
+            // non-members count as strangers.
             let signer = body.signed.signer
             let isBanned = connection.services.statementVerifier.ban(of: signer) != nil
             let isStranger = isBanned || response.isRefusal && connection.isStranger(signer)

@@ -79,7 +79,7 @@ extension Connection {
         }
     }
 
-    /// Tells the reader when a holder may be able to afford the file.
+    /// Refuses the reader, and says when a holder might be able to afford the file.
     private func refuseExhausted(_ request: FileRequest, _ query: RoutingQuery) {
         guard !services.account.cannotLease else { return refuseWithoutLease() }
         guard !services.account.isSuspended else { return refuseSuspended() }

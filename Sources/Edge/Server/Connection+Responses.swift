@@ -22,9 +22,8 @@ extension Connection {
     func refuse(_ error: HTTPError, isStranger: Bool = false) {
         respond(error.status, text: error.sentence, isStranger: isStranger) {
             if let pause = error.pause { $0.write(field: "Retry-After: ", decimal: pause.secondsRoundedUp) }
-            // `run` identifies this process, and has a new name each time the node starts. The other node may have to
-            // include the name when it signs its next request, which proves that the request was not recorded before
-            // this start and sent again.
+            // Each start of this node begins a run with a new name. By signing this name with its next request, the
+            // other node can prove that the request is not a replay from before the start.
             guard error.status == .unauthorized, let run = services.verifier.run else { return }
             $0.write(field: "Potluck-Run: ", run.name.utf8)
         }
@@ -124,8 +123,8 @@ extension Connection {
         buffer.write(field: "Access-Control-Allow-Origin: ", "*")
     }
 
-    /// The longest pause, in seconds, after which browsers retry automatically. After a longer one, the reader may not
-    /// want the file any more.
+    /// The longest pause, in seconds, after which browsers retry automatically. After a longer pause, the reader might
+    /// no longer want the file.
     private static let longestWait: Int64 = 60
 
     // MARK: Paying
@@ -161,7 +160,7 @@ extension Connection {
         payReserved()
     }
 
-    /// Sends the response that waits, if the lease covers it now.
+    /// Sends the waiting response if the lease covers it now.
     private func payReserved() {
         guard case .paying(let response) = phase else { return }
         let bound = NIOLoopBound(self, eventLoop: loop)

@@ -29,8 +29,8 @@ extension Connection {
         bytes.writeFields(of: request, modified: modified)
         bytes.endHead(contentLength: Int64(request.bytes.count), keepsAlive: !isLast)
         let reservation = try reserve(for: request)
-        // Members verify the bytes that they get. So the end of the body is withheld only from readers, until the file
-        // has been checked.
+        // Members verify the bytes that they get. So only readers have to wait for the end of the body until the file
+        // is checked.
         let isWatched = services.verification != nil && request.signer == nil
         let end = WithheldBodyEnd(of: request.bytes, isGuarded: isWatched && !isEncrypted)
         let budget = ResponseBudget(

@@ -196,8 +196,8 @@ final class Connection: ChannelDuplexHandler {
         flush()
     }
 
-    /// Reads the next request head. Returns false if there is none; then this method has asked for more bytes, or begun
-    /// to end the connection.
+    /// Reads the next request head. If there is none, asks for more bytes or begins to end the connection, and returns
+    /// false.
     private func takeHead() -> Bool {
         do throws(HTTPError) {
             guard let length = try reader.headLength() else {
@@ -256,9 +256,9 @@ final class Connection: ChannelDuplexHandler {
         if isLarge { followBacklog() }
     }
 
-    /// Starts to check the client's pace if the socket has not taken all bytes yet. The checks stop when the future
-    /// `end` completes or, if `end` is nil, when all bytes are written. Until then, the connection does not count as
-    /// idle or lingering.
+    /// Starts to check the client's pace if the socket has not taken all bytes yet. The checks stop when the given
+    /// future completes or, without one, when all bytes are written. Until then, the connection does not count as idle
+    /// or lingering.
     private func followBacklog(to end: EventLoopFuture<Void>? = nil) {
         guard socket.unwritten > 0, let context else { return }
         // An empty write completes when everything before it is written.
@@ -290,8 +290,8 @@ final class Connection: ChannelDuplexHandler {
 
     // MARK: The end
 
-    /// Ends the output, then waits a moment for the client to close its side, unless the client has already done so or
-    /// has announced that it sends nothing more.
+    /// Ends the output, and waits a moment for the client to close its side. Does not wait if the client has closed it
+    /// already, or has announced that it sends nothing more.
     func linger() {
         guard let context else { return }
         let isOver = reader.inputEnded || skipsLingering && reader.isEmpty

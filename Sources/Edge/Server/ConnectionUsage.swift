@@ -88,8 +88,8 @@ struct ConnectionUsage {
 
     mutating func waive() { isFree = true }
 
-    /// Call this before the connection is reset because a stranger gets no answer. The cost then counts as `serving`.
-    /// Anybody can open thousands of connections, and the parts that are kept for other traffic must not pay for them.
+    /// Call this before the connection is reset because a stranger gets no answer. It moves the cost to the class
+    /// `serving`: anybody can open thousands of connections, which must not use up the allowance of the other classes.
     /// If a response was sent on the connection, this method does nothing.
     mutating func resetUnanswered(_ account: LockedAllowance) {
         guard isUnused, !isFree, account.periodNumber == periodNumber else { return }
@@ -102,7 +102,7 @@ struct ConnectionUsage {
     /// Pays the difference between the real cost and what was paid. Bytes that were sent or will certainly be sent
     /// count even beyond the allowance's limits; likely retransmissions count only if they fit.
     /// - Parameters:
-    ///   - unhanded: paid bytes that the kernel does not have yet, but will get and send.
+    ///   - unhanded: bytes that are paid but not yet handed to the kernel.
     ///   - isReset: the connection is about to be reset, and the kernel discards what it has not sent.
     mutating func settle(
         _ info: clinux_tcp_info, unhanded: Int64, isReset: Bool, _ account: LockedAllowance, _ rate: SendingRateLimiter

@@ -91,8 +91,8 @@ public struct EdgeServices: Sendable {
     public var backend: any EdgeBackend
     public var statementVerifier: StatementVerifier
     public var verifier: RequestVerifier
-    /// Makes and checks the `via` parameter of redirects, which lists the nodes that a client was already sent to. A
-    /// function, since the key for it belongs to the network, and the node may join another one.
+    /// Makes and checks the `via` parameter of redirects, which lists the nodes that a client was already sent to. This
+    /// is a function because the key changes when the node joins another network.
     public var via: @Sendable () -> RedirectHistoryTokens
     /// The geographical place of a client; nil if it is unknown.
     public var place: @Sendable (IPAddress) -> Place?
@@ -100,8 +100,8 @@ public struct EdgeServices: Sendable {
     public var wallTime: @Sendable () -> WallTime
     /// Time until the allowance's period ends.
     public var untilPeriodEnds: @Sendable () -> Duration
-    /// Time until this node may send this many bytes to clients: used for `Retry-After` when no node has any allowance
-    /// left.
+    /// Time until this node can afford to send this many bytes to clients: used for `Retry-After` when no node has any
+    /// allowance left.
     public var untilAffordable: @Sendable (ByteCount) -> Duration
     /// The URL at which others reach this node.
     public var url: @Sendable () -> String

@@ -16,11 +16,11 @@ public struct EdgeSettings: Sendable {
     /// this, a new connection replaces an idle or slow one of the same prefix. Trusted proxies are exempt: their
     /// clients are counted by request.
     public var prefixConnectionLimit = 2048
-    /// Connections per member. A member may copy files, send requests and introduce itself at the same time. A
+    /// Connections per member. A member might copy files, send requests and introduce itself at the same time. A
     /// connection counts as a member's once the member has signed a request on it.
     public var memberConnectionLimit = 64
-    /// The number of idle connections to close when file descriptors or memory run out. The server accepts at most as
-    /// many connections at once, so there is room for the next ones.
+    /// The number of idle connections to close when file descriptors or memory run out. This makes room for one batch
+    /// of accepted connections.
     public var connectionsToShed = 64
     /// File descriptors that the process needs besides those for connections: for the database, the log, and copying
     /// from members.
@@ -39,7 +39,7 @@ public struct EdgeSettings: Sendable {
     /// in a tunnel is usually back by then.
     public var stallLimit: Duration = .seconds(300)
     /// Replaces `stallLimit` while the allowance has no room to send the whole file once more. Other clients then need
-    /// the bytes that are reserved for this client, and this client may have disappeared.
+    /// the bytes that are reserved for this client, which might have disappeared.
     public var scarceStallLimit: Duration = .seconds(60)
     /// Replaces `stallLimit` for a proxy. A proxy may take bytes long before its reader does, and then pause: nginx
     /// buffers 1 GB, and a reader with 2 Mbit/s needs an hour for that.
@@ -96,8 +96,8 @@ public struct EdgeSettings: Sendable {
     /// How often the server looks at one response, so that it notices a client that has stopped.
     var paceCheckInterval: Duration { min(progressCheckInterval, stallLimit / 2) }
 
-    /// Lowers `connectionLimit` to what this number of file descriptors allows: each connection may also need one for a
-    /// file.
+    /// Lowers `connectionLimit` to what this number of file descriptors allows: a connection can need a second
+    /// descriptor for a file.
     public mutating func fit(descriptors: Int) {
         connectionLimit = max(16, min(connectionLimit, (descriptors - Self.descriptorsElsewhere) / 2))
         // One prefix may use at most half of the connections.

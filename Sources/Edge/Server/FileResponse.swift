@@ -13,11 +13,11 @@ import Transport
 /// The bytes go from the page cache to the socket without being copied into this process. All of this happens on the
 /// connection's event loop. Only loading and verifying happen on other threads.
 final class FileResponse {
-    /// After this many slices that the socket took at once, other connections of the event loop get their turn.
+    /// After this many slices in a row, other connections of the event loop get their turn.
     private static let slicesInARow = 4
-    /// The most bytes of a file that may still be in flight. The kernel still reads these from the page cache, so they
-    /// are checked again before the next slice is sent. The number is the sum of the largest send and receive buffers
-    /// that Linux chooses by itself, 4 and 32 MiB.
+    /// The most bytes of a file that can be in flight. The kernel still reads these from the page cache, so they are
+    /// checked again before the next slice is sent. The number is the sum of the largest send and receive buffers that
+    /// Linux chooses by itself, 4 and 32 MiB.
     private static let mostInFlight: Int64 = 36 << 20
     /// The most bytes that are encrypted at once. Together with the head and the bytes that the encryption adds, they
     /// fit into the 128 KiB of memory that each slow connection may use.
@@ -25,8 +25,7 @@ final class FileResponse {
     /// Bytes sent to a reader are added to the file's demand (`FileDemandCounter`) in steps of at least this size.
     /// Smaller steps would cost more, since each may have to look up the place of a reader behind a proxy.
     private static let leastCounted: Int64 = 4 << 20
-    /// The last bytes of a response are withheld until the client has taken all bytes before them. These are the
-    /// shortest and the longest pause between the checks for this.
+    /// The range of pauses between checks whether the withheld end of a response can be sent.
     private static let checkPauses = TimeAmount.microseconds(100)...TimeAmount.milliseconds(100)
 
     /// A permission to send some bytes, which is needed while the node's sending rate is limited.
@@ -44,7 +43,7 @@ final class FileResponse {
     /// Nil for an empty body.
     private var file: OutgoingFile?
     private var budget: ResponseBudget
-    /// The reservation within the client's limits; nil for members.
+    /// The reservation within the limits of the reader, or of the member's branch.
     private var reservation: ClientReservation
     private var bodyEnd: WithheldBodyEnd
     private var turn = Turn.none
@@ -61,7 +60,7 @@ final class FileResponse {
     private var unsent: Int64 = 0
     /// Bytes of the file already counted as reader traffic.
     private var counted: Int64 = 0
-    /// The client may be a program on this machine.
+    /// False once the client is known not to be a program on this machine.
     private var mayBeHere = true
 
     init(
@@ -187,8 +186,8 @@ final class FileResponse {
         for part in data { context.write(connection.wrapOutboundOut(part), promise: nil) }
         let future = context.writeAndFlush(connection.wrapOutboundOut(last))
         // Often the socket takes everything at once, and the future has already succeeded. Then the caller's loop
-        // continues the download, not this closure. If this closure did it, the stack would grow with each slice that a
-        // fast reader takes.
+        // continues the download, not this closure. Otherwise, the stack would grow with each slice that a fast reader
+        // takes.
         var isReturned = false
         future.assumeIsolated().whenComplete { result in
             switch result {
@@ -252,8 +251,8 @@ final class FileResponse {
         // A client does not count as slow if the node's rate limit slows it down.
         let leastPace = min(settings.leastPace, (shared.rate.part ?? .max) / 2)
         let isQueued = if case .awaited = turn { true } else { false }
-        // The rest of the response is reserved for this reader. If other readers need that allowance, this one has to
-        // take bytes at a normal pace to keep it.
+        // The rest of the response is reserved for this reader. While the allowance is scarce, the reader keeps the
+        // reservation only by taking bytes at a normal pace.
         let isScarce = !isHolding && account.remaining < request.file.length
         let (pace, silence) = progress.update(
             taken: written - left, leastPace: leastPace, isQueued: isQueued, mustBeBrisk: isScarce)
@@ -343,7 +342,7 @@ final class FileResponse {
     /// Updates how much of the response has not left this machine.
     func noteUnsent(_ info: clinux_tcp_info) { unsent = connection.socket.unwritten + Int64(info.notsent_bytes) }
 
-    /// Paid bytes that the kernel does not have yet, but will get and send.
+    /// Bytes that are paid and will be sent, but are not yet handed to the kernel.
     var unhanded: Int64 { isWriting ? max(0, budget.sent - written) + connection.socket.unwritten : 0 }
 
     // MARK: The end

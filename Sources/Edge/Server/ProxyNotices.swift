@@ -5,9 +5,8 @@ import Synchronization
 final class ProxyNotices: Sendable {
     /// The operator is told about at most this many proxies. No node has more in front of it.
     private static let limit = 8
-    /// After a proxy has begun to send its clients' addresses, the notice that they are missing is not repeated for
-    /// this time. Otherwise, another program on the proxy's machine that sends no such addresses could fill the log
-    /// with alternating notices.
+    /// After a proxy begins to send client addresses, notices about missing addresses pause for this long. Otherwise,
+    /// another program on the proxy's machine that sends no such addresses could fill the log with alternating notices.
     private static let pause = Duration.seconds(60)
 
     private struct State {

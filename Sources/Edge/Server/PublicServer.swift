@@ -146,8 +146,8 @@ public final class PublicServer: Sendable {
         let channel = channel.withLock { $0 }
         let ended = shared.stop(on: channel.eventLoop)
         try? await channel.close()
-        // The signal to stop was queued on each connection's event loop. When an empty task behind it has run, the
-        // connections have received the signal.
+        // The signal to stop was queued on each connection's event loop. So it has been delivered once a task queued
+        // after it has run.
         for loop in group.makeIterator() { try? await loop.submit {}.get() }
         return RemainingResponses(shared: shared, ended: ended)
     }

@@ -14,7 +14,7 @@ final class SharedServerState: Sendable {
     /// each node would not help, since a node can invent any number of keys.
     let joinBodies: ConcurrencyLimiter<NodeID>
     let lookUps: ConcurrencyLimiter<AddressRange>
-    /// Limits how many downloads readers have at the same time.
+    /// Limits the simultaneous downloads of readers.
     let downloads: ConcurrencyLimiter<AddressRange>
     let negativeCache = NegativeCache()
     let recentRedirects = RecentRedirects()
@@ -94,7 +94,7 @@ final class SharedServerState: Sendable {
         }
     }
 
-    /// Makes a change that may take the slot of another connection. If it does, closes that connection.
+    /// Makes a change, and closes the connection that loses its slot by it, if any.
     private func displacing<Outcome: Sendable>(
         _ change: (inout sending State) -> (Outcome, displaced: (any Channel)?)
     ) -> Outcome {
@@ -131,7 +131,7 @@ final class SharedServerState: Sendable {
 
     // MARK: Requests
 
-    /// Whether a client that is not a member is served now. This may close another connection that is idle or slow.
+    /// Whether a client that is not a member is served now. This can close another connection that is idle or slow.
     func servesStranger(_ ticket: Ticket) -> Bool {
         displacing { state in
             switch state.limiter.serveStranger(ticket) {

@@ -25,12 +25,11 @@ public struct Vivaldi: Sendable {
     /// The largest move for one sample, as a part of the difference between the measured and the predicted round trip
     /// (c_c in the paper).
     static let movement = 0.25
-    /// After this many samples, moves become smaller: half as large after twice as many samples, and so on. Large moves
-    /// find a position quickly, but would then keep the node moving around this position for ever, because no
-    /// coordinates match all real round trips exactly. With the smaller moves, the median relative error of round trips
-    /// predicted between real hosts is 0.073 after a thousand samples, instead of 0.079. If a client picks, out of
-    /// three hosts, the one with the shortest predicted round trip, it loses on average 2.1 ms compared with the host
-    /// that is really nearest, instead of 2.4 ms.
+    /// After this many samples, moves are scaled by `fullMovementSamples / count`. Large moves find a position quickly,
+    /// but would then keep the node moving around this position for ever, because no coordinates match all real round
+    /// trips exactly. With the smaller moves, the median relative error of round trips predicted between real hosts is
+    /// 0.073 after a thousand samples, instead of 0.079. Choosing the nearest of three hosts by prediction then costs
+    /// on average 2.1 ms more than the best choice, instead of 2.4 ms.
     static let fullMovementSamples = 250.0
     /// However many samples there were, the largest move never falls below this part of the difference, because the
     /// network changes.

@@ -7,13 +7,13 @@ internal import Primitives
 /// The version of news is the time at which it was signed, by the signer's clock. Each hash is sent with a point in
 /// time, rounded down to the minute. Whether news is old enough for the hash depends on its age at that time. Two nodes
 /// with the same news therefore compute the same hash, even if they received the news at different times. Members that
-/// are dead, or left weeks ago, are not included, because nodes forget them at different times. The hash need not be
+/// are dead or that left weeks ago are not included, because nodes forget them at different times. The hash need not be
 /// cryptographic: a member that pretends to have the same hash only misses news itself.
 ///
 /// To save time, news that has been quiet for long is "settled": its hashes are combined into one number for each
 /// bucket (group) of members. Only younger news is examined item by item for each hash. News that became quiet only
-/// minutes ago is not settled yet. If a member's clock is slow, its hash does not include this news, and this node must
-/// be able to compute the same hash.
+/// minutes ago is not settled yet: a member with a slow clock leaves it out of its hash, and this node must be able to
+/// do the same.
 struct AntiEntropyDigest: Sendable {
     /// The hash of one statement.
     struct Item: Equatable, Sendable {
@@ -53,8 +53,8 @@ struct AntiEntropyDigest: Sendable {
     private var departures: [Item] = []
     /// The length of `young` at which removed items are deleted from it.
     private var tidyAt = 64
-    /// The last hash over `young`, and the version up to which it includes news. The hash is kept because all pulses
-    /// within a minute contain the same hash.
+    /// The last hash over `young`, and the version up to which it includes news. It is cached because all pulses within
+    /// a minute contain it.
     private var last: (version: UInt64, hash: UInt64)?
 
     init() {}
@@ -137,7 +137,7 @@ struct AntiEntropyDigest: Sendable {
         floor = version
         last = nil
         for item in young where item.version <= version { settle(item) }
-        // This is a new array, because the old one would keep the capacity that it needed after the start.
+        // This is a new array, because the old one would keep its large capacity from start-up.
         var younger: [Item] = []
         younger.reserveCapacity(young.count { $0.version > version })
         for item in young where item.version > version { younger.append(item) }

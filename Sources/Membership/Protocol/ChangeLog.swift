@@ -26,8 +26,8 @@ struct ChangeLog: Sendable {
     /// The position of each author's card.
     private var cards: [ShortID: UInt64] = [:]
     private var compactedCount = 0
-    /// Earlier values of `head`, in order. They tell `drop` which changes are older than its `age`. Of the values older
-    /// than that, only the newest is kept.
+    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to go. Only the newest value
+    /// beyond that age is kept.
     private var pastHeads: [(at: Instant, position: UInt64)] = []
 
     mutating func append(_ news: MemberNews, isIntroduction: Bool = false) {
@@ -46,13 +46,13 @@ struct ChangeLog: Sendable {
 
     func change(_ digest: UInt32) -> Change? { index(of: digest).map { changes[$0] } }
 
-    /// Records that the change at this position was sent in full `times` times.
+    /// Counts how often the change at this position was sent in full.
     mutating func told(_ position: UInt64, times: Int = 1) {
         guard let index = index(of: position) else { return }
         changes[index].fullSends = UInt8(clamping: Int(changes[index].fullSends) + times)
     }
 
-    /// Records that newer news has replaced `news`.
+    /// Marks this news as replaced by a newer item.
     mutating func outdate(_ news: MemberNews) {
         if let index = index(of: news.digest) { changes[index].isOutdated = true }
     }

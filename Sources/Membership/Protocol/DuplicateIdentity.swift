@@ -9,10 +9,10 @@ public struct DuplicateIdentity: Equatable, Sendable {
 
 /// Detects another process with this node's key by its statements: they are newer than any that this node has signed.
 ///
-/// This node itself may have signed a single newer status before it was restarted: a status is sent before it is on
-/// disk, so the node may not remember it. This node then signs an even newer status. If another status arrives that is
-/// newer still, another process has reacted to this node's status. A third such status removes any doubt. A single
-/// newer card is enough, because this node's own cards are on disk before they are sent.
+/// One newer status proves nothing: a status is sent before it is on disk, so this node might have signed it before a
+/// restart and forgotten it. This node answers with an even newer status. If a second one outdoes that, another process
+/// has reacted. A third such status removes any doubt. A single newer card is enough, because this node's own cards are
+/// on disk before they are sent.
 struct DuplicateIdentityWatch: Equatable, Sendable {
     static let statusLimit = 3
 

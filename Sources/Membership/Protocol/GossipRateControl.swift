@@ -7,16 +7,16 @@ internal import Primitives
 /// mentions (short identifiers of news), probes, requests over HTTP, members that come and go. It is also a reserve for
 /// nodes with more neighbours than most: one node in a hundred spends 50 % more than the median.
 ///
-/// Pulses cost their sender one datagram for each neighbour in each interval. Each status makes every member send
-/// `statusBytes`: a member sends the status in full a few times, and mentions it to its other neighbours. The rate of
-/// statuses therefore follows from the budget of the smaller members, not from the signer's budget.
+/// Pulses cost their sender one datagram for each neighbour in each interval. Each status costs every member about 240
+/// bytes: a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
+/// therefore follows from the budget of the smaller members, not from the signer's budget.
 struct GossipRateControl: Equatable, Sendable {
     /// This node's share for a month.
     var monthly: ByteCount
     /// The lower quartile of the members' shares for a month.
     var quartile: ByteCount
 
-    /// The gossip budget is the share divided by this, but at least `least`.
+    /// The gossip budget is `max(share / part, least)`.
     private static let part: Int64 = 100
     private static let least = ByteCount.megabytes(3)
     /// The size of a pulse on the wire: body, encryption overhead, UDP and IPv4 headers, and the digests of some news.
@@ -24,7 +24,7 @@ struct GossipRateControl: Equatable, Sendable {
     /// The average cost of a status for each member: some ninety bytes, sent about two and a half times.
     private static let statusBytes: Int64 = 240
     private static let intervals: ClosedRange<Duration> = .seconds(1) ... .seconds(600)
-    /// The number of statuses that can be signed at once is a sixteenth of a month's statuses, but within these limits.
+    /// Bounds for the number of statuses signed in a burst, which is otherwise a sixteenth of a month's statuses.
     private static let bursts = 2...8
 
     /// The monthly budget for pulses in bytes: a quarter of the gossip budget. The budget for statuses is the same.

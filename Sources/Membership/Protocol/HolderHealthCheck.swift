@@ -4,11 +4,10 @@ public import Primitives
 /// costs a thousandth of the bytes that the redirected clients request.
 ///
 /// When a probe is not answered in time, three more follow, 50 ms apart. If none of the four is answered, the member is
-/// passed over: it gets no more clients from this node until something arrives from it. A dead member is passed over
-/// after at most the interval between probes, two waits for answers and 100 ms. The interval is chosen so that the sum
-/// is at most two seconds.
+/// passed over: it gets no more clients from this node until something arrives from it. For a dead member, this takes
+/// at most `interval + 2 * wait + 100 ms`. The interval between probes keeps this sum within two seconds.
 ///
-/// A live member may be passed over by mistake if datagrams are lost. If a tenth is lost in each direction, 19 % of the
+/// A live member can be passed over by mistake if datagrams are lost. If a tenth is lost in each direction, 19 % of the
 /// probes are not answered, and four in a row with a probability of 0.13 %. If a fifth is lost in each direction, these
 /// numbers are 36 % and 1.7 %.
 struct HolderHealthCheck: Sendable {
@@ -18,7 +17,7 @@ struct HolderHealthCheck: Sendable {
     static let part = 1_000
     /// The shortest interval between probes, however many bytes redirected clients request.
     static let shortestInterval = Duration.milliseconds(500)
-    /// As a reserve, the interval between probes is longer than the budget requires, by this factor.
+    /// A safety factor on the interval between probes that the budget requires.
     static let reserve = 1.05
     /// The weight of one probe in `lateness`, the part of recent probes that were not answered in time.
     static let learning = 1.0 / 32
@@ -32,8 +31,7 @@ struct HolderHealthCheck: Sendable {
     /// If the node's budget has few probes left, they are spread over this time. The node then still detects a dead
     /// member within half a minute. Without probes, it would hear of the death minutes later.
     static let thrift = Duration.seconds(3_600)
-    /// All checks share one budget. The node begins to spread its probes when less than 1/`keptPart` of the budget's
-    /// maximum is left.
+    /// All checks share one budget. The node begins to spread its probes when fewer than `burst / keptPart` are left.
     static let keptPart = 8
     /// The time until the budget is checked again, if it does not suffice for a probe.
     static let patience = Duration.milliseconds(250)
@@ -169,7 +167,7 @@ struct HolderHealthCheck: Sendable {
     private var interval: Duration {
         let seconds = Double(Self.probeSize.bytes * Int64(Self.part)) / Double(max(1, rate.bytes)) * Self.reserve
         let repeating = 1 + lateness * Double(Self.unansweredLimit - 1)
-        // If the budget suffices for `promise`, the rest is saved for times when more datagrams are lost than usual.
+        // Any budget beyond what `promise` requires is saved for times when more datagrams are lost than usual.
         let latest = (Self.promise - wait(roundTrips.median) * 2 - Self.spacing * 2) / .seconds(1)
         // Probes are not sent more often than `promise` requires, because even a small node may redirect a very large
         // number of clients.
@@ -204,8 +202,8 @@ extension MembershipProtocol {
     }
 
     /// Makes room for the check of a member to which clients are redirected at this rate. If too many members are
-    /// checked already, the check of the least busy one ends, unless that member is busier than the new one. The check
-    /// of a member that is passed over is never ended to make room.
+    /// checked already, the check of the least busy member ends, but only if the new member is busier. The check of a
+    /// member that is passed over is never ended to make room.
     private mutating func makeRoomForHealthCheck(worth rate: ByteCount) -> Bool {
         guard healthChecks.count >= HolderHealthCheck.limit else { return true }
         let idlest = healthChecks.indices.filter { !healthChecks[$0].isPassedOver }.min {

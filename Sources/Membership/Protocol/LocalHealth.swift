@@ -13,7 +13,7 @@ struct LocalHealth: Equatable, Sendable {
 
     private(set) var score = 0
 
-    /// If helpers do not reply, the score rises at most to this, because most of the network may have died at once.
+    /// The highest score that silent helpers can cause. It is low because most of the network might have died at once.
     static let worstByHelpers = 4
 
     mutating func worsen() { score = min(score + 1, Self.worst) }
@@ -29,16 +29,16 @@ struct LocalHealth: Equatable, Sendable {
         max(wait, min(wait * (score + 1), interval / 4))
     }
 
-    /// How long a member must be silent before this node votes against it: `time` if this node is healthy, and up to
-    /// twice as long if not. Three votes make a member dead. Because of the upper limit, these votes are not delayed
-    /// much, even if all nodes have the worst score.
+    /// How long a member must be silent before this node votes against it: the given time if this node is healthy, and
+    /// up to twice as long if not. Three votes make a member dead. Because of the upper limit, these votes are not
+    /// delayed much, even if all nodes have the worst score.
     func patience(_ time: Duration) -> Duration { time * (score + Self.worst) / Self.worst }
 }
 
 extension MembershipProtocol {
-    /// If this node probed a member on behalf of another one (an indirect probe), and got no answer in time, it tells
-    /// the member that requested the probe. Without these reports, the requesting members could not tell whether the
-    /// probed member, the helpers or they themselves are cut off (section IV.A.2).
+    /// Reports each unanswered indirect probe to the member on whose behalf this node sent it. Without these reports,
+    /// the requesting members could not tell whether the probed member, the helpers or they themselves are cut off
+    /// (section IV.A.2).
     mutating func reportFailedProbes(at now: Instant, _ effects: inout Effects) {
         for place in requests.indices {
             guard let due = requests[place].due, due <= now else { continue }

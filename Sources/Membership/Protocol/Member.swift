@@ -5,7 +5,7 @@ public struct Member: Equatable, Sendable {
     public internal(set) var card: Verified<ContactCard>
     /// The newest status. Nil until one was received, because statuses are not kept over a restart.
     public internal(set) var status: Verified<ResourceStatus>?
-    /// Whether the member answers. It may be banned nevertheless.
+    /// Whether the member answers. This is independent of bans.
     var liveness = Liveness.alive
     /// Whether this node excludes the member from the network.
     public internal(set) var isBanned = false
@@ -76,8 +76,8 @@ public enum Condition: Hashable, Sendable {
     }
 }
 
-/// Whether a member answers. Members that do not follow a ban go on judging this of a banned member. This node does the
-/// same with their votes, so that all have the same news to compare.
+/// Whether a member answers. This is tracked for banned members too: nodes that do not follow the ban still vote on
+/// them, and all nodes need the same news to compare.
 enum Liveness: Hashable, Sendable {
     case alive, suspect, dead, left
 

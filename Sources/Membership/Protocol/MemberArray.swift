@@ -170,7 +170,7 @@ extension MemberArray: RandomAccessCollection {
     var startIndex: Int { 0 }
     var endIndex: Int { ids.count }
 
-    /// All data of a member. The setter ignores card and status, which only `replace` changes, and `isBanned`.
+    /// All data of a member. The setter ignores `isBanned`, `card` and `status`; use `ban` and `replace` for them.
     subscript(index: Int) -> Member {
         get {
             let facts = rareFacts[ids[index]] ?? .none

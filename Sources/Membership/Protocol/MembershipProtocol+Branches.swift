@@ -1,6 +1,7 @@
 internal import Primitives
 
-/// Keeps the tree of invites, and counts failure votes by its branches. So the identities of one member have one vote.
+/// Keeps the tree of invites, and counts failure votes by its branches. So a member gains no votes by inviting
+/// identities of its own.
 extension MembershipProtocol {
     // MARK: The tree
 
@@ -14,17 +15,17 @@ extension MembershipProtocol {
 
     // MARK: Votes
 
-    /// Whether one member cannot have signed these votes with identities of its own. The votes must come from different
-    /// branches, or this node must have voted too. In a network with few branches, each node therefore checks by itself
-    /// whether the subject answers.
+    /// Whether the votes are independent, rather than from one member with several identities. They are if they come
+    /// from different branches, or if this node has voted too. In a network with few branches, each node therefore
+    /// checks by itself whether the subject answers.
     func areIndependent(_ voters: [Member], against subject: Member) -> Bool {
         guard !invitations.isFlat, !voters.contains(where: { $0.id == own.id }) else { return true }
         let branches = Set(voters.compactMap { invitations.branch(of: $0.id, seenFrom: subject.id) })
         return branches.count >= min(settings.quorum, voters.count)
     }
 
-    /// The issuer of a held vote that adds no branch, if the new vote adds one or is this node's own. The new vote
-    /// takes its place, so that the votes of one branch cannot keep out all others.
+    /// The issuer of a stored vote that adds no branch, and that the new vote can replace. Nil unless the new vote adds
+    /// a branch or is this node's own. This keeps one branch from crowding out the others.
     func redundantVoter(beside vote: FailureVote, against subject: Member) -> ShortID? {
         func branch(_ voter: ShortID) -> NodeID? {
             table.member(voter).flatMap { invitations.branch(of: $0.id, seenFrom: subject.id) }
