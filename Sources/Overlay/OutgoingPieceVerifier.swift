@@ -1,6 +1,6 @@
 public import Primitives
 
-/// Checks a file's bytes before they are sent, because the disk may have changed them.
+/// Checks a file's bytes before they are sent, because they might be corrupt on disk.
 public protocol OutgoingPieceVerifier: Sendable {
     /// Whether all these bytes are in memory, and were verified after they were loaded. Does not wait for the disk.
     /// - Parameters:

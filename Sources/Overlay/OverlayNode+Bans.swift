@@ -9,7 +9,7 @@ extension OverlayNode {
         catalogue.handle(.ban(nodes.map(\.node)), at: now, into: &catalogueActions)
     }
 
-    /// While this node was banned, the trackers did not take its announcements. They are sent again after the ban.
+    /// While this node was banned, the trackers refused its announcements, so it repeats them after the ban.
     mutating func noteOwnBan(at now: Instant) {
         let wasBanned = isBanned
         isBanned = membership.ownBan != nil

@@ -2,8 +2,8 @@ import Catalogue
 import Membership
 import Primitives
 
-/// Requests between members over HTTP: those of the catalogue, statements about the network, and introductions. In an introduction, a node sends its
-/// card to a member that may not have it yet.
+/// Requests between members over HTTP: the catalogue's requests, exchanges of bans and charters, and introductions. In
+/// an introduction, a node sends its card to a member that may not have it yet.
 extension OverlayNode {
     mutating func handle(
         _ request: Verified<PeerRequest>, from asker: NodeID, _ id: IncomingRequestID, at now: Instant,

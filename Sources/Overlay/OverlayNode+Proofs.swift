@@ -54,7 +54,7 @@ extension OverlayNode {
     }
 
     mutating func wakeProofs(at now: Instant, into actions: inout [Action]) {
-        // Most calls of this function only look for late answers. The check which members have to prove their URLs
+        // Most calls of this function only look for late answers. The search for members that must prove their URLs
         // again is due far less often.
         let late = proofs.takeLate(at: now)
         for id in late { publishProofState(id, at: now, into: &actions) }
@@ -104,7 +104,7 @@ extension OverlayNode {
         ask(into: &actions)
     }
 
-    /// Called when a member may have a newer card, or may be back.
+    /// Called when a member might have a newer card, or might be back.
     mutating func noteCard(of member: Member, at now: Instant, into actions: inout [Action]) {
         proofs.changed(member.card.value, at: now)
         guard member.condition == .alive else { return }

@@ -1,8 +1,8 @@
 import Membership
 import Primitives
 
-/// Spreads the statements about the network: bans and charters. A statement with effect on all members is passed on at
-/// once from neighbour to neighbour. Comparisons with random members bring the others, and those that were missed.
+/// Spreads the statements about the network: bans and charters. Neighbours pass on statements by the founder or a
+/// deputy at once. Other statements, and missed ones, spread through comparisons with random members.
 extension OverlayNode {
     mutating func compareStatementsIfDue(at now: Instant, into actions: inout [Action]) {
         guard let due = exchange?.due, due <= now else { return }

@@ -33,7 +33,7 @@ extension OverlayNode {
         }
     }
 
-    /// Called when the file's route has changed and the public server knows the change. If the copy on this node is now
+    /// Called after the public server has learnt of a change to the file's route. If the copy on this node is now
     /// complete, clients stop waiting. `resolveHeld(at:into:)` does not check this, because it may run before the
     /// public server knows the change.
     mutating func resolveHeld(_ file: FileID, at now: Instant, into actions: inout [Action]) {

@@ -46,7 +46,7 @@ public struct OverlayNode: Sendable {
     /// - Parameters:
     ///   - limits: the limits that the ledger was created with.
     ///   - exchange: a source of random numbers for exchanging the statements about the network with other members. If
-    ///     it is nil, this node asks for none, like nodes of older versions.
+    ///     it is nil, this node starts no such exchanges, like nodes of older versions.
     public init(
         membership: MembershipProtocol, catalogue: FileCatalogue, ledger: Ledger, limits: AllowanceLimits,
         exchange: SeededGenerator? = nil
@@ -60,7 +60,7 @@ public struct OverlayNode: Sendable {
         for member in membership.absentees { _ = conditions.notice(of: member, isNew: false) }
     }
 
-    /// A node counts as exhausted if less than 1/`exhaustionDivisor` of its share is left.
+    /// A node counts as exhausted if less than `share / exhaustionDivisor` is left.
     private static let exhaustionDivisor: Int64 = 1000
 
     /// The latest time at which the runtime must deliver `.wake`.
@@ -257,8 +257,8 @@ public struct OverlayNode: Sendable {
         if let notice = conditions.notice(of: member, isNew: isNew) { actions.append(.notice(notice)) }
     }
 
-    /// Passes on the tree of invites if it has changed. This comes before the news of members, because the trackers of
-    /// files depend on both.
+    /// Passes on the tree of invites if it has changed. It goes before the news of members, because the choice of a
+    /// file's trackers depends on both.
     private mutating func publishInvitations(at now: Instant, into actions: inout [Action]) {
         let tree = membership.invitations
         guard tree != publishedInvitations else { return }

@@ -3,7 +3,7 @@ public import Primitives
 
 /// A question about the statements that all members of a network keep: bans and charters.
 public enum RulesRequest: Hashable, Sendable {
-    /// Asks for the digests of the statements, unless this is the digest of all of them together.
+    /// Carries one digest over all the asker's statements. If the receiver's differs, it lists each statement's digest.
     case compare(digest: UInt64)
     /// Passes statements on, and asks for those with the wanted digests.
     case exchange([NetworkStatement], wanted: [UInt64] = [])
@@ -20,7 +20,7 @@ public enum RulesAnswer: Hashable, Sendable {
     case held([UInt64])
     case statements([NetworkStatement])
 
-    /// The most digests in an answer. A node keeps about half as many statements.
+    /// The most digests in an answer. A node keeps at most about half as many statements.
     public static let digestLimit = 10_000
 }
 

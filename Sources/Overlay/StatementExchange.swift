@@ -1,7 +1,7 @@
 import Membership
 import Primitives
 
-/// Decides when this node compares its statements about the network with those of another member, and with which one.
+/// Decides when this node compares its statements about the network with another member's, and chooses the member.
 ///
 /// Nodes of older versions refuse such requests. They are asked again only once they have signed a newer card, as they
 /// do at each start.
@@ -11,20 +11,20 @@ struct StatementExchange: Sendable {
     /// The pause before the first comparison, and after one that failed or found a difference. It doubles each time,
     /// until two nodes have the same statements.
     static let firstPause = Duration.seconds(5)
-    /// If a member refuses another request, this node may be banned without knowing it. It then compares at once,
-    /// unless it has done so within this time.
+    /// A request refused with 403 can mean that this node is banned without knowing it. The node therefore compares
+    /// after `firstPause`, unless it has compared within this time.
     static let refusalPause = Duration.seconds(600)
-    /// After a start, this many comparisons have to find no difference before the next one waits for `interval`. A
-    /// single member may have started a moment ago too, and know as little as this node.
+    /// After a start, the pause grows to `interval` only after this many comparisons found no difference. One is not
+    /// enough: the other member might have just started too, and know as little as this node.
     static let firstAgreements = 3
-    /// The number of random members examined to choose one.
+    /// The number of random members from which the partner of a comparison is chosen.
     static let sampleSize = 16
 
     /// The origin of the statements in the event being handled.
     enum Origin: Equatable, Sendable {
         /// The operator of this node.
         case here
-        /// A member that has passed on what was new to it.
+        /// A member passed them on because they were new to it.
         case neighbour(NodeID)
         /// A comparison. The other members probably have these statements already.
         case comparison
@@ -40,7 +40,7 @@ struct StatementExchange: Sendable {
     private var lastNumber: UInt64 = 0
     /// The member to which each pending call goes.
     private var calls: [CallID: NodeID] = [:]
-    /// Members that do not know these requests, with the versions of their cards.
+    /// Members that do not support these requests, with the versions of their cards.
     private var older: [NodeID: UInt64] = [:]
     private var generator: SeededGenerator
 
@@ -81,8 +81,8 @@ struct StatementExchange: Sendable {
 
     // MARK: With which member
 
-    /// A random member that answers and may know the request. If possible, one that has proven its URL, because a proof
-    /// costs more than a comparison.
+    /// A random member for which `mayKnow` is true. Members with a proven URL are preferred, because a proof costs more
+    /// than a comparison.
     mutating func choose(from members: some RandomAccessCollection<Member>, isProven: (NodeID) -> Bool) -> NodeID? {
         var other: NodeID?
         for _ in 0..<Self.sampleSize {
@@ -112,7 +112,7 @@ struct StatementExchange: Sendable {
     /// Returns the member to which the call went.
     mutating func end(_ call: CallID) -> NodeID? { calls.removeValue(forKey: call) }
 
-    /// Notes that the member has refused the request as one that it does not know.
+    /// Notes that the member does not support these requests.
     mutating func noteOlder(_ member: Member) { older[member.id] = member.card.value.version }
 
     mutating func forget(_ member: NodeID) { older[member] = nil }

@@ -64,7 +64,7 @@ extension GoneReason {
 }
 
 extension RoutingChange {
-    /// A change of a file's route. To clients, a blocked file is not offered.
+    /// A change of a file's route. A blocked file is not offered to clients.
     init(_ route: FileRoute) {
         self = route.isBlocked ? .fileEnded(route.posting.file, .blocked) : .file(RoutingFile(route))
     }

@@ -16,9 +16,8 @@ extension URLProofs {
     /// An answer is late after this time. The limit is longer than a second, because a lost first packet is sent again
     /// after a second.
     static let answerPatience = Duration.seconds(2)
-    /// Limits the number of checks: `burst` in a row, and one more in each interval. A check costs about 3 kB, so all
-    /// checks together cost at most 26 MB a month. With a share of 8 GB, this is a third of the part for messages
-    /// between nodes.
+    /// Limits the rate of checks. A check costs about 3 kB, so all checks together cost at most 26 MB a month. With a
+    /// share of 8 GB, this is a third of the part for messages between nodes.
     static let rate = TokenRate(burst: 30, every: .seconds(300))
     /// Whenever redirected clients have requested this many bytes, one more check is allowed. It costs less than a
     /// thousandth of these bytes.
@@ -45,9 +44,9 @@ extension URLProofs {
         return entry.trustedUntil
     }
 
-    /// Requests of redirected clients allow additional checks. This is the monthly budget for these checks: a quarter
-    /// of the part of `share` that is for messages between nodes. At most half of the budget can be spent at once. The
-    /// budget limits the cost for a small node that redirects very many clients.
+    /// The monthly budget for the extra checks that redirected clients earn: a quarter of the allowance for messages
+    /// between nodes. At most half of it can be spent at once. The budget limits the cost for a small node that
+    /// redirects very many clients.
     private static func earnings(of share: ByteCount) -> TokenRate {
         TokenRate(monthly: max(share.bytes / 100, AllowanceLimits.smallestOverlay.bytes) / 4 / 3_000)
     }

@@ -4,7 +4,7 @@ import Primitives
 /// Records which members have proven their URLs, and holds the actions that wait for a proof.
 ///
 /// A member is asked for a proof when its URL first matters here: when this node wants to call the member or fetch from
-/// it, or when the member holds a file that is offered here. Its card may name the URL of a third party that has
+/// it, or when the member holds a file that is offered here. Its card could name the URL of a third party that has
 /// nothing to do with Potluck. Until the member has proven the URL, this node therefore sends no clients there, only
 /// requests for a proof, with growing pauses. A card with another URL needs a new proof.
 ///
@@ -30,8 +30,8 @@ struct URLProofs: Sendable {
     static let patientPause = Duration.seconds(60)
     /// After this many failures, no client, call or fetch waits any longer for a member with an unproven URL.
     static let patience = 3
-    /// After this many failures in a row, a proven URL counts as unproven. That takes 76 seconds. Until then, no copies
-    /// are made to replace those of the member.
+    /// After this many failures in a row, a proven URL counts as unproven. That takes 76 seconds. Until then, the
+    /// member's copies are not replaced.
     static let longPatience = 6
     /// A question counts as failed when the runtime reports no result within this time.
     static let answerLimit = Duration.seconds(60)
@@ -101,7 +101,7 @@ struct URLProofs: Sendable {
                 postponements = 0
                 isWanted = false
             case .untried:
-                // The member counted as silent only because the question was never sent.
+                // The question was never sent, so its missing answer does not make the member silent.
                 if silentSince == asked?.at { silentSince = nil }
                 postpone(at: now)
             case .busy where proven.map { now - $0 < URLProofs.longestLifetime } ?? false:
@@ -151,8 +151,7 @@ struct URLProofs: Sendable {
     var pending: [(id: NodeID, lateAt: Instant)] = []
     /// The budget for checks.
     var checks = TokenBucket()
-    /// Bytes requested by redirected clients, counted towards the next extra check. Every `bytesPerCheck` of them
-    /// permit one.
+    /// Bytes requested by redirected clients, counted towards the next extra check. A check costs `bytesPerCheck`.
     var earned = ByteCount.zero
     /// The monthly budget for these extra checks.
     var earnings = TokenBucket()
@@ -190,7 +189,7 @@ struct URLProofs: Sendable {
         if expected.count < Self.expectedLimit { expected.insert(id) }
     }
 
-    /// Removes the member from the expected ones; false if it was not one of them.
+    /// Removes the member from `expected`; false if it was not listed.
     mutating func endExpectation(of id: NodeID) -> Bool { expected.remove(id) != nil }
 
     /// Keeps an action until the member has proven its URL. Returns false if the member is not being asked, or if too
@@ -263,8 +262,8 @@ struct URLProofs: Sendable {
     /// - Parameters:
     ///   - holders: the members from `due(at:)` that hold a file.
     ///   - present: the members of `holders` to which clients may be sent.
-    /// - Returns: `lost` are members for which the runtime never reported the result of a question. `lapsed` are
-    ///   members that were forgotten: they are not needed now, and their proof is too old or they did not answer.
+    /// - Returns: In `lost`, the members for which the runtime never reported the result of a question. In `lapsed`,
+    ///   the members that were forgotten: they are not needed now, and their proof is too old or they did not answer.
     mutating func wake(
         holders: Set<NodeID>, present: Set<NodeID>, at now: Instant
     ) -> (lost: [NodeID], lapsed: [NodeID]) {

@@ -1,6 +1,6 @@
 extension StringProtocol {
-    /// The text for an HTML or XML page, in an element or in a quoted attribute: its characters have no effect on the
-    /// markup. Control characters are left out, since HTML does not allow them.
+    /// The text escaped for an HTML or XML element, or for an attribute in double quotes. Control characters are left
+    /// out, since HTML does not allow them.
     public var escapedForHTML: String {
         var escaped = ""
         for scalar in unicodeScalars {

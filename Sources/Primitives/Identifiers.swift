@@ -69,7 +69,7 @@ public struct Signature: Hashable, Sendable {
     public let second: Bytes32
 
     public static let byteCount = 64
-    /// Stands in a statement until the statement is signed.
+    /// The placeholder in an unsigned statement.
     public static let none = Signature(first: .zero, second: .zero)
 
     public init(first: Bytes32, second: Bytes32) {

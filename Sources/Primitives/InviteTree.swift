@@ -3,7 +3,7 @@
 /// A member can invite any number of identities of its own. So votes and quotas are counted by branch: a node together
 /// with all nodes that it has invited, directly or through others.
 public struct InviteTree: Equatable, Sendable {
-    /// The most inviters that are followed from a node towards the founder. A node with more belongs to no branch.
+    /// The longest chain of inviters between a node and the founder. A node with a longer chain belongs to no branch.
     public static let depthLimit = 256
 
     public let founder: NodeID
@@ -16,7 +16,7 @@ public struct InviteTree: Equatable, Sendable {
     /// Whether the founder has invited all nodes, so that each is a branch of its own.
     public var isFlat: Bool { inviters.isEmpty }
 
-    /// Whether the node was noted with another inviter than the founder, or with an unknown one.
+    /// Whether the node's recorded inviter is unknown, or is not the founder.
     public func lists(_ node: NodeID) -> Bool { inviters[node] != nil }
 
     /// - Parameter inviter: nil if it is unknown. The node and those that it invited then belong to no branch.
@@ -43,10 +43,10 @@ public struct InviteTree: Equatable, Sendable {
         return lineage
     }
 
-    /// The first node of the branch that `node` belongs to; nil if it belongs to none.
+    /// The root of the branch that `node` belongs to; nil if it belongs to none.
     ///
-    /// The observer and its inviters each count alone, and each other node that one of them invited begins a branch. So
-    /// the members that a common inviter has invited are separate branches for each other, and one branch for the rest.
+    /// The observer and each of its inviters are branches of one node. Any other node that they invited is the root of
+    /// a branch. So nodes with the same inviter see each other as separate branches, while outsiders see them as one.
     public func branch(of node: NodeID, seenFrom observer: NodeID) -> NodeID? {
         guard inviters[node] != nil else { return node }
         let trusted = lineage(of: observer) ?? [observer]

@@ -12,7 +12,6 @@ extension Unicode.Scalar {
 }
 
 extension StringProtocol {
-    /// Whether all characters are printable.
     public var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
 
     /// The text with each unprintable character replaced by U+FFFD.

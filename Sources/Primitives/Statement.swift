@@ -41,6 +41,6 @@ public protocol StatementContainer: Hashable, Sendable {
 
 /// A container that is still useful without some of its statements.
 public protocol PartiallyVerifiable: StatementContainer {
-    /// Removes the statements for whose index `holds` returns false, except those that the container needs.
+    /// Calls `holds` with each statement's index, and drops the rejected ones, unless the container needs them.
     func keeping(_ holds: (Int) -> Bool) -> Self
 }

@@ -39,7 +39,7 @@ extension Instant? {
 public struct WallTime: Hashable, Comparable, Sendable {
     public let milliseconds: Int64
 
-    /// The end of the year 9999. Times in statements may not be later, so that adding a duration cannot overflow.
+    /// The end of the year 9999. Times in statements must not be later, so that adding a duration cannot overflow.
     public static let latest = WallTime(milliseconds: 253_402_300_799_999)
 
     @inlinable
@@ -95,8 +95,8 @@ extension Duration {
         self = .microseconds(Int64((count * unit * 1000).rounded()))
     }
 
-    /// The length without its sign, rounded to days, hours, minutes or seconds. The unit is the largest that gives at
-    /// least two, so 90 minutes are `"90 minutes"`, and 120 are `"2 hours"`.
+    /// The length without its sign, rounded to days, hours, minutes or seconds. Uses the largest unit that fits at
+    /// least twice, so 90 minutes are `"90 minutes"`, and 120 are `"2 hours"`.
     public var inWords: String {
         let seconds = (wholeMilliseconds / 1000).magnitude
         let units: [(name: String, seconds: UInt64)] = [("days", 86_400), ("hours", 3_600), ("minutes", 60)]

@@ -15,7 +15,7 @@ public enum ClientResponse: Equatable, Sendable {
     /// No holder can serve the client now, for another reason.
     case retry(after: Duration, Unavailability)
 
-    /// The response to a choice whose node needs no further check.
+    /// The response if the chosen node needs no further check.
     /// - Parameter hasWaited: whether the client has already waited for a check of the holders.
     public init(_ choice: Choice, hasWaited: Bool) {
         self =
@@ -56,7 +56,7 @@ extension Decision {
         let next = mustCheckHolders(for: query, at: now) ? candidates.prefix(Self.checkLimit) : []
         let known = (avoided + next.filter { !$0.node.isTrusted(at: now) }).map(\.node.id)
         guard case .nobody = choice else { return known }
-        // Holders without a certificate are checked again, since they may have got one by now.
+        // Holders without a certificate are checked again, since they might have obtained one by now.
         return known + exclusions.filter { $0.reason == .withoutHTTPS }.prefix(Self.checkLimit).map(\.node)
     }
 

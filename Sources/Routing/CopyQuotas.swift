@@ -18,11 +18,11 @@ struct CopyQuotas: Sendable {
         let branch: NodeID?
     }
 
-    /// A file's length counts as this many tokens. It is more than a file has pieces, so rounding costs little.
+    /// A whole copy costs this many tokens. A file has fewer pieces than this, so rounding costs little.
     private static let tokensPerCopy = 1 << 18
     /// Four copies at once, and one more each week. The numbers are a guess.
     private static let rate = TokenRate(burst: 4 * tokensPerCopy, every: .seconds(7 * 86_400) / tokensPerCopy)
-    /// The most pairs of a file and a branch. Beyond that, the half that has used the least is forgotten.
+    /// The most quotas, each for one file and one branch. At this limit, the less used half is forgotten.
     static let limit = 16_384
 
     private var buckets: [Key: TokenBucket] = [:]

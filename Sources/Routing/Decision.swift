@@ -85,8 +85,8 @@ public enum Unavailability: Comparable, Sendable {
     /// A holder is still receiving the file, and the client should retry in a moment. Copying has its own part of the
     /// allowance, so it goes on when everything else is spent.
     case filling
-    /// The holders that have the file and may serve it have spent their allowance. The client should retry when a new
-    /// period begins, or earlier if `Router.untilServed` gives a time.
+    /// All permitted holders of the file have spent their allowance. The client should retry when a new period begins,
+    /// or earlier if `Router.untilServed` gives a time.
     case exhausted
     /// The client uses HTTPS, and the holders that could serve it have no valid certificate.
     case withoutHTTPS
@@ -115,7 +115,7 @@ public struct Candidate: Equatable, Sendable {
     /// Great-circle distance to the client in kilometres; nil when either place is unknown.
     public let kilometres: Double?
     let roundTripMilliseconds: Double?
-    /// The spent fraction of the bytes that the holder may serve, 0 to 1. It is the x of `score`.
+    /// The spent fraction of the bytes that the holder may serve, 0 to 1. This is x in the formula of `score`.
     public let spent: Double
     /// v · (1 − x⁸ / 50), where v is the value of the holder's round trip (`Score.value`). Higher is better.
     public let score: Double
@@ -163,8 +163,7 @@ public struct Exclusion: Equatable, Sendable {
         /// The client has been redirected as often as is allowed.
         case redirectedEnough
 
-        /// The reason that the client may be given if no node can serve the file; nil if waiting for this holder does
-        /// not help.
+        /// The reason to give the client if no node can serve the file; nil if waiting for this holder does not help.
         var shortage: Unavailability? {
             switch self {
             case .unproven: .unproven

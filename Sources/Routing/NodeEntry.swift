@@ -6,8 +6,8 @@ struct NodeEntry: Sendable {
     let direction: UnitVector?
     /// The node's network coordinate; nil if it has too few measurements, or contradictory ones.
     let estimatedCoordinate: NetworkCoordinate?
-    /// The spent fraction of the node's allowance according to its own status alone. `redirectedBytes` are not
-    /// included.
+    /// The spent fraction of the node's allowance according to its own status alone. It does not include
+    /// `redirectedBytes`.
     private let spent: Double
     private var redirectedBytes = RedirectedBytes()
 

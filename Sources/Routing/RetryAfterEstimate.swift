@@ -1,11 +1,11 @@
 import Primitives
 
-/// Estimates when a client should ask again for a file that no node can serve just now, but that a node may serve soon.
-/// There are two such cases. In the first, a holder has allowance left, but this node has just redirected many clients
-/// to it. In the second, another member has allowance left and can get a copy.
+/// Estimates when a client should ask again for a file that is unavailable now but might be served soon. There are two
+/// such cases. In the first, a holder has allowance left, but this node has just redirected many clients to it. In the
+/// second, another member has allowance left and can get a copy.
 ///
-/// Making a copy usually takes seconds. But there may never be one, for example because disks are full or the tracker
-/// makes no copies. So the pauses get longer: each is half of the time since the first client asked.
+/// A copy usually takes seconds, but might never be made, for example because disks are full or the tracker makes no
+/// copies. So the pauses grow: each is half of the time since the first client asked.
 struct RetryAfterEstimate: Sendable {
     /// The most allowance that any member has left. It is looked up at most once a second (`memory`).
     var mostLeft: (size: ByteCount, at: Instant)?

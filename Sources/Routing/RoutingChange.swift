@@ -116,7 +116,8 @@ public struct RoutingFile: Equatable, Sendable {
     /// When the file was posted, according to the publisher's posting. So `Last-Modified` is the same at all holders.
     public let postedAt: WallTime?
 
-    /// The nodes that the publisher permits to serve the file to ordinary browsers. The publisher itself always may.
+    /// The nodes that the publisher permits to serve the file to ordinary browsers. The publisher itself is always
+    /// permitted.
     public enum PermittedServers: Equatable, Sendable {
         case network
         case named([NodeID])
@@ -189,7 +190,7 @@ public enum RoutingChange: Equatable, Sendable {
     case fileEnded(FileID, GoneReason)
     /// This node no longer knows anything about the file.
     case fileGone(FileID)
-    /// Which member invited which. Until it is reported, each member is a branch of its own.
+    /// Which member invited which. Until this arrives, each member is a branch of its own.
     case invitations(InviteTree)
 }
 

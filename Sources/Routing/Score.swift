@@ -3,7 +3,7 @@ import Primitives
 /// How good a holder is for a client: v · (1 − x⁸ / 50). v is the value of the round trip, and x is the spent fraction
 /// of the holder's allowance.
 enum Score {
-    /// At this round trip, v is one half. At twice this round trip, it would be zero if there were no `smallestValue`.
+    /// The round trip at which v is one half: v = max(smallestValue, 1 − roundTrip / (2 · slowMilliseconds)).
     static let slowMilliseconds = 400.0
     /// The lowest v: however far away a holder is, it is better than none.
     static let smallestValue = 0.05

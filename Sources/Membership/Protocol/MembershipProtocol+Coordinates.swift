@@ -21,12 +21,12 @@ struct RandomMemberProbe: Equatable, Sendable {
 }
 
 extension MembershipProtocol {
-    /// Pulses carry this node's coordinate if it differs from the one in its status by more than this, in milliseconds.
+    /// Pulses carry this node's coordinate if it is more than this many milliseconds from the one in its status.
     private static let notable = 4.0
     /// Pulses also carry the coordinate if its error differs by more than this, in 255ths.
     private static let notableError = 32
-    /// A status is renewed early if this node's coordinate has since moved by more than this part of the mean round
-    /// trip, and by more than `leastFar` milliseconds.
+    /// A status is renewed early if this node's coordinate has moved by more than this fraction of the mean round trip,
+    /// and by more than `leastFar` milliseconds.
     private static let farPart = 0.2
     private static let leastFar = 5.0
     /// The number of random members that are tried to find one that is not a neighbour.

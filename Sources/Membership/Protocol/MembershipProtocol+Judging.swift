@@ -7,7 +7,7 @@ extension MembershipProtocol {
         let member = table.members[index]
         guard version >= member.version else { return false }
         if member.liveness == .dead {
-            // A status from before the member fell silent may arrive only now. It does not show that the member lives.
+            // A status that was signed before the member fell silent can arrive late, and is no sign of life.
             let charges = member.votes.count { $0.value.version >= version }
             guard charges < max(1, min(settings.quorum, member.votes.count)) else { return false }
         }
@@ -121,7 +121,7 @@ extension MembershipProtocol {
         if table.members.isPresent(index) != wasPresent { cameOrWent(index) }
     }
 
-    /// Ends or begins the exchanges with a member that is present no longer, or again.
+    /// Resets the link to a member that has become absent or has returned.
     mutating func cameOrWent(_ index: Int) {
         table[link: index].phase = .idle
         table[link: index].isIntroduced = false
@@ -180,7 +180,7 @@ extension MembershipProtocol {
         deadProbeDue = now + part(of: interval)
     }
 
-    /// If other nodes voted against a member, but too few to make it dead, makes the member a neighbour to check it.
+    /// Picks a member with too few votes against it to be dead, and makes it a neighbour in order to check it.
     private mutating func watchAccused(at now: Instant) {
         let accused = table.accused.compactMap { table.index(of: $0.member) }.filter { index in
             table.members.isPresent(index) && !table.members.votes(index).contains { $0.value.issuer == own.id.short }
@@ -188,9 +188,9 @@ extension MembershipProtocol {
         if let index = accused.randomElement(using: &generator) { watch(index, at: now) }
     }
 
-    /// Whether the member has been absent for too long, counted from when this node noticed it, or from the date of the
-    /// member's last statement. The date is needed because a restart of this node resets the first of these times, and
-    /// because a banned member may never be noticed to be dead.
+    /// Whether the member has been absent for too long, counted from when this node noticed the absence, or from the
+    /// date of the member's last statement. The date is needed because this node forgets the first time when it
+    /// restarts, and might never notice the death of a banned member.
     private func hasBeenGoneForLong(_ index: Int, at now: Instant) -> Bool {
         guard !table.members.isPresent(index) else { return false }
         let member = table.members[index]

@@ -44,7 +44,7 @@ extension MembershipProtocol {
         if table.log.needsCompaction { tidyLog() }
     }
 
-    /// Whether news by this author may still be passed on at once. Without a limit, one member could make all others
+    /// Whether the author's limit allows passing its news on at once. Without a limit, one member could make all others
     /// send continuously.
     private mutating func mayHasten(_ author: ShortID, at now: Instant) -> Bool {
         guard let index = table.index(of: author) else { return author == own.id.short }
@@ -184,7 +184,7 @@ extension MembershipProtocol {
             $0.votes.insert(verified, at: place)
         }
         note(verified.part(MemberNews.vote), forwarding)
-        // A vote about a version that this node does not know may never count, so it is not written to disk.
+        // A vote about a version that this node does not know might never count, so it is not written to disk.
         if isStanding(vote, against: table.members[index]) {
             effects.records.append(.news(verified.part(MemberNews.vote)))
         }
@@ -193,7 +193,7 @@ extension MembershipProtocol {
 
     /// The issuers whose votes against the member are replaced by a new vote; nil if the new vote is not accepted. The
     /// new vote replaces the older vote of its own issuer. If there is no room left, it replaces a vote about an
-    /// unknown version or a second vote of a branch, so that such votes cannot keep out all others.
+    /// unknown version, or one of two votes from the same branch. Such votes could otherwise keep out all others.
     private func replacedIssuers(by vote: FailureVote, against subject: Member) -> [ShortID]? {
         if let held = subject.votes.first(where: { $0.value.issuer == vote.issuer })?.value {
             let isBetter = isStanding(vote, against: subject) && !isStanding(held, against: subject)

@@ -92,8 +92,8 @@ extension MembershipProtocol {
     /// How often the rate control allows a new status.
     private var statusRate: TokenRate { rateControl.statuses(members: table.members.presentCount + 1) }
 
-    /// Whether the measured values have changed enough for a new status. The load changes all the time, so a small
-    /// difference counts only while most of the allowed statuses are left.
+    /// Whether the measured values have changed enough for a new status. The load changes all the time, so one step
+    /// counts only while at least half of the budget for statuses is left.
     private func isWorthTelling(since drafted: OwnStatements.Facts, at now: Instant) -> Bool {
         let facts = ownStatements.facts
         guard drafted.remaining == facts.remaining, drafted.freeDisk == facts.freeDisk else { return true }
@@ -174,8 +174,8 @@ extension MembershipProtocol {
             }
             effects.changed(own.id)
             effects.records.append(.news(news))
-            // The departure is sent only once, and the neighbours may be unreachable. It is therefore sent to some
-            // other members too.
+            // The departure is sent only once, and the neighbours may be unreachable. So it also goes to some other
+            // members.
             for id in view.members + strangers() {
                 effects.append(.send(Envelope(.probe(number: nextNumber()), news: [news.value]), to: id))
             }

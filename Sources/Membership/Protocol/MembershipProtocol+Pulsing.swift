@@ -144,8 +144,8 @@ extension MembershipProtocol {
             if received != .none, table[link: index].urgentTraffic.spend(settings.urgentTraffic(self.pulse), at: now) {
                 beganAnew(index, at: now, &effects)
             }
-            // One of the two nodes has restarted. The member assumes that this node now knows the member's log up to
-            // the end of the range, so this node continues from there.
+            // One of the two nodes has restarted. The member assumes that this node has received its log up to the end
+            // of the range, so this node continues from there.
             table[link: index].received = Cursor(epoch: range.epoch, position: range.through)
         } else if range.after <= received.position, range.through > received.position {
             table[link: index].received.position = range.through

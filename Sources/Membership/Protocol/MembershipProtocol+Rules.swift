@@ -2,7 +2,7 @@ internal import Primitives
 
 /// The statements about the network, and the members that this node excludes because of them.
 extension MembershipProtocol {
-    /// The ban because of which other members exclude this node; nil if there is none.
+    /// The ban that makes other members exclude this node; nil if there is none.
     public var ownBan: BannedNode? { rules.ownBan { certificate(of: $0) } }
 
     /// Loads persisted statements, which the other members already have.
@@ -12,7 +12,7 @@ extension MembershipProtocol {
         updateBans(&nothing)
     }
 
-    /// Keeps the statements that are new here, and excludes members, or admits them again, accordingly.
+    /// Keeps the statements that are new here, and updates the list of banned nodes.
     mutating func take(_ statements: [Verified<NetworkStatement>], at now: Instant, _ effects: inout Effects) {
         var learned: [NetworkStatement] = []
         for statement in rules.charterFirst(statements) where rules.isNews(statement.value) {
@@ -50,7 +50,7 @@ extension MembershipProtocol {
 
     // MARK: Banned members
 
-    /// Computes again which nodes are banned. A banned member is no neighbour, and its messages are ignored.
+    /// Recomputes which nodes are banned. A banned member cannot be a neighbour, and its messages are ignored.
     mutating func updateBans(_ effects: inout Effects) {
         areBansStale = false
         let before = Set(banned.map(\.node))

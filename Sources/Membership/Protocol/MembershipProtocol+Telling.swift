@@ -10,8 +10,7 @@ extension MembershipProtocol {
         var mentions: [UInt32] = []
         /// The position in the log up to which the envelope covers the changes.
         var through: UInt64 = 0
-        /// The link's `catchUp` lists members about which the receiver gets all news. The envelope contains the news
-        /// about this many of them.
+        /// The number of entries of the link's `catchUp` whose news is in the envelope.
         var catchUpCount = 0
         var hasMore = false
         /// The space left in the envelope.
@@ -61,7 +60,7 @@ extension MembershipProtocol {
         return load
     }
 
-    /// Removes requests for news that this node has received from other members since it was mentioned.
+    /// Stops asking the member for news that has meanwhile arrived from other members.
     mutating func settleWants(of index: Int) {
         for want in table[link: index].wants {
             guard let position = table.log.position(of: want.digest) else { continue }
@@ -142,7 +141,7 @@ extension MembershipProtocol {
         } + votes.map { .vote($0.value) }
     }
 
-    /// Adds all items or none. Unless `alone`, the card of each author comes first if the receiver lacks it.
+    /// Adds all items or none. If the receiver lacks an author's card, adds that first, unless `alone` is true.
     private func append(_ items: [MemberNews], to load: inout EnvelopeNews, on index: Int, alone: Bool = false) -> Bool
     {
         var added: [MemberNews] = []

@@ -38,9 +38,8 @@ extension MembershipProtocol {
         settle(before, at: now)
     }
 
-    /// Takes a member that may be dead into the view, in place of a random one. Otherwise, its death might never be
-    /// noticed. Only its neighbours can notice its death. If the member has started recently, it may have too few
-    /// neighbours to vote it dead. If it started long ago, its neighbours may all have died.
+    /// Makes a member that might be dead a neighbour, in place of a random neighbour. Only neighbours notice a death,
+    /// and the member might have too few for a quorum: it has only just started, or its neighbours have died.
     mutating func watch(_ index: Int, at now: Instant) {
         guard table.members.presentCount > settings.viewLimit, !view.contains(table.members.id(index)) else { return }
         let before = view.members
@@ -80,9 +79,9 @@ extension MembershipProtocol {
         adaptPulseInterval()
     }
 
-    /// Called when a member that was considered dead has answered. Takes this member into the view. It may have been on
-    /// the other side of a partition. Once it is in the view, both nodes compare their tables at once. This happens at
-    /// most once a minute, because each such member has much to send.
+    /// Called when a member that was considered dead has answered. If a partition is likely, makes the member a
+    /// neighbour, so that both nodes compare their tables at once. This happens at most once in
+    /// `partitionProbeInterval`, because a member from the other side has much to send.
     mutating func reunite(with index: Int, at now: Instant) {
         guard table.members.condition(index) == .alive, isLikelyPartitioned,
             reunited.map({ now - $0 >= partitionProbeInterval }) ?? true

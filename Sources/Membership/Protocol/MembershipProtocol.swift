@@ -12,7 +12,8 @@ public import Primitives
 ///
 /// A neighbour that does not reply is asked again, then through helpers (SWIM: Das, Gupta and Motivala, 2002), and then
 /// told that it is suspected. The suspected member answers. If its answers do not arrive, it refutes the suspicion with
-/// a status of a higher version. If it stays silent, this node signs a failure vote. Enough votes make the member dead.
+/// a status of a higher version. If the member stays silent, this node signs a failure vote. Enough votes make the
+/// member dead.
 public struct MembershipProtocol: Sendable {
     public enum Event: Equatable, Sendable {
         /// Starts this node, which signs a new status and announces itself. Comes once, after a first `.measured`.
@@ -64,7 +65,7 @@ public struct MembershipProtocol: Sendable {
         case joined(NodeID)
         /// This member was forgotten, or its card, status, condition or `isPassedOver` changed. Read its data again.
         case changed(NodeID)
-        /// All nodes that this node excludes from the network. Comes when they have changed. Refuse their requests.
+        /// All nodes that this node excludes from the network. Sent when the list changes. Refuse their requests.
         case ban([BannedNode])
         /// These statements about the network are new here.
         case learned([NetworkStatement])
@@ -108,7 +109,7 @@ public struct MembershipProtocol: Sendable {
     public internal(set) var invitations: InviteTree
     /// The certificates of nodes that are no longer in the table.
     var formerCertificates: [NodeID: MembershipCertificate] = [:]
-    /// Limits how many statements by members without authority are stored.
+    /// Limits how fast statements are stored whose issuer is neither the founder nor a deputy.
     var statementBudget = TokenBucket()
     var generator: SeededGenerator
     private var lastNumber: UInt32
@@ -235,7 +236,7 @@ public struct MembershipProtocol: Sendable {
         return lastNumber
     }
 
-    /// A random duration from zero to this one.
+    /// A random duration from zero to `duration`.
     mutating func part(of duration: Duration) -> Duration {
         .nanoseconds(Int64.random(in: 0...max(0, duration.wholeNanoseconds), using: &generator))
     }

@@ -205,8 +205,8 @@ struct MembershipTable: Sendable {
     }
 
     /// The digests of the members in these buckets; members without quiet news are omitted. One half of each hash
-    /// covers the card, the other half the remaining news. The minute is part of each hash. If the hashes of different
-    /// news happen to be equal, they therefore differ again in the next minute.
+    /// covers the card, the other half the remaining news. Each hash also covers the minute, so a collision lasts only
+    /// until the next minute.
     func rows(in buckets: BucketSet, at minute: UInt32, age: Duration) -> [(id: ShortID, row: MemberDigests.Row)] {
         let version = Self.lastQuiet(at: minute, age: age)
         var rows: [(id: ShortID, row: MemberDigests.Row)] = []
@@ -244,7 +244,7 @@ struct MembershipTable: Sendable {
 struct AccusedMember: Equatable, Sendable {
     let member: ShortID
     let votes: Int
-    /// Whether the member is neither dead nor has left.
+    /// False if the member is dead or has left.
     let isPresent: Bool
 }
 

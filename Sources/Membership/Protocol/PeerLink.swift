@@ -15,8 +15,8 @@ struct PeerLink: Sendable {
     var phase = Phase.idle
     /// When the last exchange began, whichever of the two nodes started it.
     var exchanged: Instant?
-    /// The members about which this node sends all news over this link, for example after the two nodes compared their
-    /// tables. This news is not acknowledged. If some of it is lost, the next comparison finds it.
+    /// The members whose complete news is queued for this link, for example after a comparison of the two tables. This
+    /// news is not acknowledged. If some of it is lost, the next comparison finds it.
     var catchUp: [CatchUp] = []
     /// Positions in this node's log that need not be sent to the member, because it has sent or mentioned the changes.
     private(set) var known = LogPositionSet()
@@ -35,12 +35,12 @@ struct PeerLink: Sendable {
     var needsComparison = true
     /// When the member was last told that this node considers it dead or departed.
     var toldAbsentAt: Instant?
-    /// When this node began to probe the member because this node considers it dead, but another member does not. Nil
-    /// once the member answers.
+    /// Set if this node considers the member dead but another member does not: when this node began to probe it. Nil
+    /// once it answers.
     var probedSince: Instant?
     /// The number of the last pulse to the member, until its reply arrives.
     var asked: UInt32?
-    /// Limits on what the member can make this node send.
+    /// Limit how much the member can make this node send.
     var answers = TokenBucket()
     var answersWithNews = TokenBucket()
     var probes = TokenBucket()

@@ -8,15 +8,15 @@ extension MembershipProtocol {
         /// The number of neighbours that a node chooses (Sources/README.md, *Views*): a third near members, a third
         /// distant ones, a third random ones.
         public var viewLimit = 6
-        /// The most members that chose this node and get pulses in return. On average, a node is chosen by as many
-        /// members as it chooses.
+        /// Members that choose this node as a neighbour get pulses in return, up to this many. On average, a node is
+        /// chosen by as many members as it chooses.
         public var chooserLimit = 32
-        /// The number of random members examined to choose one, or to take a sample.
+        /// The number of random members that are examined to choose a neighbour, or to take a sample.
         public var sampleSize = 16
         /// How often a node looks for nearer neighbours.
         public var reviewSpacing: Duration = .seconds(3_600)
-        /// When near neighbours are chosen, the distance of the present ones is multiplied by this, so that small
-        /// differences do not replace them.
+        /// The distance to a current near neighbour is multiplied by this, so that a slightly nearer member does not
+        /// replace it.
         public var viewHysteresis = 0.8
         /// The most members in the table, without this node (Sources/README.md, *Views*).
         public var memberLimit = 10_000
@@ -44,18 +44,17 @@ extension MembershipProtocol {
         /// For members that were never heard since this node started, the time until the vote is multiplied by this.
         /// When many members join at once, their cards take that long to reach all members.
         public var strangerPatience = 4
-        /// A node answers each suspicion. If suspicions of it continue for longer than the pulse interval divided by
-        /// this, the node also signs a new status. About four suspicions arrive in this time, and one answer usually
-        /// gets through. Before a member votes, it sends about a dozen suspicions, or three if the interval is hardly
-        /// longer than a round trip.
+        /// A node answers each suspicion. If they continue for `interval / answerDivisor`, the node also signs a new
+        /// status. About four suspicions arrive in this time, and one answer usually gets through. Before a member
+        /// votes, it sends about a dozen suspicions, or three if the interval is hardly longer than a round trip.
         public var answerDivisor = 2
         /// After a pause of this length, suspicions count as new ones. The pause is twice the longest pulse interval.
         public var suspicionPause: Duration = .seconds(1_200)
-        /// If the round trip is unknown, the wait for a reply is the interval divided by this, but at most
+        /// If the round trip is unknown, the wait for a reply is `interval / defaultWaitDivisor`, but at most
         /// `longestDefaultWait`.
         public var defaultWaitDivisor = 5
         public var longestDefaultWait: Duration = .seconds(1)
-        /// If the round trip is known, the wait for a reply is twice the round trip plus this time, for a busy machine.
+        /// If the round trip is known, the wait for a reply is `2 * roundTrip + grace`. This allows for a busy machine.
         public var grace: Duration = .milliseconds(50)
         /// The shortest wait for a reply, because schedulers on small machines can stall for this long.
         public var shortestWait: Duration = .milliseconds(100)
@@ -131,11 +130,12 @@ extension MembershipProtocol {
         public var probes = TokenRate(burst: 64, every: .milliseconds(125))
         /// Answers with news.
         public func answersWithNews(_ pulse: Duration) -> TokenRate { TokenRate(burst: 256, every: pulse / 16) }
-        /// Limits how often one member brings exchanges forward with its news, how many of its cards are stored, and
-        /// how often its restarts and new suspicions count. After a burst, only one of these events is allowed in each
-        /// pulse interval. News above the limit waits for the regular exchange, which comes within an interval.
+        /// Limits the costly events that one member causes: urgent news, new cards, restarts and new suspicions. After
+        /// a burst, only one of these events is allowed in each pulse interval. News above the limit waits for the
+        /// regular exchange, which comes within an interval.
         public func urgentTraffic(_ pulse: Duration) -> TokenRate { TokenRate(burst: 32, every: pulse) }
-        /// Stored statements about the network by members without authority. A burst is as many as are ever kept.
+        /// Bans that are stored although their issuer is neither the founder nor a deputy. The burst equals the most
+        /// such bans that a node keeps.
         public var statementsWithoutEffect = TokenRate(burst: 256, every: .seconds(60))
         /// Statuses that this node signs because any member suspects it or considers it dead.
         public func refutations(_ pulse: Duration) -> TokenRate { TokenRate(burst: 64, every: pulse / 8) }

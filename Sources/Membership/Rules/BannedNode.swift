@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A node that takes no part in the network, as far as this node is concerned, and the ban that is the reason.
+/// A node that this node excludes from the network, and the ban that excludes it.
 public struct BannedNode: Hashable, Sendable {
     public let node: NodeID
     /// The ban against the node itself, or against one of its inviters: the member that invited the node, the one that
@@ -17,8 +17,8 @@ public struct BannedNode: Hashable, Sendable {
 }
 
 extension NetworkRules {
-    /// The banned nodes, in ascending order: all that a ban names, and those of `members` that are banned because of an
-    /// inviter.
+    /// The banned nodes, in ascending order: the subjects of bans, and the nodes in `members` that are banned because
+    /// of an inviter.
     /// - Parameter certificate: returns the certificate of a member or a former one; nil if it is not known.
     public func bannedNodes(
         among members: [NodeID], certificate: (NodeID) -> MembershipCertificate?
@@ -30,7 +30,7 @@ extension NetworkRules {
         return (named + others).compactMap { bannedNode($0, bans, certificate) }.sorted { $0.node < $1.node }
     }
 
-    /// The ban because of which other members exclude this node itself; nil if there is none.
+    /// The ban that makes other members exclude this node; nil if there is none.
     public func ownBan(certificate: (NodeID) -> MembershipCertificate?) -> BannedNode? {
         let rules = seenByOthers
         return rules.bannedNode(own, BansByNode(rules), certificate)
@@ -40,7 +40,7 @@ extension NetworkRules {
         _ node: NodeID, _ bans: BansByNode, _ certificate: (NodeID) -> MembershipCertificate?
     ) -> BannedNode? {
         if let ban = bans[node].first { return BannedNode(node: node, ban: ban) }
-        // The node, its inviter, and so on. If one of them is exempt from a ban, so are those that it has invited.
+        // The node, its inviter, and so on. A node's exemption from a ban also covers the nodes it invited.
         var descent = [node]
         while let invited = descent.last, descent.count <= limits.inviters, let admission = certificate(invited) {
             let ban = bans[admission.issuer].first { ban in

@@ -2,7 +2,7 @@ public import Primitives
 
 /// Unsigned statements by this node, which replace its earlier ones.
 extension NetworkRules {
-    /// Bans a node. Replaces an earlier ban by this node, which keeps the time at which it began.
+    /// Bans a node. If this node has banned it before, the new ban keeps the start time of the old one.
     /// - Returns: nil if the reason is too long or not printable.
     public func draftBan(
         of subject: NodeID, reason: String, includingInvited: Bool, at now: WallTime
@@ -13,8 +13,8 @@ extension NetworkRules {
             at: earlier?.at ?? now, includesInvited: includingInvited, reason: reason)
     }
 
-    /// Lifts this node's ban against a node. If this node is the founder, also ends the bans of the deputies against
-    /// it. Exempts the node from bans that include it only because of its inviters.
+    /// Lifts this node's ban against `subject`, and exempts `subject` from this node's bans against its inviters. A
+    /// pardon by the founder also overrides the deputies' bans.
     public func draftPardon(of subject: NodeID, at now: WallTime) -> Ban? {
         Ban(
             subject: subject, issuer: own, network: founder, sequence: nextVersion(about: subject, at: now), at: now,
@@ -28,7 +28,7 @@ extension NetworkRules {
             deputies: deputies)
     }
 
-    /// A version above those of all statements that this one has to replace or outdo.
+    /// A version higher than that of any statement that the new one must override.
     private func nextVersion(about subject: NodeID, at now: WallTime) -> UInt64 {
         let issuers = [own, founder] + deputies
         let last = statements(about: subject).filter { issuers.contains($0.value.key.issuer) }.map(\.value.version)

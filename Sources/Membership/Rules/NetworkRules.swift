@@ -6,7 +6,7 @@ public import Primitives
 /// the other members, it applies if its issuer is the founder or a deputy, unless their operator has decided otherwise
 /// (`followsBans`). Only the founder can ban a deputy, and nobody can ban the founder.
 public struct NetworkRules: Equatable, Sendable {
-    /// How much is kept. The text after "Beyond" says what happens to further statements.
+    /// How much is kept. "Beyond" says what happens above each limit.
     public struct Limits: Equatable, Sendable {
         /// Bans by the founder, by each deputy, and by this node. Beyond: lifted bans are forgotten first, then the
         /// oldest.
@@ -15,8 +15,8 @@ public struct NetworkRules: Equatable, Sendable {
         public var bansWithoutEffect = 16
         /// Bans by all these other members together. Beyond: as above.
         public var allBansWithoutEffect = 256
-        /// The inviters that are followed from a node towards the founder, to find out whether one of them is banned.
-        /// Beyond: they count as not banned.
+        /// The inviters that are checked for bans, from a node towards the founder. Beyond: the remaining inviters
+        /// count as not banned.
         public var inviters = 256
 
         public init() {}
@@ -62,12 +62,12 @@ public struct NetworkRules: Equatable, Sendable {
     /// The last charter that the founder has signed; nil if there is none.
     public var foundersCharter: Charter? { self[NetworkStatement.Key(subject: founder, issuer: founder)]?.charter }
 
-    /// The deputies that the founder has named, including those that it has banned later.
+    /// The deputies that the founder has named, including those that it has since banned.
     var appointed: [NodeID] { foundersCharter?.deputies ?? [] }
 
     // MARK: Bans
 
-    /// All bans that have not been lifted, by banned node.
+    /// All bans that have not been lifted, sorted by subject.
     public var bans: [Ban] { statements.compactMap(\.value.ban).filter { !$0.isLifted } }
 
     /// Whether the ban applies here to its subject.
@@ -76,8 +76,8 @@ public struct NetworkRules: Equatable, Sendable {
     /// Whether the ban applies on all members that follow the founder and its deputies.
     public func isForAll(_ ban: Ban) -> Bool { seenByOthers.applies(ban) }
 
-    /// The bans that apply here to this node, not counting those of its inviters. The first is this node's own or the
-    /// founder's, if there is one.
+    /// The bans against `node` that apply here, without those against its inviters. This node's own ban comes first,
+    /// then the founder's.
     func bansThatApply(to node: NodeID) -> [Ban] {
         let bans = bans(against: node).filter { !$0.isLifted }
         guard !bans.isEmpty else { return [] }
@@ -88,8 +88,8 @@ public struct NetworkRules: Equatable, Sendable {
             + bans.filter { $0.issuer != self.own && deputies.contains($0.issuer) && !isExempt(node, from: $0) }
     }
 
-    /// Whether the ban does not apply to this node, because the founder or the issuer of the ban has exempted it later,
-    /// or because only the founder can ban a deputy. The ban may be against the node itself or one of its inviters.
+    /// Whether `node` is exempt from a ban against itself or one of its inviters. It is exempt if the founder or the
+    /// ban's issuer has since pardoned it. A deputy is also exempt, unless the issuer is the founder or this node.
     func isExempt(_ node: NodeID, from ban: Ban) -> Bool {
         if ban.issuer != own, ban.issuer != founder, deputies.contains(node) { return true }
         return bans(against: node).contains { other in
@@ -97,7 +97,7 @@ public struct NetworkRules: Equatable, Sendable {
         }
     }
 
-    /// The same rules as all members see them that follow the bans of the founder and the deputies.
+    /// These rules as seen by any member that follows the bans of the founder and the deputies.
     var seenByOthers: NetworkRules {
         var rules = NetworkRules(own: founder, founder: founder, limits: limits)
         rules.statements = statements
@@ -128,7 +128,7 @@ public struct NetworkRules: Equatable, Sendable {
         let forgotten: [NetworkStatement.Key]
     }
 
-    /// Keeps a statement, unless it is outdated, its issuer may not make it, or there is no room for it.
+    /// Keeps a statement, unless it is outdated, its issuer has no right to make it, or there is no room for it.
     mutating func take(_ statement: Verified<NetworkStatement>) -> Change {
         guard isNews(statement.value) else { return Change(isKept: false, forgotten: []) }
         let key = statement.value.key
@@ -144,7 +144,7 @@ public struct NetworkRules: Equatable, Sendable {
         isWellFounded(statement) && self[statement.key].map { statement.isNewer(than: $0) } ?? true
     }
 
-    /// Whether the issuer may make such a statement. Most of these statements come from other members.
+    /// Whether the issuer has the right to make such a statement.
     private func isWellFounded(_ statement: NetworkStatement) -> Bool {
         guard statement.network == founder else { return false }
         return switch statement {
@@ -153,7 +153,7 @@ public struct NetworkRules: Equatable, Sendable {
         }
     }
 
-    /// Removes what exceeds the limits after this statement was added, and charters of former deputies. Returns the
+    /// Called after a statement was added. Removes bans above the limits, and charters of former deputies. Returns the
     /// keys of the removed statements.
     private mutating func trim(after new: NetworkStatement) -> [NetworkStatement.Key] {
         let influential = Set([own, founder] + appointed)

@@ -13,7 +13,7 @@ public struct Ban: Statement {
     public let network: NodeID
     /// Of two statements by one issuer about one subject, the one with the higher sequence counts.
     public let sequence: UInt64
-    /// When the ban began. Certificates that the subject issued later have no effect.
+    /// When the ban began. Nodes that the subject admitted after this time are banned too.
     public let at: WallTime
     /// Whether the ban includes all nodes that the subject has invited, those that they have invited, and so on.
     public let includesInvited: Bool

@@ -70,8 +70,7 @@ public struct ContactCard: Statement {
         guard certificate.map({ $0.subject == nodeID && $0.network == network }) ?? (nodeID == network) else {
             throw .malformed("a card whose certificate is not for this node and network")
         }
-        // If the name, the URL and the endpoints are all as long as allowed, the card is still too large. So its size
-        // is checked too.
+        // A card can be too large even if its name, URL and endpoints are each within their limits.
         try Self.check(wireBytes.count, limit: Self.byteLimit, "a card (shorten the name or the URL)")
     }
 

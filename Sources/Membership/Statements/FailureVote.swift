@@ -1,6 +1,7 @@
 public import Primitives
 
-/// A member's signed statement that another member no longer answers it. Three such votes make a member dead.
+/// A member's signed statement that another member no longer answers it. Votes from three branches (see `InviteTree`)
+/// make a member dead.
 public struct FailureVote: Statement {
     public static let context = "potluck verdict 1"
 

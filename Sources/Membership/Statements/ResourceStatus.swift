@@ -7,7 +7,6 @@ public struct ResourceStatus: Statement {
     public static let context = "potluck status 1"
     /// The largest status in wire form, with its signature.
     public static let byteLimit = 112
-    /// The heaviest load class.
     public static let heaviestLoad: UInt8 = 7
 
     public var node: ShortID

@@ -47,7 +47,7 @@ public struct Pulse: Hashable, Sendable {
     public var isNeighbour: Bool
     /// Digests of news in `range` that the receiver probably has. The receiver asks for the news that it lacks.
     public var mentions: [UInt32]
-    /// Digests of news that was mentioned to the sender, and that the sender lacks. It asks the receiver for this news.
+    /// Digests of the news that the sender asks for, because the receiver mentioned it and the sender lacks it.
     public var wants: [UInt32]
     /// The sender's calendar minute. `quietHash` is the hash over the news in the sender's table that was older than
     /// `Settings.quietAge` at this minute.
@@ -94,7 +94,7 @@ public struct Cursor: Hashable, Sendable {
     public static let none = Cursor(epoch: 0, position: 0)
 }
 
-/// A range of the sender's change log: all changes after `after` up to `through`.
+/// A range of the sender's change log: the changes with `after < position <= through`.
 public struct ChangeRange: Hashable, Sendable {
     public var epoch: UInt32
     public var after: UInt64
@@ -142,7 +142,7 @@ public struct MemberDigests: Hashable, Sendable {
     /// The buckets that `rows` lists completely.
     public var buckets: BucketSet
     public var rows: [Row]
-    /// Whether the receiver is to reply with its own digests.
+    /// Whether the receiver should reply with its own digests.
     public var isQuestion: Bool
 
     /// The most rows that fit into an envelope.

@@ -20,7 +20,7 @@ public struct TrustedClock: Sendable {
         /// Whether files that have expired by `time` may be deleted. This is false only after a start, until the wall
         /// clock was compared with the neighbours' clocks: `time` may then be far ahead of the true time.
         public var isConfirmed: Bool
-        /// How far the wall clock may be ahead of the true time even if it is believed.
+        /// How far the wall clock can be ahead of the true time even if it is believed.
         public var lead: Duration
 
         public init(
@@ -33,8 +33,8 @@ public struct TrustedClock: Sendable {
         }
 
         /// The earliest possible true time; nil if it is not known. A new period of the allowance begins only when this
-        /// time has reached the period's start. It is known even after the wall clock has jumped: `time` is then at
-        /// most the last believed reading plus the uptime since, so it is as reliable as before the jump.
+        /// time has reached the period's start. It is known even after the wall clock has jumped: `time` never exceeds
+        /// the last believed reading plus the elapsed uptime, so it is as reliable as before.
         public var certain: WallTime? {
             switch doubt {
             case nil, .jump: isConfirmed ? time + (.zero - lead) : nil

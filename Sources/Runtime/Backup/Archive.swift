@@ -26,7 +26,7 @@ struct Archive {
         try file.synchronize()
     }
 
-    /// Extracts everything into an empty directory. Throws if this is no backup of a node.
+    /// Extracts everything into an empty directory. Throws if the file is not a backup of a node.
     func extract(into directory: String) throws {
         let list = Pipe()
         let names = try run(["--list", "--file=-"], input: file, output: list.fileHandleForWriting, reading: list)
@@ -53,7 +53,7 @@ struct Archive {
         process.executableURL = URL(filePath: "/usr/bin/env")
         process.arguments = ["tar"] + arguments
         (process.standardInput, process.standardOutput) = (input, output)
-        // Perhaps the service's user has no access to the present directory, so the program runs in another one.
+        // The service's user might have no access to the working directory, so the program runs in another one.
         process.currentDirectoryURL = URL(filePath: "/")
         let errors = Pipe()
         process.standardError = errors

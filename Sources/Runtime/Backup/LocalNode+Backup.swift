@@ -78,7 +78,7 @@ extension LocalNode {
                 let settings = try Settings(environment: environment, data: temporary)
                 let ledger = try count(used, in: Database(at: source.databasePath), SendingLimits.Values(settings))
                 // A directory without an identity is not a node yet. So the identity comes last: if the process is
-                // killed before, no incomplete node is left.
+                // killed earlier, no incomplete node is left.
                 for name in [
                     "files", "certificates", "potluck.sqlite", "potluck.sqlite-account", "node.yaml", "identity.key",
                 ]

@@ -41,7 +41,7 @@ final class SendingLimits: Sendable {
 
         /// The allowance that this node announces to others: usually the share that the network gets in each period. If
         /// the daily limit is smaller than the share, the node announces the daily limit as its share, for a period of
-        /// one or more days. The period is so long that the announced amounts add up to no more than the real share.
+        /// one or more days. That period is just long enough that the announced amounts do not exceed the real share.
         /// Example: for 8 GB a month and 500 MB a day, 500 MB every two days.
         var offer: (share: ByteCount, period: Duration) {
             guard let daily, daily < share else { return (share, quota.period.length) }

@@ -15,7 +15,7 @@ enum SettingValueParser {
         return (1...limit).contains(text.utf8.count) && isVisible && hidden(in: text) == nil ? text : nil
     }
 
-    /// The first character that is not allowed in such a text. Other nodes refuse a card with a name that is not printable,
+    /// The first character that is not allowed in a name or a text for readers. Other nodes refuse unprintable names,
     /// and people cannot tell apart two names that differ in an invisible character. Spaces of any width count as
     /// visible. Invisible characters that join emoji or letters are allowed.
     static func hidden(in text: String) -> Unicode.Scalar? {

@@ -29,8 +29,7 @@ extension Settings {
 
     /// A node that is started to join a network saves its flags in `node.yaml`, so any setting can be changed with a
     /// flag. For any other node, a flag or variable that the node was started with takes precedence over the file. A
-    /// flag with the same value as the file does not count: joining a network saves its flags there, so the next start
-    /// needs none.
+    /// flag with the same value as the file is ignored, because the next start does not need it.
     private func source(of key: Key, joinsAtStart: Bool) -> Source {
         if joinsAtStart || Self.unsaved(launchOptions.overrides, in: data)[key.rawValue] != nil { return .flag }
         return launchOptions.environment[key.environmentVariable, default: ""].isEmpty ? .file : .environment

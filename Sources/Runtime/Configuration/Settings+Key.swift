@@ -70,10 +70,10 @@ extension Settings {
             case accept, deny, lists, tls, acme
         }
 
-        /// This key, if its setting has several parts; nil if the setting has one value or a list of values.
+        /// The key as a `Nested`; nil if its setting has one value or a list of values.
         var nested: Nested? { Nested(rawValue: rawValue) }
 
-        /// The words that the raw value joins in camel case.
+        /// The words of the camel-case raw value, in lower case.
         private var words: [String] {
             rawValue.reduce(into: [""]) { words, character in
                 if character.isUppercase { words.append("") }
@@ -320,7 +320,7 @@ extension Settings.Key {
             case "\u{0}"..<" ", "\u{7F}"..<"\u{A0}":
                 let digits = String(scalar.value, radix: 16)
                 quoted += "\\x" + (digits.count == 1 ? "0" : "") + digits
-            // An invisible character is escaped, since it may otherwise be read as part of the file's structure.
+            // An invisible character is escaped, since it could otherwise be read as part of the file's structure.
             case _ where scalar.isInvisible && !scalar.isJoining && scalar != " ":
                 let digits = String(scalar.value, radix: 16)
                 quoted += "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
