@@ -11,9 +11,9 @@ struct DiskReconciliation {
     let logger: Logger
 
     /// When the node starts, it looks for pieces that are on disk but not in the database. For this, it hashes at most
-    /// this many bytes of each file. Arrived pieces are recorded once a second, so those of the last second before a
-    /// stop may have no record. A gigabit line delivers about this many bytes in a second, and hashing them takes less
-    /// than a second.
+    /// this many bytes of each file. New pieces are recorded once a second, so those of the last second before a stop
+    /// can lack a record. A gigabit line delivers about this many bytes in a second, and hashing them takes less than a
+    /// second.
     static let findLimit = ByteCount.mebibytes(128)
 
     /// Throws if the database is new although there are files on disk already. A new database has no records of these

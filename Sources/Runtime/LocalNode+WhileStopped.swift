@@ -28,8 +28,8 @@ extension LocalNode {
     }
 
     /// Makes the node leave its network, without telling the members. Afterwards it is alone in a new network. It keeps
-    /// its allowance record. It also keeps its identity and its postings, unless it founded the old network. Copies
-    /// held for others are deleted.
+    /// its allowance record and, unless it founded the old network, its identity and postings. Copies held for others
+    /// are deleted.
     /// - Throws: a sentence for the operator, for example if there is no network to leave. In that case, nothing has
     ///   changed.
     public static func leave(_ data: String) throws {

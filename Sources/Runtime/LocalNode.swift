@@ -46,7 +46,7 @@ public enum LocalNode {
 
     /// The reason why `run` would refuse this machine's current addresses; nil if it would accept them.
     public static func obstacle(_ settings: Settings) -> String? {
-        // A host name is not checked here: even if it cannot be looked up now, it may be known when the node starts.
+        // A host name is not checked here: a name that does not resolve now might resolve when the node starts.
         guard settings.advertise.map({ $0.address != nil }) ?? true else { return nil }
         do throws(SettingsError) {
             _ = try AdvertisedAddresses(settings)

@@ -54,7 +54,7 @@ func writeBytes(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
         if count > 0 {
             rest = rest.dropFirst(count)
         } else if errno == EAGAIN {
-            // The descriptor does not block, perhaps because of another process. So this waits until it takes bytes.
+            // Another process might have made the descriptor non-blocking. Wait until it is writable.
             var event = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
             poll(&event, 1, -1)
         } else if errno != EINTR {

@@ -86,8 +86,8 @@ struct NodeRunner {
         secureAddress = OwnHTTPSURL(card, listeningOn: settings.listen, certificates)
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
-        // Nodes need no invite to join an open network. The founder's settings decide whether the network is open. Until
-        // another member knows the founder's charter, it treats the network as open if it joined without an invite.
+        // Nodes need no invite to join an open network. The founder's settings decide whether the network is open. Any
+        // other member that lacks the founder's charter assumes an open network if it joined without an invite.
         let isOpen =
             try membership.certificate == nil ? settings.isOpen : database.setting(Joiner.joinedOpenNetwork) != nil
         currentNetwork = CurrentNetwork(
@@ -402,8 +402,8 @@ struct NodeRunner {
         try await group.run()
     }
 
-    /// If this node founded the network, and its operator has changed the setting `open` since the last start, tells the
-    /// members with a new charter. A deputy may have opened or closed the network since; that stays until the next change.
+    /// On the founder, signs a charter if there is none yet, or if the setting `open` has changed since the last one.
+    /// So if a deputy opens or closes the network, a mere restart of the founder does not undo that.
     private func signCharter() {
         let (rules, setting) = (overlay.membership.rules, settings.isOpen ? "yes" : "no")
         let last = try? database.setting(Self.signedSetting)
@@ -411,11 +411,11 @@ struct NodeRunner {
             let charter = rules.draftCharter(
                 isOpen: settings.isOpen, deputies: rules.foundersCharter?.deputies ?? [], at: SystemClock.wallTime)
         else { return }
-        // If this fails, the next start signs the same again.
+        // If this fails, the next start signs another charter.
         try? database.set(setting, for: Self.signedSetting)
         inbox.post(.rules([identity.sign(charter).part(NetworkStatement.charter)]))
     }
 
-    /// The key under which the database has the setting `open` of the last charter.
+    /// The database key for the value of `open` in the last signed charter.
     private static let signedSetting = "network.signedOpen"
 }

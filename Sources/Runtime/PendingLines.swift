@@ -1,7 +1,7 @@
 /// Lines that wait to be written to a log. Lines beyond the limit are dropped and counted.
 struct PendingLines {
-    /// The most bytes that wait. While these bytes are being written, others may take their place, so memory may hold
-    /// twice as many.
+    /// The buffer's size in bytes. It refills while its last contents are being written, so memory use can be twice
+    /// this.
     static let limit = 1 << 20
 
     private var text: [UInt8] = []

@@ -48,7 +48,7 @@ struct SocketErrorAdvice {
         return "“\(holder.program)” (process \(holder.process)) listens on \(endpoint) already; stop it, \(remedy)"
     }
 
-    /// Whether the process with this data directory runs this same node. The lock in the directory prevents this,
+    /// Whether the process with this data directory has this node's identity. The directory's lock rules that out,
     /// unless the directory was replaced while the process ran, or one of the two directories is a copy of the other.
     private func isSameNode(_ data: String) -> Bool {
         let keys = [data, settings.data].map { FileManager.default.contents(atPath: $0 + "/identity.key") }

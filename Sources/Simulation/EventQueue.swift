@@ -23,7 +23,7 @@ struct EventQueue {
     private var free: [Int32] = []
     private var count: UInt64 = 0
 
-    /// The most events that can be pending: some 1,600 for each of ten thousand nodes.
+    /// The most events that can be pending: about 1,600 for each of ten thousand nodes.
     private static let limit = 1 << Int(Entry.slotBits)
 
     /// All future events, in no particular order.

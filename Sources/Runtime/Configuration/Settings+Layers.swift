@@ -96,8 +96,8 @@ extension Settings {
         return nil
     }
 
-    /// Refuses amounts that are so small that their unit is probably missing. In `node.yaml`, only an allowance that is
-    /// too small is refused. Other amounts there that are too small cause a warning.
+    /// Refuses amounts that are so small that their unit is probably missing. In `node.yaml`, such an amount causes
+    /// only a warning, unless it is the allowance.
     private mutating func judgeAmounts(_ layers: SettingsLayers) throws(SettingsError) {
         guard quota.limit >= Self.quotaMinimum else {
             let period = quota.period.rawValue
@@ -138,7 +138,7 @@ extension Settings {
     /// 2. the path in `NODE_DATA`, if it is set
     /// 3. `~/.local/share/potluck`, if it is not empty
     /// 4. `$XDG_DATA_HOME/potluck`, if it is not empty
-    /// 5. `packaged`, if it exists
+    /// 5. the Debian package's directory (`packaged`), if it exists
     /// 6. `$XDG_DATA_HOME/potluck`, if `XDG_DATA_HOME` is set
     /// 7. `~/.local/share/potluck`
     public static func dataDirectory(

@@ -50,7 +50,7 @@ public struct Settings: Equatable, Sendable {
     public var timeZone: TimeZone
     /// The disk space for copies held for others; nil if a part of the free space is to be used (see `diskBudget`).
     public var disk: ByteCount?
-    /// How many copies of a file posted here other nodes should keep, besides this node's own copy.
+    /// How many other nodes should keep a copy of each file that is posted here.
     public var replicas: UInt8
     /// Whether anybody may join the network without an invite.
     public var isOpen: Bool
@@ -116,7 +116,7 @@ public struct Settings: Equatable, Sendable {
 
     /// The most bytes of a name that fit on a contact card.
     public static let nameLimit = 64
-    /// The most bytes of a text that readers get with each error.
+    /// The most bytes of `contact` and of `notice`, which readers get with each error.
     public static let readerTextLimit = 1000
     /// The most bytes of a URL that fit on a contact card.
     public static let urlLimit = 200

@@ -62,8 +62,8 @@ extension SettingsFile {
         (try? Settings(SettingsLayers(overrides: [:], environment: [:], file: file), data: "/")) != nil
     }
 
-    /// Replaces the line that sets the key. If there is none, inserts the new line after the last comment that contains
-    /// the key. If there is no such comment either, adds the new line at the end.
+    /// Replaces the line that sets the key. If there is none, inserts the new line after the last commented-out line
+    /// for the key, or else at the end.
     private static func put(_ line: String, for key: Settings.Key, into lines: inout [String]) {
         if let index = lines.firstIndex(where: key.isSet) {
             lines[index] = line + remark(behind: lines[index])

@@ -16,7 +16,7 @@ struct SettingsFile {
         var line: Int
     }
 
-    /// The most bytes in a file. A larger file is refused, since settings never need that much.
+    /// The size limit of the file in bytes. Settings never need more.
     static let sizeLimit = 256 << 10
     static let name = "node.yaml"
 
@@ -150,7 +150,7 @@ struct SettingsFile {
         }
     }
 
-    /// Names an invisible character that may have caused an error. Yams may report the error one line below it.
+    /// Names an invisible character that may have caused an error. Yams sometimes reports the error one line too late.
     private static func suspect(before end: Int, in yaml: String) -> String {
         let lines = yaml.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated()
         for (index, line) in lines.prefix(end).suffix(2).reversed() {

@@ -26,7 +26,7 @@ struct ActionExecutor: Sendable {
     let secureURLs: MemberSecureURLs
     let logger: Logger
 
-    /// May be called from any thread: the write queue calls it for actions that waited for the disk.
+    /// Safe to call from any thread: the write queue calls it for actions that waited for the disk.
     func perform(_ actions: [OverlayNode.Action]) { perform(actions, cards: [:]) }
 
     /// - Parameter cards: the members' contact cards, as they were when the overlay decided on the actions. Empty
@@ -92,9 +92,9 @@ struct ActionExecutor: Sendable {
         writeQueue.persist(records, isReply: isReply) { [self] in perform(then, cards: cards) }
     }
 
-    /// The current contact cards of the members that these actions contact. The URL on each was proven to be the
-    /// member's own. While the actions wait for the disk, a member may send a new card with another host's URL, and
-    /// that host would get the requests. So the actions keep these cards.
+    /// The current contact cards, with proven URLs, of the members that these actions contact. The actions keep these
+    /// cards while they wait for the disk. Otherwise a member could meanwhile send a card with another host's URL, and
+    /// that host would get the requests.
     private func cards(for actions: [OverlayNode.Action]) -> [NodeID: ContactCard] {
         var cards: [NodeID: ContactCard] = [:]
         for action in actions {

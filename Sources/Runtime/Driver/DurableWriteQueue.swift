@@ -39,9 +39,9 @@ final class DurableWriteQueue: Sendable {
     /// Whether the database refused the last write.
     var isRefused: Bool { state.withLock(\.isRefused) }
 
-    /// Calls `then` on this object's queue once the records are durable.
-    /// - Parameter isReply: whether `then` only sends answers to other nodes. If so, `then` may be dropped when very
-    ///   many answers are waiting.
+    /// Calls the closure on this object's queue once the records are durable.
+    /// - Parameter isReply: whether the closure only sends answers to other nodes. Such a closure is dropped if too
+    ///   many newer answers are waiting.
     func persist(_ records: [StoredChange], isReply: Bool = false, then: (@Sendable () -> Void)?) {
         let mustStart = state.withLock { state in
             state.waiting.append(PendingWrites.Entry(records: records, isReply: isReply, then: then))

@@ -5,7 +5,7 @@ import Primitives
 
 /// Records that wait to be written, in order, with the closures to call afterwards.
 ///
-/// The database may refuse writes for days, but the queue stays bounded. If a newer record replaces an older one, only
+/// The queue stays bounded even if the database refuses writes for days. If a newer record replaces an older one, only
 /// the newer one is kept. So the number of records is limited by the number of known members, files and withdrawals. Of
 /// the closures that answer other nodes, only the newest are kept (`replies`), since the nodes that wait for older
 /// answers have given up long ago. There are few other closures, because no files are accepted while the database
@@ -13,7 +13,7 @@ import Primitives
 struct PendingWrites {
     struct Entry {
         var records: [StoredChange]
-        /// Whether `then` only sends answers to other nodes.
+        /// Whether the closure only sends answers to other nodes.
         var isReply = false
         var then: (@Sendable () -> Void)?
     }
@@ -21,8 +21,8 @@ struct PendingWrites {
     /// The most answers that `compact` keeps. A busy node gets about this many requests in a few seconds, so only
     /// answers that are older than that are dropped.
     static let replies = 1_024
-    /// The queue is compacted when it reaches this many entries, and then each time the number of entries has doubled
-    /// since it was last compacted.
+    /// The queue is compacted when it reaches this many entries, and again whenever it has doubled since the last
+    /// compaction.
     static let compactionThreshold = 4_096
 
     private(set) var entries: [Entry] = []

@@ -76,7 +76,7 @@ struct CertificateRequests: Sendable {
             default: "\(error)"
             }
         // If the settings name no host for a certificate, perhaps the operator does not want one. So the explanation
-        // also says how to do without.
+        // also says how to opt out.
         let isUnasked = settings.domain == nil && networkName?.isFor(host) != true
         guard isUnasked else { return reason }
         return "\(reason.dropLast()); to do without, write “acme: {agree: false}” into \(settings.file)."

@@ -44,7 +44,7 @@ struct CertificateUpdates: Service {
 
     // MARK: The operator's own certificate
 
-    /// The texts of the operator's files as they are used now; empty if they cannot be used.
+    /// The contents of the certificate and key files in use; empty if the files are unusable.
     private struct ReadFiles {
         var texts: [String] = []
         var end = WallTime(milliseconds: 0)
@@ -85,7 +85,7 @@ struct CertificateUpdates: Service {
         switch purpose {
         case .ownHost: publish(secureAddress.url)
         case .networkName:
-            // The report of the last check is out of date, since it does not know the new certificate.
+            // The last report is out of date, since it predates the new certificate.
             networkName?.report = nil
             await checkNetworkName()
         }

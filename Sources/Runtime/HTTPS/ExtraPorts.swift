@@ -25,7 +25,7 @@ actor ExtraPorts {
         self.kept = kept
     }
 
-    /// Returns false if the port is in use, or if this process may not open it.
+    /// Returns false if the port is in use, or if this process lacks permission.
     func open(_ port: UInt16) async -> Bool {
         if port == own || listeners[port]?.isOpen == true { return true }
         do {

@@ -7,8 +7,8 @@ import Primitives
 import Synchronization
 import Transport
 
-/// The name that several members have in common (`Settings.networkName`), and what this node knows about the members at
-/// its addresses.
+/// The name that several members have in common (`Settings.networkName`), and what this node knows about the members
+/// that it leads to.
 final class NetworkName: Sendable {
     let host: String
     private let certificates: CertificatesInUse
@@ -34,14 +34,14 @@ final class NetworkName: Sendable {
 
     func isFor(_ subject: CertificateSubject) -> Bool { subject == .name(host) }
 
-    /// The result of the last `NetworkNameService`. Nil before the first check, and from a new certificate until the next
-    /// check.
+    /// The result of the last check by `NetworkNameService`. Nil if there was no check since the start or the latest
+    /// new certificate.
     var report: NetworkNameView? {
         get { last.withLock(\.self) }
         set { last.withLock { $0 = newValue } }
     }
 
-    /// The beginning of new links. Nil if no node would answer them.
+    /// The base URL of new links; nil if no node would answer there.
     var url: String? {
         let isAnswered =
             report.map { $0.addresses.contains { $0.answer == .secure } }
@@ -84,7 +84,7 @@ final class NetworkName: Sendable {
 
     // MARK: Checks by a certificate authority
 
-    /// Passes this node's answer to the members at the name's addresses, since the authority may contact any of them.
+    /// Sends this node's challenge answer to the members at the name's addresses, since the authority can pick any.
     /// Returns when all members that can be reached have the answer.
     func share(_ text: String, to token: String) async {
         guard let answer = ACMEChallengeResponse(host: host, token: token, text: text) else { return }

@@ -46,8 +46,8 @@ struct NetworkNameAdvice {
             + (added.map { "add \($0)." } ?? "write “networkName: \(name)” into the node.yaml of other members, too.")
     }
 
-    /// Whether this node answers at one of the addresses. If it does although it cannot open ports 80 and 443, a web
-    /// server at these ports passes the requests on.
+    /// Whether this node answers at one of the addresses. If the node could not open ports 80 and 443, this shows that
+    /// a web server forwards the requests.
     private var hasWebServer: Bool {
         (report.addresses + report.candidates).contains { $0.node?.id == own && $0.answer != .none }
     }

@@ -75,8 +75,8 @@ struct NetworkNameService: Service {
                 let advice = NetworkNameAdvice(
                     report, obstacle: obstacle, own: card.identity.nodeID, listeningOn: settings.listen)
                 fewSince = report.addresses.count > 1 ? nil : fewSince ?? .now
-                // If the DNS zone is delegated to these nodes, they need some time to find each other. Until then, the
-                // DNS has too few addresses, but the operator is not told.
+                // If the DNS zone is delegated to these nodes, the DNS has too few addresses until they have found each
+                // other. So the alert is delayed.
                 let isNew = fewSince.map { .now - $0 < NetworkNameAdvice.patience } ?? false
                 if !isNew || obstacle != nil { alerts.update(.networkName, advice.alert(at: SystemClock.wallTime)) }
                 let next = pause == Self.longPause ? Self.firstPause : min(pause * 2, Self.troubledPause)

@@ -32,9 +32,8 @@ final class OwnHTTPSURL: Sendable {
             SystemClock.wallTime < certificate.notAfter
         else { return nil }
         if certificate.subjects.contains(where: { $0.covers(authority.host) }) { return "https://\(authority)" }
-        // The certificate is for other hosts than the usual URL. Its addresses may belong to other machines now. If it
-        // has several names, some of them may belong to other machines too. So no address is used, and a name only if
-        // it is the only one.
+        // The certificate does not cover the usual URL's host. Its IP addresses could belong to other machines by now,
+        // and so could some of its names if it has several. So it is used only if it has exactly one host name.
         let names = certificate.subjects.compactMap(\.hostName)
         return names.count == 1 ? "https://\(HostAndPort(host: names[0], port: authority.port))" : nil
     }

@@ -7,8 +7,8 @@ struct AdvertisedAddressCheck: Sendable {
     let url: String
     let endpoints: [Endpoint]
     let settings: Settings
-    /// The machine's addresses. Others may see this node at any of them, since the system chooses one as the source
-    /// when this node contacts others.
+    /// The machine's addresses. The system can choose any of them as the source address, so others can see this node at
+    /// any of them.
     var interfaces = AdvertisedAddresses.interfaceAddresses()
 
     /// The advertised addresses, without host names.

@@ -25,8 +25,8 @@ final class CurrentNetwork: Sendable {
     var membership: NetworkMembership { state.withLock(\.membership) }
     var via: RedirectHistoryTokens { state.withLock(\.via) }
 
-    /// Whether nodes are admitted without an invite if nobody has signed a charter. The founder's setting decides this at
-    /// the founder. A member that joined without an invite also admits others without one.
+    /// Whether nodes are admitted without an invite while there is no charter. The founder follows its own setting. Any
+    /// other member admits them if it joined without an invite itself.
     var isOpen: Bool { state.withLock(\.isOpen) }
 
     /// The address that this node's request to join came from, as seen by the member that admitted it.

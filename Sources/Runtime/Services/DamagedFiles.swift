@@ -30,9 +30,9 @@ final class DamagedFiles: Sendable {
     private let alerts: ActiveAlerts
     private let state = Mutex(State())
 
-    /// - Parameter holdings: the files recorded at the start. An incomplete file is treated as damaged if the disk may
-    ///   have intact pieces of it that are not recorded. The disk is then searched for them before anything is fetched.
-    ///   A file posted here was complete once, so if it is incomplete now, the disk has damaged or lost a part.
+    /// - Parameter holdings: the files recorded at the start. An incomplete file counts as damaged if the disk might
+    ///   hold unrecorded intact pieces, so that the node looks for those before it fetches any. A file posted here was
+    ///   complete once, so if it is incomplete now, the disk has damaged or lost a part.
     init(_ holdings: [Holding], alerts: ActiveAlerts) {
         self.alerts = alerts
         state.withLock { state in

@@ -5,8 +5,8 @@ import Synchronization
 import Transport
 
 /// Tells members whether they can be reached, by contacting them at the URL and endpoints on the card that they send.
-/// The card must be their own, and the number of calls is limited, so that members cannot use this node to flood
-/// another host.
+/// The card must be the sender's own, and calls are limited, so that members cannot use this node to flood another
+/// host.
 final class DialBackService: Sendable {
     /// The shortest time between two calls to one member. If the member asks again earlier, it gets the result of the
     /// last call, or none if its card has changed since.

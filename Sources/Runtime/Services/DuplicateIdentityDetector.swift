@@ -31,7 +31,7 @@ struct DuplicateIdentityDetector: Service {
 
     /// The longest time between two looks at the overlay's state. It can be this short, since a look is very cheap.
     static let longestTick = Duration.seconds(5)
-    /// How long to wait for an answer from the twin itself, and then from members if the twin does not answer.
+    /// The time limit for contacting the twin, and also for contacting members if the twin does not answer.
     static let contactLimit = Duration.seconds(3)
 
     func run() async throws {
@@ -137,16 +137,16 @@ struct DuplicateIdentityEvidence {
     /// pulses is.
     static let leastQuiet = Duration.seconds(30)
     /// If a twin answered at its URL before, and nothing listens there any more, it was probably stopped. It then
-    /// counts as gone after this shorter time. If it still runs, it finds itself cut off, and is detected again like a
-    /// twin that has just started.
+    /// counts as gone after this shorter time. A twin that does still run notices that it is cut off, and is detected
+    /// anew.
     static let shortQuiet = leastQuiet
-    /// How many times members are asked within `quiet`. If two attempts in a row fail, the next one still notices the
-    /// twin before it counts as gone.
+    /// How many times members are asked within the timeout (`quiet`). If two attempts in a row fail, the next one still
+    /// notices the twin before it counts as gone.
     static let questions = 4
 
     /// The twin; nil once it no longer counts as running.
     private(set) var twin: DuplicateIdentity?
-    /// How long a twin must not be heard from before it counts as gone.
+    /// A twin counts as gone after a silence of this length.
     let quiet: Duration
     /// The pause before the next question. It grows while no neighbour answers and there is no twin.
     private var pause: Duration
@@ -164,7 +164,7 @@ struct DuplicateIdentityEvidence {
     private enum Contact: Equatable {
         case none
         case answered
-        /// The twin answered before, but since this time nothing listens at its URL.
+        /// The twin used to answer, but nothing has listened at its URL since then.
         case gone(since: Instant)
     }
 

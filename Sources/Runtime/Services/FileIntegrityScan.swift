@@ -28,8 +28,8 @@ struct FileIntegrityScan: Service {
     /// How long the scan reads between two pauses: short enough that other work does not wait long for the disk, and
     /// long enough to read sequentially.
     private static let stretch = Duration.milliseconds(50)
-    /// How often the scan saves its progress. Once it has read all files (a pass), it checks just as often whether the
-    /// next pass is due.
+    /// How often the scan saves its progress. Between two passes over all files, also how often it checks whether the
+    /// next is due.
     private static let saveInterval = Duration.seconds(60)
     static let key = "diskScan"
 

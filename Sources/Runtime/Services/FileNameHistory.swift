@@ -2,8 +2,7 @@ import Foundation
 import Primitives
 import Synchronization
 
-/// The names of files that were withdrawn, or posted under several names. People may still look for the files by these
-/// names.
+/// The names of files that were withdrawn, or posted under several names. People might still use the old names.
 final class FileNameHistory: Sendable {
     private struct Entry: Codable, Equatable {
         let file: FileID

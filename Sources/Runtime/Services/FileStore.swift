@@ -54,9 +54,8 @@ final class FileStore: Sendable {
         manifests.withLock { $0[manifest.file] = manifest }
     }
 
-    /// Moves a posted file to its place and tells the overlay. If `discard` was called earlier for an older copy, that
-    /// copy is deleted first, since work on files is done in order. If `discard` is called later, nothing is deleted
-    /// before `release`.
+    /// Moves a posted file to its place and tells the overlay. An earlier `discard` of the same file finishes first,
+    /// since the queue is serial. A later `discard` deletes nothing until `release` is called.
     func store(_ file: IngestedFile, as manifest: Verified<Manifest>) async throws {
         claims.withLock { $0[manifest.value.file, default: Claim()].posts += 1 }
         try await queue.perform {
@@ -68,8 +67,8 @@ final class FileStore: Sendable {
     }
 
     /// Call this after each `store`, when the file's record is on disk or the caller no longer waits for it.
-    /// - Parameter isHeld: whether the overlay holds the file. Ask the overlay after `store` has returned, since
-    ///   `store` tells it of the file.
+    /// - Parameter isHeld: whether the overlay holds the file. The overlay learns of the file from `store`, so ask only
+    ///   after that returns.
     func release(_ file: FileID, isHeld: Bool) {
         let wasDiscarded = claims.withLock { claims -> Bool in
             guard var claim = claims[file] else { return false }
@@ -202,9 +201,8 @@ final class FileStore: Sendable {
         }
     }
 
-    /// Does some work on the disk. If it fails with an error of this `meaning`, sends `failure` to the overlay. After
-    /// any other error, such as too many open files, tries again. If `failure` is nil, only reports errors to the
-    /// operator.
+    /// Does some work on the disk. If an error has the given meaning, sends the failure event to the overlay. After any
+    /// other error, such as too many open files, tries again. Without an event, only reports errors to the operator.
     private func attempt(
         _ failure: OverlayNode.Event?, when meaning: StorageError.Meaning,
         _ work: @escaping @Sendable () throws(StorageError) -> Void
@@ -237,7 +235,7 @@ extension StorageError {
         case damage
         /// The file does not fit on the disk.
         case noRoom
-        /// The system reports an error that may last.
+        /// A system error that could be permanent.
         case failure
         /// The error does not concern the file itself.
         case passing

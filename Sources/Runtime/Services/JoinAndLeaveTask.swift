@@ -4,7 +4,7 @@ import Primitives
 import ServiceLifecycle
 import Transport
 
-/// The network that a node is started to join.
+/// A request to join a network at startup.
 struct JoinAtStart: Sendable {
     /// An invite or an address.
     let peer: String
@@ -12,8 +12,8 @@ struct JoinAtStart: Sendable {
     let joined: @Sendable () -> Void
 }
 
-/// Joins the network that the node was started to join, and logs that the node is ready. The node stops if it is not
-/// admitted, and after it has left its network.
+/// Joins a network at startup if the operator asked for that, and logs that the node is ready. The node stops if it is
+/// not admitted, and after it has left its network.
 struct JoinAndLeaveTask: Service {
     /// Ends when the operator's API accepts requests.
     let opening: AsyncStream<Void>
@@ -29,8 +29,8 @@ struct JoinAndLeaveTask: Service {
     func run() async throws {
         for await _ in opening {}
         if let goal {
-            // If the node is told to stop meanwhile, it is still in its old network or already in the new one. Both
-            // are valid, and there is nothing to report.
+            // If the node is told to stop meanwhile, it is still in its old network or already in the new one. Either
+            // state is valid, so nothing is reported.
             guard let joined = try await cancelWhenGracefulShutdown({ try await join(goal.peer) }) else { return }
             goal.joined()
             if let advice = joined.advice { logger.warning("\(advice)") }

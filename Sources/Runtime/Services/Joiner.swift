@@ -24,8 +24,8 @@ struct Joiner: Sendable {
     private static let contactPatience = Duration.seconds(5)
 
     /// Joins by an invite, or by the address of a member of an open network.
-    /// - Parameter waiting: called once, with a sentence, if the name of the node to ask cannot be looked up yet. If
-    ///   `waiting` is nil, joining does not wait for the name.
+    /// - Parameter waiting: called once, with a sentence, if the peer's host name does not resolve yet. Without this
+    ///   closure, joining does not wait for the name.
     func join(_ peer: String, waiting: ((String) -> Void)? = nil) async throws -> JoinResult {
         try leaving.enterJoining()
         defer { leaving.exitJoining() }
@@ -88,8 +88,7 @@ struct Joiner: Sendable {
         return false
     }
 
-    /// Waits until a name server answers, but no longer than `patience`. The answer may also be that the name does not
-    /// exist.
+    /// Waits until a name server answers, but no longer than `patience`. "No such name" is an answer too.
     private func waitForName(in door: PeerClient.JoinTarget, _ waiting: (String) -> Void) async throws {
         guard let host = NodeURL(door.url)?.authority.host else { return }
         let end = ContinuousClock.now + Self.patience
@@ -105,7 +104,7 @@ struct Joiner: Sendable {
         }
     }
 
-    /// Throws if this node and the node to ask both have private addresses, but this node's settings do not allow them.
+    /// Throws if this node and the peer both have private addresses, but this node's settings forbid such addresses.
     /// This node could then reach no member.
     private func checkUsable(_ door: PeerClient.JoinTarget, isRunning: Bool) throws(AdminError) {
         let url = door.url

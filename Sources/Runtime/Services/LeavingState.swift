@@ -113,8 +113,7 @@ final class LeavingState: Sendable {
         end.finish()
     }
 
-    /// Waits until the node has left. Throws if that takes too long. The node then continues to leave, and `enter`
-    /// still fails.
+    /// Waits until the node has left. Throws on a timeout, but the node continues to leave, and `enter` still fails.
     func wait(atMost limit: Duration, shutdownDeadline: Duration = LeavingState.shutdownDeadline, start: () -> Void)
         async throws(AdminError)
     {

@@ -117,7 +117,7 @@ final class LimitChanges: Sendable {
 }
 
 extension SendingLimits.Values {
-    /// Says which of these limits are exceeded already by the bytes that were sent before the limits were set.
+    /// Returns a sentence for each changed limit that the node has already exceeded.
     func exceeded(by usage: AllowanceSnapshot, since old: Self) -> [String] {
         var notes: [String] = []
         let sent = usage.spent.sum

@@ -50,7 +50,7 @@ extension OperatorCommands {
         return members.map { ReportRecipientView(node: $0, outcome: outcomes[$0.id] ?? .unreached) }
     }
 
-    /// The reports that this node has received, as `NodeFacts` has them.
+    /// The reports that this node has received, in the form for `NodeFacts`.
     func receivedReports(naming membership: MembershipProtocol) -> [FileID: [ReceivedReportView]] {
         Dictionary(grouping: peers.reports.all(at: SystemClock.wallTime), by: \.file).mapValues { reports in
             reports.map { report in
@@ -67,7 +67,7 @@ extension ReportRecipientView.Outcome {
         self =
             switch result {
             case .success: .told
-            // Older nodes cannot read a request whose name they do not know.
+            // Older nodes do not know this kind of request.
             case .failure(.refused(status: 400)): .outdated
             case .failure(.refused(status: 429)): .refused
             case .failure(.refused), .failure(.untried), .failure(.unreachable), .failure(.timedOut),

@@ -140,7 +140,7 @@ struct OperatorCommands: NodeAdministration {
         }
     }
 
-    /// Refuses a file that this node may not serve: its link would lead to an error.
+    /// Refuses a file that is denied for legal reasons: its link would not work.
     private func refuseBlocked(_ file: FileID) async throws {
         guard await snapshot().catalogue.reason(for: .file(file)) == .legal else { return }
         throw AdminError(
@@ -185,8 +185,8 @@ struct OperatorCommands: NodeAdministration {
             + "try again."
     }
 
-    /// The link to a private file. It is a new one, unless the same content is posted here privately already and keeps
-    /// its link.
+    /// The link to a private file. An existing private posting of the same content keeps its link, unless the request
+    /// replaces it.
     private func privateLink(to content: FileID, _ request: PostRequest) async throws -> PrivateLink {
         let catalogue = await snapshot().catalogue
         let known = privateLinks.all.values.filter { $0.content == content && catalogue.isPosted(here: $0.file) }
@@ -279,8 +279,8 @@ struct OperatorCommands: NodeAdministration {
         try await confirm("noted") { $0.membership.rules.contains(statement.value) }
     }
 
-    /// Waits until the overlay has carried out a command and the result is on disk. The overlay may need a signature
-    /// first, so the result is not there at once.
+    /// Waits until the overlay has carried out a command and the result is on disk. This takes a moment if the overlay
+    /// needs a signature first.
     private func confirm(_ what: String, _ isSo: @escaping @Sendable (borrowing OverlayNode) -> Bool) async throws {
         guard try await Polling.wait(until: { await inbox.ask(isSo) ?? false }) else {
             throw AdminError(.failed, "This was not \(what): the node is stopping or too busy; try again.")

@@ -60,8 +60,8 @@ extension AdvertisedAddressCheck {
 /// Decides when members are asked earlier than scheduled whether they reach this node. There are two reasons to ask
 /// early: the answer at this node's own URL has changed, or no node copies a file that was posted here.
 struct EarlyReachabilityChecks {
-    /// How many early checks are allowed: 12 at once, and one more every two hours. At about 3 kB a check, a proxy that
-    /// fails again and again costs 1 MB a month.
+    /// How many early checks are allowed: 12 at once, and one more every two hours. A check costs about 3 kB, so a
+    /// flapping proxy costs 1 MB a month.
     static let rate = TokenRate(burst: 12, every: .seconds(7200))
 
     private var budget = TokenBucket()
@@ -83,7 +83,7 @@ struct EarlyReachabilityChecks {
             last = answer
             return false
         }
-        // If no early check is left, the answer is not recorded. It then still counts as new when a check is available.
+        // If no early check is left, the answer is not recorded. So it still counts as new at the next attempt.
         guard spend(at: now) else { return false }
         last = answer
         return true

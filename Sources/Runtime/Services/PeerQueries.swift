@@ -4,9 +4,9 @@ import Primitives
 
 /// Questions to several members, without waiting for those that do not answer.
 enum PeerQueries {
-    /// Calls `looks` at this interval to find out whether it is time to ask, until it returns nil or the task is
-    /// cancelled. Whenever it returns true, `ask` is called too. `looks` is also called while `ask` runs. If `looks`
-    /// returns true meanwhile, `ask` is called once more afterwards.
+    /// Polls `looks()` at this interval, and calls `ask()` whenever the result is true. Polling continues while `ask()`
+    /// runs; true results during that time cause one more call afterwards. Ends when the result is nil or the task is
+    /// cancelled.
     static func asked(
         after looks: () async -> Bool?, every interval: Duration, by ask: @escaping @Sendable () async -> Void
     ) async {
@@ -22,8 +22,8 @@ enum PeerQueries {
     }
 
     /// Asks all members at once.
-    /// - Returns: the first answer that is not nil; nil if there is none within the limit. Questions that are still
-    ///   open are then cancelled.
+    /// - Returns: the first answer that is not nil; nil if there is none within the limit. Unanswered requests are
+    ///   cancelled.
     static func first<Member: Sendable, Answer: Sendable>(
         of members: [Member], within limit: Duration, answering ask: @escaping @Sendable (Member) async -> Answer?
     ) async -> Answer? {

@@ -24,7 +24,7 @@ struct PeerRequestService: EdgeBackend {
     /// How long to wait for the overlay's answer. The overlay answers at once, unless records have to be written to
     /// disk first.
     static let answerLimit = Duration.seconds(10)
-    /// How long it may take to look up a file's holders. Most people wait this long for a page before they suspect a
+    /// The time limit for looking up a file's holders. Most people wait this long for a page before they suspect a
     /// fault.
     static let resolutionLimit = Duration.seconds(3)
     /// If a look-up takes too long, the client is told to ask again after this pause. The overlay may be busy, or the
@@ -99,7 +99,7 @@ struct PeerRequestService: EdgeBackend {
     ) async -> (status: Int, body: [UInt8]) {
         do {
             guard admitsNewcomers || statementVerifier.isAdmitted(signer) else { throw JoinRefusal.notHere }
-            // If nobody has signed a charter, the network is as open as when this node joined it.
+            // Without a charter, `CurrentNetwork.isOpen` decides whether an invite is needed.
             let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
             let request = try JoinAdmission.check(
                 body, signedBy: signer, own: identity.nodeID, isOpen: isOpen ?? currentNetwork.isOpen,

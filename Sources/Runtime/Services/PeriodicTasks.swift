@@ -22,8 +22,8 @@ struct PeriodicTasks: Service {
     let routing: Edge.RoutingTable
     let clock: SystemClock
 
-    /// The checks here are more frequent while there is an alert, because they may clear it. The alerts in this list
-    /// make no difference, since other code clears them, or only a new day or period does.
+    /// Alerts that do not make the periodic checks more frequent. Other alerts do, since a check can clear them. These
+    /// are cleared by other code, or only by a new day or period.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog,
@@ -34,7 +34,7 @@ struct PeriodicTasks: Service {
     static let longQuiet = Duration.seconds(60)
 
     /// How often leases are reviewed. A lease is a number of bytes that are recorded on disk as spent before they are
-    /// sent. A lease should cover about a second of sending. After a burst, it is too large. It is then reduced, since
+    /// sent. A lease should cover about a second of sending. A lease that is too large after a burst is reduced, since
     /// all leased bytes count as sent after a crash.
     static let reviewInterval = Duration.seconds(1)
 
@@ -174,7 +174,7 @@ struct PeriodicTasks: Service {
                 + "which other programs use the machine, and who sends so many datagrams.")
     }
 
-    /// Tells the operator that nodes that are not members get no answers until the next day or period.
+    /// Raises an alert while non-members get no answers, which lasts until the next day or period.
     static func check(
         _ account: LockedAllowance, _ limits: SendingLimits.Values, _ alerts: ActiveAlerts, at now: WallTime
     ) {
@@ -218,7 +218,7 @@ extension LockedAllowance {
         self.end { ContinuousClock.now >= end }
     }
 
-    /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The provider may
+    /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The provider might
     /// count them in either period. So they count in the old one, and also in the new one once it has begun.
     func settle(_ bytesInBoth: inout BytesAtPeriodChange, _ status: PeriodExpiry) {
         let usage = usage

@@ -10,7 +10,7 @@ final class PrivateLinks: Sendable {
         self.links = Mutex(Dictionary(links.map { ($0.file, $0) }) { _, newer in newer })
     }
 
-    /// The links by the IDs by which the nodes know the files.
+    /// The links, keyed by each file's ID in the network.
     var all: [FileID: PrivateLink] { links.withLock { $0 } }
 
     func add(_ link: PrivateLink) {

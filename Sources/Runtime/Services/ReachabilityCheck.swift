@@ -45,7 +45,7 @@ struct ReachabilityCheck: Service {
             var pause = Self.firstPause
             var early = EarlyReachabilityChecks()
             while let isAwaited = await wait(for: pause, &early) {
-                // An operator who looks at the node may be about to repair it, so the next checks come soon.
+                // An operator who asks for the status is probably repairing the node, so the next checks come soon.
                 pause = await look(after: isAwaited ? Self.firstPause : pause)
                 timer.checked()
             }
@@ -113,7 +113,7 @@ struct ReachabilityCheck: Service {
             + (next > shortPause ? ", or sooner if you run `node status`." : ".")
     }
 
-    /// Asks a member to contact this node. Returns the member's report, or nil if the member does not answer.
+    /// Asks a member to contact this node. Returns the result, or nil if the member does not answer.
     private func ask(_ card: ContactCard, about own: ContactCard) async -> DialBackResult? {
         guard case .success(let answer) = await client.call(.callBack(own), to: card),
             case .dialBack(let dialBack) = answer.value

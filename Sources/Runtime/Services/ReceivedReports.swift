@@ -4,8 +4,8 @@ import Primitives
 import Synchronization
 import Transport
 
-/// The reports of files that other members have sent to this node, for its operator. Only the latest report of each
-/// member about a file is kept.
+/// Reports about files, which other members have sent for this node's operator. Only the latest report of each member
+/// about a file is kept.
 final class ReceivedReports: Sendable {
     struct Report: Codable, Equatable, Sendable {
         let file: FileID
@@ -26,7 +26,7 @@ final class ReceivedReports: Sendable {
     static let key = "network.reports"
 
     private struct State {
-        /// The latest last.
+        /// Oldest first.
         var reports: [Report]
         var day = Int64.min
         /// How many reports each member has sent on this day.

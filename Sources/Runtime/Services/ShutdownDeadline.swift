@@ -1,8 +1,8 @@
 import ServiceLifecycle
 import Synchronization
 
-/// How long work may continue after the node was told to stop. All services share this time. It begins when the first
-/// service reads `rest`.
+/// How long work may continue after the node was told to stop. All services share one deadline, counted from the first
+/// read of `rest`.
 final class ShutdownDeadline: Sendable {
     static let limit = Duration.seconds(10)
 

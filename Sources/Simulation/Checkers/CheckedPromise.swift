@@ -24,8 +24,7 @@ enum CheckedPromise: String, CaseIterable {
 
     /// A datagram fits every path without fragmentation.
     case datagramSize = "datagram-size"
-    /// The numbers of datagrams add up: those sent, plus the duplicates made on the way, are as many as those that
-    /// arrived, were dropped or are still in flight. Their bytes add up too.
+    /// Datagrams add up, in number and in bytes: sent + duplicated = arrived + dropped + in flight.
     case datagramConservation = "conservation"
     /// A node sends no answer without a request, and every message can be decoded.
     case unsolicitedAnswer = "manners"
@@ -50,7 +49,7 @@ enum CheckedPromise: String, CaseIterable {
     /// A client that does not verify files is redirected only to nodes that a publisher of the file vouches for, and
     /// served only by such nodes.
     case permittedServing = "audiences"
-    /// Only members on the list of a file, and its publishers, learn that the file exists.
+    /// If a file is posted for a list of members, only they and its publishers learn of it.
     case restrictedFiles = "discretion"
     /// A client is redirected at most twice, never to a node that it was redirected to before, and never to the node
     /// that sends the redirect.

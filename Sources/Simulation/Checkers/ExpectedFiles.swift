@@ -17,10 +17,10 @@ enum ExpectedFile {
         switch (self, outcome) {
         case (_, nil): "a client waits for ever for"
         case (.served, .served), (.gone, .gone), (.gone, .notFound), (.anything, _): nil
-        // This may happen: the chosen holder had spent the rest of its allowance.
+        // Acceptable: the chosen holder had spent the rest of its allowance.
         case (.served, .unavailable(.exhausted)): nil
-        // This may happen too: a dishonest node that the publisher vouches for sends false bytes. The simulated clients
-        // are plain browsers, which do not verify files.
+        // Also acceptable: a dishonest node that the publisher vouches for sends false bytes. The simulated clients are
+        // plain browsers, which do not verify files.
         case (.served, .spoilt): nil
         case (.gone, .unavailable), (.gone, .postponed): nil
         case (.served, let outcome?): "a client gets \(outcome) instead of"
@@ -29,8 +29,8 @@ enum ExpectedFile {
     }
 }
 
-/// Predicts whether a file should be served or deleted after all faults have ended. The core is the list of nodes that
-/// run from then on.
+/// Predicts whether a file should be served or deleted after all faults have ended. `core` lists the nodes that run
+/// from then on.
 extension VirtualNetwork {
     func expectation(of file: FileID, core: [Int]) -> ExpectedFile {
         guard !isExpiring(file) else { return .anything }
@@ -51,7 +51,7 @@ extension VirtualNetwork {
         return isServed ? .served : .anything
     }
 
-    /// The postings of a file that still count. They were not replaced or lost in a crash, the core does not know of a
+    /// The postings of a file that still count. They were not replaced or lost in a crash, no running node knows of a
     /// withdrawal, and they have not expired.
     func validPostings(of file: FileID, core: [Int]) -> [Posting] {
         let voided = core.flatMap { nodes[$0].disk.withdrawals[file]?.values.map(\.statement.value) ?? [] }
@@ -74,8 +74,8 @@ extension VirtualNetwork {
     }
 
     /// The nodes of the core whose clients should get the file. The operators of these nodes do not deny the file, and
-    /// the nodes have allowance left to ask others for its holders. If the file is only for members on a list, only
-    /// those that hold it count, because the others do not know of it.
+    /// the nodes have allowance left to ask others for its holders. If the file is restricted to a list of members,
+    /// only its holders count: other nodes do not know of it.
     func entryNodes(to file: FileID, core: [Int]) -> [Int] {
         let postings = validPostings(of: file, core: core)
         let isRestricted = !postings.isEmpty && postings.allSatisfy { $0.audience != .network }

@@ -39,7 +39,7 @@ struct NoDataLoss {
     /// Checks whether a node may give up a file.
     /// - Parameters:
     ///   - isOffered: whether a publisher offers the file, as far as the simulation knows.
-    ///   - others: how many nodes that are not lost for good have a whole copy on disk.
+    ///   - others: how many other nodes have a whole copy on disk and are not lost for good.
     func check(_ file: FileID, isOffered: Bool, isOwn: Bool, others: Int) -> String? {
         guard isOffered, !lost.contains(file) else { return nil }
         if isOwn { return "gives up \(file.brief), which it offers itself" }
@@ -58,8 +58,8 @@ struct PermittedServing {
     /// Postings that were replaced or withdrawn. Each still counts until the news of its replacement or withdrawal has
     /// had time to reach all nodes.
     private var replaced: [FileID: [(posting: Posting, until: Instant)]] = [:]
-    /// The nodes that may know of a file: the publishers, and the nodes on the lists that it was ever posted for. Files
-    /// that were ever posted for the whole network are missing.
+    /// The nodes that are allowed to know of a file: its publishers, and all nodes that it was ever posted for. A file
+    /// that was ever posted for the whole network has no entry.
     private var informed: [FileID: Set<NodeID>] = [:]
     /// How many active faults separate nodes, and since when there has been at least one such fault.
     private var partings = 0
@@ -68,8 +68,7 @@ struct PermittedServing {
     private var silent: [NodeID: Instant] = [:]
 
     /// The longest time until a node that redirects or serves clients learns that a posting was replaced or withdrawn.
-    /// The node may use the result of an earlier look-up until it expires, so this is a little longer than
-    /// `settledLifetime`.
+    /// Nodes cache the results of look-ups, so this is a little longer than `settledLifetime`.
     static let patience = FileCatalogue.Constants.settledLifetime + .seconds(60)
 
     mutating func posted(_ posting: Posting) {
@@ -83,7 +82,7 @@ struct PermittedServing {
         }
     }
 
-    /// Returns what is wrong if the node may not know of the file.
+    /// Returns a complaint if the node must not know of the file.
     func check(knowing file: FileID, _ node: NodeID) -> String? {
         guard let informed = informed[file], !informed.contains(node) else { return nil }
         return "knows \(file.brief), which was posted only for others"
@@ -130,7 +129,7 @@ struct PermittedServing {
         replaced[file] = earlier + old.map { ($0, now + Self.patience) }
     }
 
-    /// A fault begins that separates some nodes, so news may not reach them.
+    /// A fault begins that separates some nodes, so news might not reach them.
     mutating func parted(at now: Instant) {
         partings += 1
         partedSince = partedSince ?? now
@@ -155,8 +154,8 @@ struct PermittedServing {
         prolong(since: since, at: now) { $0.publisher == publisher }
     }
 
-    /// News could not spread from `since` until now, and can spread again. Replaced postings that still counted at
-    /// `since` count for another `patience` from now on.
+    /// News can spread again after an outage. Replaced postings that still counted when the outage began get a new
+    /// grace period (`patience`).
     private mutating func prolong(since: Instant, at now: Instant, where isConcerned: (Posting) -> Bool) {
         replaced = replaced.mapValues { old in
             old.map { posting, until in

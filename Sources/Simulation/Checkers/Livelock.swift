@@ -2,8 +2,8 @@ internal import Primitives
 
 /// Counts how often nodes wake themselves at one moment of virtual time.
 struct Livelock {
-    /// How often a node may wake itself at one moment. A few times are normal, because several tasks may be due at
-    /// once, and may make others due at the same moment.
+    /// How often a node may wake itself at one moment. A few times are normal, because several tasks can be due at
+    /// once, and can trigger others.
     static let limit = 100
 
     private struct Wakes {

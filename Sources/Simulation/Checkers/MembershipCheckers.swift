@@ -16,7 +16,7 @@ struct MonotonicVersions {
     /// The version of the last status that each node was about to sign, and the time by the node's clock.
     private var said: [Int: (version: UInt64, at: WallTime)] = [:]
 
-    /// - Parameter time: the time by the node's own clock. If that clock was set back, the node may reuse a version,
+    /// - Parameter time: the time by the node's own clock. If that clock was set back, reusing a version is allowed
     ///   until other members send the node its own newer status.
     mutating func drafted(_ version: UInt64, by node: Int, at time: WallTime) -> String? {
         let last = said.updateValue((version, time), forKey: node)

@@ -76,8 +76,7 @@ extension VirtualNetwork {
             case .filling: held == nil ? "says that it fills \(file.brief), of which no record is on its disk" : nil
             case .gone: nil
             }
-        // If the file was withdrawn before the announcement was signed, the announcement may be signed, but must not be
-        // sent.
+        // Signing an announcement of a file that was just withdrawn is allowed, but sending it is not.
         let isTakenBack = node.disk.withdrawals[file]?[node.id] != nil
         if complaint != nil, isTakenBack, node.process?.overlay.catalogue.holds(file) != true {
             checkers.overtaken.append(announcement)
@@ -199,12 +198,12 @@ extension VirtualNetwork {
         {
             return judge(.versions, at: run.node, checkers.versions.saw(subject, version, by: run))
         }
-        // Nothing is claimed about whether a banned member lives.
+        // The liveness of banned members is not checked.
         guard id != nodes[run.node].id, let member = nodes[run.node].process?.overlay.membership[id],
             member.condition != .banned
         else { return }
         let own = max(member.card.value.version, member.status?.value.version ?? 0)
-        // The highest version that enough votes confirm. A single vote is not enough, because it may claim any version.
+        // The highest version that enough votes confirm. A single vote is not enough, because it can claim any version.
         let votes = member.votes.map(\.value.version).sorted(by: >).prefix(Self.quorum)
         let told = max(votes.last ?? 0, member.departure?.value.version ?? 0)
         judge(.versions, at: run.node, checkers.versions.saw(subject, own, by: run))

@@ -68,7 +68,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// How far a clock may be wrong without a fault.
+    /// The largest clock error when no fault is active.
     static let clockTolerance = Duration.seconds(2)
 
     /// Checks an allowance period that begins.
@@ -87,8 +87,8 @@ extension VirtualNetwork {
         if let period, last.map({ $0.starts < period.starts }) ?? true { nodes[index].lastPeriod = period }
     }
 
-    /// The latest time that a node may assume. It may be ahead of the true time, because a node cannot notice that its
-    /// clock has always been wrong.
+    /// The latest time that a node is allowed to assume: the true time, plus the skew of a fast clock. A node cannot
+    /// notice a constant skew.
     func latestTime(at index: Int) -> WallTime { wallTime + max(.zero, nodes[index].machine.clockSkew) }
 
     // MARK: Datagrams and requests
@@ -109,8 +109,8 @@ extension VirtualNetwork {
         judge(.datagramConservation, checkers.conservation.check())
     }
 
-    /// Checks that a member that does not own the URL on its card gets no requests and no clients. Requests and clients
-    /// are allowed if the member proved the URL to the observer earlier, because a proof is valid for some time.
+    /// Checks that a member with another host's URL on its card gets no requests and no clients, unless it proved the
+    /// URL to the observer earlier. A proof stays valid for some time.
     mutating func checkHonest(_ id: NodeID, by observer: Int) {
         let index = index(of: id)
         guard nodes[index].honesty == .namesForeignURL, nodes[observer].process?.proven.contains(index) != true else {

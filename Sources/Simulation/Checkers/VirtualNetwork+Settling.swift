@@ -86,7 +86,7 @@ extension VirtualNetwork {
         return "\(file.brief) has \(copies.count) copies of \(wanted), and \(willing.count) nodes could take one"
     }
 
-    /// All nodes whose files count towards the same part of a node's disk as those of these publishers.
+    /// All nodes in these publishers' branches. A branch shares one quota on the observer's disk.
     private func branches(of publishers: Set<NodeID>, seenFrom observer: Int) -> Set<NodeID> {
         var tree = InviteTree(founder: nodes[0].id)
         for node in nodes { tree.note(inviter: nodes[node.machine.invitedBy].id, of: node.id) }
@@ -103,9 +103,9 @@ extension VirtualNetwork {
 
     // MARK: The end of a run
 
-    /// Returns the promises that are not kept at the moment. Every datagram must be accounted for. If there was no
-    /// fault for long enough, all nodes must also agree on the members, every file must have its copies, and withdrawn
-    /// files must be gone.
+    /// Returns the promises that are broken now. Every datagram must be accounted for. If there was no fault for long
+    /// enough, all nodes must also agree on the members, every file must have its copies, and withdrawn files must be
+    /// gone.
     func currentViolations(of topology: Topology) -> [Violation] {
         var complaints: [(checker: CheckedPromise, sentence: String)] = []
         if let sentence = checkers.conservation.check(found: inFlight) {

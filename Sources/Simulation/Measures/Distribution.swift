@@ -8,8 +8,7 @@ struct Distribution: Equatable, Sendable {
     /// The number of observations in each bin, up to the highest bin in use.
     private var bins: [UInt32] = []
 
-    /// Each value below this number has a bin of its own. Above it, there are this many bins between a value and its
-    /// double.
+    /// Each value below this number has a bin of its own. Above it, each doubling of the value spans this many bins.
     private static let binsPerOctave = 128
 
     /// A negative observation counts as 0.

@@ -14,9 +14,9 @@ struct FailureDetection: Sendable {
     private(set) var quorumTimes = Distribution()
     private(set) var knownDeathTimes = Distribution()
     private(set) var stopped = 0
-    /// The time from a holder's stop until a node skipped the holder. A holder is a node with a copy of a file. Nodes
-    /// watch the holders to which they redirect many clients, and skip those that do not answer. If the node redirected
-    /// many clients to the holder only after the stop, the time counts from the first of these redirects.
+    /// The time from a holder's stop until a node skipped the holder. A node watches the holders to which it redirects
+    /// many clients, and skips those that do not answer. If the watch began after the stop, the time counts from the
+    /// start of the watch.
     private(set) var passedOver = Distribution()
     /// How often a node skipped a running holder.
     private(set) var wrongPasses = 0

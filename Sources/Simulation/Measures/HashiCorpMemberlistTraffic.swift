@@ -47,8 +47,8 @@ struct HashiCorpMemberlistTraffic {
     private static let entry = 83.0 + metadata
     /// The fraction of a table entry that remains after LZW compression (`EnableCompression`). The number is a guess.
     private static let compressed = 0.5
-    /// The overhead of TCP. The headers of IPv4 and TCP make the data larger by `segmentFactor`. Opening and closing a
-    /// connection costs `connection` bytes.
+    /// The overhead of TCP. `segmentFactor` is the factor for the IPv4 and TCP headers; `connection` is the bytes for
+    /// opening and closing.
     private static let segmentFactor = 1500.0 / 1448
     private static let connection = 400.0
 

@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// The course of a simulation in a limited number of samples. If there are too many samples, every two are merged into
-/// one, and the interval between samples doubles.
+/// The course of a simulation in a limited number of samples. If there are too many samples, they are merged in pairs,
+/// and the interval between samples doubles.
 struct History: Sendable {
     struct Sample: Sendable {
         var at: Duration
@@ -11,7 +11,7 @@ struct History: Sendable {
         var entries: Double
         /// The fraction of its current allowance that each node has spent: quantiles over the nodes, and the maximum.
         var spent: Spent
-        /// The fraction that each of the first `followed` nodes has spent; nil if the node did not run.
+        /// The same fraction by node, for the first nodes only (`followed`); nil if the node was down.
         var each: [Float?]
     }
 
@@ -48,7 +48,7 @@ struct History: Sendable {
         if samples.count >= Self.limit { thin() }
     }
 
-    /// Merges every two samples into the later one, with the lower agreement of both.
+    /// Merges samples in pairs, keeping the later sample but the lower agreement.
     private mutating func thin() {
         samples = stride(from: 1, to: samples.count, by: 2).map { index in
             var sample = samples[index]

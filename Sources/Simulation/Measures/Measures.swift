@@ -11,8 +11,8 @@ struct Measures: Sendable {
     /// From this moment the network counts as settled: its nodes have started, and know the places of all other nodes.
     /// Monthly figures are extrapolated from what happens after this moment.
     private let settled: Instant
-    /// The number of members whose statuses are all followed on their way to the other nodes. For the other members,
-    /// only urgent news is followed (see `Propagation`).
+    /// For this many members, the spread of every status is measured. For the others, only urgent news is measured (see
+    /// `Propagation`).
     private static let watched = 64
 
     var traffic: OverlayTraffic
@@ -28,7 +28,7 @@ struct Measures: Sendable {
     var history = History()
     /// The bytes that each node sent, over all allowance periods.
     private(set) var spent: [ClassTotals] = []
-    /// How many statuses were signed since the network had settled.
+    /// How many statuses were signed since the network settled.
     private(set) var statuses = 0
     private(set) var isSettled = false
     private var indices: [ShortID: Int] = [:]

@@ -7,7 +7,7 @@ internal import Primitives
 /// wherever they are needed, copies cost nothing, and disks, uplinks and distances set no limit. The only limit is each
 /// node's allowance for clients, which can be spent only within its allowance period. Requests cannot wait, so demand
 /// is served hour by hour. The allowances that end first are spent first (a greedy method). No other order serves more,
-/// because the remaining allowances can be used for longest.
+/// because this one saves the allowances that last longest.
 enum Optimum {
     /// An allowance for clients, and the hours in which it may be spent.
     struct Allowance: Sendable {

@@ -43,8 +43,8 @@ struct OverlayBytes: Sendable {
 /// The bytes that each node sent and received for the overlay, including encryption and the headers of IP and UDP.
 ///
 /// The network counts as settled some hours after its start. The start of a network is not typical of a month. So the
-/// bytes that were sent until the network had settled count once. The bytes that were sent since then are extrapolated
-/// to the rest of 30 days.
+/// bytes sent before the network settled are not extrapolated. Only later bytes are extrapolated to the rest of 30
+/// days.
 struct OverlayTraffic: Sendable {
     struct Node: Sendable {
         var sent = OverlayBytes()

@@ -85,8 +85,8 @@ struct Propagation: Sendable {
     private var knownDeaths: [Int] = []
     let patience: Duration
 
-    /// - Parameter patience: how long news is followed. If a node does not have the news by then, this time is counted
-    ///   as the age.
+    /// - Parameter patience: how long news is followed. A node that still lacks the news counts as having got it at
+    ///   this age.
     init(patience: Duration) { self.patience = patience }
 
     // MARK: Recording

@@ -143,7 +143,7 @@ struct RequestResults: Sendable {
             }
         }
 
-        /// Whether the file was offered, so that a node might have served it if all nodes had known everything.
+        /// Whether the file was offered, so that the request counts as demand.
         var isOffered: Bool {
             switch self {
             case .notFound, .gone: false

@@ -16,8 +16,8 @@ struct CoordinateSamples: Sendable {
         let samples: Double
         /// The median error of predicted round trips, over pairs of nodes: |predicted − true| ÷ true.
         let error: Double
-        /// Each node predicts which of three random nodes is nearest to it. The penalty is the round trip to the
-        /// predicted node minus the shortest of the three round trips, on average.
+        /// Each node predicts which of three random nodes is nearest to it. This is the mean of (round trip to the
+        /// predicted node − shortest of the three round trips).
         let penalty: Duration
     }
 
@@ -34,7 +34,7 @@ extension VirtualNetwork {
     /// Measures `error` over random pairs of nodes, and `penalty` over random choices among three nodes. The median
     /// round trip, including jitter, counts as the true value.
     ///
-    /// With geographic delays, no prediction is good, because each pair has a random detour. Even if places and access
+    /// With geographic delays, accuracy is limited, because each pair has a random detour. Even if places and access
     /// lines were known exactly, the median error would be 0.14, and the chosen node would be 7 ms too far away. These
     /// figures do not apply if the topology takes the delays from a matrix of measured ones.
     mutating func observeCoordinates() {

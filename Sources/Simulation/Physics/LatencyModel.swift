@@ -10,11 +10,10 @@ struct LatencyModel: Sendable {
     /// Light in glass (refractive index about 1.5) travels 200 kilometres in a millisecond.
     static let nanosecondsPerKilometre = 5_000.0
     /// Cables, and the routes that providers choose between them, are longer than great circles. The best known cables
-    /// are 1.1 to 1.5 times as long (`Score.pathStretch` lists some). The median latency of many measured pairs,
-    /// including the last miles, is 3.2 times the time that light takes in a vacuum. This is about 2.1 times the time
-    /// that light takes in glass (Bozkurt and others, "Why is the Internet so slow?!", PAM 2017). The model's detour
-    /// factor is 1.2 plus an exponentially distributed number with mean 0.6. Its median is 1.6, and 10 % of the pairs
-    /// have a factor above 2.6.
+    /// are 1.1 to 1.5 times as long (`Score.pathStretch` lists some). The median measured latency, including the last
+    /// miles, is 3.2 × that of light in a vacuum, or about 2.1 × that of light in glass (Bozkurt and others, "Why is
+    /// the Internet so slow?!", PAM 2017). The model's detour factor is 1.2 plus an exponentially distributed number
+    /// with mean 0.6. Its median is 1.6, and 10 % of the pairs have a factor above 2.6.
     static let leastDetour = 1.2
     static let meanDetour = 0.6
     /// The largest detour factor. With it, light takes 340 ms to the other side of the Earth, one way.
@@ -23,7 +22,7 @@ struct LatencyModel: Sendable {
     static let unknownKilometres = 10_000.0
     /// Jitter is exponentially distributed, like the time in a queue, up to this many times its mean.
     static let mostJitter = 10.0
-    /// The median of the sum of two jitters, in units of the mean. It is the x for which (1 + x) e⁻ˣ is a half.
+    /// The median of the sum of two jitters, in units of the mean. It solves (1 + x) e⁻ˣ = ½.
     static let medianOfTwoJitters = 1.678
 
     private let seed: UInt64

@@ -1,8 +1,8 @@
 internal import Primitives
 
 /// The uplink of a node, which its transfers share fairly. Each transfer sends its bytes in slices, one after the
-/// other. All transfers get the same bandwidth, except those whose own path is slower. The other transfers share the
-/// bandwidth that these slower transfers leave unused (max-min fairness).
+/// other. A transfer on a slow path gets only that path's bandwidth, and the others share the rest equally (max-min
+/// fairness).
 struct Uplink {
     private struct Flow {
         let id: TransferID

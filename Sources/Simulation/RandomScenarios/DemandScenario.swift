@@ -16,7 +16,7 @@ struct DemandScenario {
     /// How many copies of a second file were added because readers requested it.
     private(set) var copiesForReaders = 0
 
-    /// The number of copies that the publisher of `unread` asks for: at first, and when it posts the file again.
+    /// The number of copies that the unread file's publisher asks for: at first, and when it posts the file again.
     static let (firstReplicas, lastReplicas) = (4, 2)
     /// How long each step of the scenario waits for copies to be completed.
     private static let copyPatience = Duration.seconds(120)
@@ -103,7 +103,7 @@ struct DemandScenario {
     }
 
     /// Every node posts a file and asks for a copy on each other node. The nodes do not have room for all these copies,
-    /// but as many copies of `file` have to remain as its publisher asks for.
+    /// but the given file must keep as many copies as its publisher asks for.
     private mutating func fillDisks(beside file: FileID) {
         func copies(in network: borrowing VirtualNetwork) -> Int { network.holders(of: file).count - 1 }
         for publisher in network.nodes.indices {
@@ -116,7 +116,7 @@ struct DemandScenario {
     }
 
     /// More readers come at once than the holders have allowance for. The holders redirect readers to each other,
-    /// without knowing exactly how much allowance the others have left. No promise may be broken.
+    /// without knowing exactly how much allowance the others have left. All promises must still hold.
     private mutating func rush(to file: FileID) {
         let readers = left(at: network.holders(of: file)).bytes / length.bytes + 20
         for _ in 0..<readers { _ = network.ask(file, near: Self.place(&chance)) }
@@ -132,7 +132,7 @@ struct DemandScenario {
 
     /// - Parameters:
     ///   - added: the copies made since the first reader came.
-    ///   - left: the bytes that the nodes that had a copy before the first reader came can still send.
+    ///   - left: the remaining allowance of the nodes that had a copy before the first reader came.
     static func noCopiesForCrowd(of file: FileID, added: Int, taken: ByteCount, left: ByteCount) -> String? {
         guard taken > left, added <= 0 else { return nil }
         return "readers took \(taken) of \(file.brief), its holders have \(left) left, and no copy was added"

@@ -7,8 +7,7 @@ internal import Routing
 
 /// Encodes all events and actions of nodes as bytes, so that every difference changes the hash.
 extension WireWriter {
-    /// Writes a rare value as its log text. Values that contain sizes need another method, because the log rounds
-    /// sizes.
+    /// Writes a rare value as its log text. The log rounds sizes, so write any sizes separately.
     mutating func write(told value: Any) { write(raw: "\(value)".utf8) }
 
     mutating func write(_ pieces: Range<Int>, of file: FileID) {
