@@ -15,7 +15,7 @@ struct VirtualClient {
         case postponed(Duration)
         /// 410: the file is gone, for this reason.
         case gone(GoneReason)
-        /// 503: no node can serve the file now, for this reason. The client may retry later.
+        /// 503: no node can serve the file now, for this reason. The client can retry later.
         case unavailable(Unavailability)
         /// The node sent bytes that do not belong to the file.
         case spoilt(by: NodeID)

@@ -27,19 +27,18 @@ struct VirtualDisk {
     private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
     private(set) var ledger: LedgerState?
     /// The bytes that the disk records as spent in each allowance period. The keys are the starts of the periods. Some
-    /// bytes are recorded before they are sent (the lease). An ended period is kept, because the node may still use the
-    /// lease of that period for a moment.
+    /// bytes are recorded before they are sent (the lease). A period is kept after its end, because the node can still
+    /// use its lease for a moment.
     private(set) var meter: [WallTime: ClassTotals] = [:]
     /// For each file that this node posted, the highest sequence number of its durable postings (signed offers).
     private(set) var accepted: [FileID: UInt64] = [:]
-    /// The files of which this disk has ever had a whole copy.
+    /// The files that were ever whole on this disk.
     private(set) var heldOnce: Set<FileID> = []
     /// The pieces whose bytes are on this disk, whether or not the records list them.
     private(set) var bytes: [FileID: Bitfield] = [:]
     /// The members' cards that were on this disk from the beginning. Many disks share one list, to save memory.
     private var installed: [Verified<MemberNews>] = []
-    /// Member news that was written to this disk during the simulation. For a forgotten member, the value for its card
-    /// is nil.
+    /// Member news that was written to this disk during the simulation. A forgotten member's card is stored as nil.
     private var news: [ShortID: [NewsKey: Verified<MemberNews>?]] = [:]
     private var statements: [NetworkStatement.Key: Verified<NetworkStatement>] = [:]
     private var ownVersion: UInt64 = 0
@@ -103,7 +102,7 @@ struct VirtualDisk {
     /// Loses everything that was not durable.
     /// - Parameters:
     ///   - isWritten: whether the current transaction was written. A transaction is never written in part.
-    ///   - isPowerLost: whether the whole machine lost power. Pieces that were not durable may then be torn.
+    ///   - isPowerLost: whether the whole machine lost power. If so, pieces that were not durable can be torn.
     mutating func crash(keepingLast isWritten: Bool, isPowerLost: Bool, using generator: inout SeededGenerator) {
         if isWritten, isWriting { _ = finish(isRefused: isRefusing) }
         (writing, waiting) = ([], [])
@@ -154,7 +153,7 @@ struct VirtualDisk {
         }
     }
 
-    /// Puts the cards of members that the node knows from the beginning on the disk.
+    /// Stores the cards of the members that the node knows from the beginning.
     mutating func install(_ cards: [Verified<MemberNews>]) { installed = cards }
 
     // MARK: Files

@@ -132,8 +132,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// Decodes a message as the receiver does. Returns nil if the message cannot be decoded, and records this as a
-    /// violation by the writer.
+    /// Decodes a message as the receiver does. If that fails, records a violation by the writer and returns nil.
     private mutating func read<Message: WireCodable>(_ message: Message, by writer: Int) -> Message? {
         let read = try? Message(wireBytes: message.wireBytes)
         if read == nil { judge(.unsolicitedAnswer, at: writer, "sends a message that cannot be decoded") }

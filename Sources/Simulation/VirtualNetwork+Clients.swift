@@ -120,8 +120,8 @@ extension VirtualNetwork {
         deliver(.redirected(busy), to: run)
     }
 
-    /// Updates what the public server's router knows of this node and of the file's holders. This happens only when a
-    /// client asks, because routing tables with all nodes would not fit in memory (see `perform`).
+    /// Updates the router's entries for this node and for the file's holders. This happens only when a client asks,
+    /// because routing tables with all nodes would not fit in memory (see `perform`).
     private mutating func lookUpHolders(of file: FileID, at run: Run) {
         guard let holders = nodes[run.node].process?.publicServer.router[file]?.holders.map(\.id) else { return }
         for id in [nodes[run.node].id] + holders {
@@ -171,7 +171,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// Tells the client to retry after `pause`. If the client's total waiting time stays within `longestStay`, the
+    /// Tells the client to retry after a pause. If the client's total waiting time stays within `longestStay`, the
     /// browser retries by itself, and begins at the original link again.
     private mutating func sendAway(
         _ id: ClientID, _ outcome: VirtualClient.Outcome, for pause: Duration?, at run: Run

@@ -47,7 +47,7 @@ extension VirtualNetwork {
         conclude(client, .cutOff(by: nodes[index].id))
     }
 
-    /// Makes the node crash after this many further actions. It restarts after `absence`.
+    /// Makes the node crash after this many further actions. `absence` is how long it stays down.
     mutating func crash(_ index: Int, afterActions count: Int, for absence: Duration) {
         nodes[index].actionsToCrash = count
         nodes[index].absence = absence
@@ -62,14 +62,14 @@ extension VirtualNetwork {
         return true
     }
 
-    /// Makes the node crash while it writes a piece of a file, after this many further pieces. Only pieces written
-    /// during a `tornWrites` fault are counted. The node restarts after `absence`.
+    /// Lets the node write this many more pieces, and crashes it during the next one. Only pieces written during a
+    /// `tornWrites` fault count. `absence` is how long the node stays down.
     mutating func crash(_ index: Int, afterPieces count: Int, for absence: Duration) {
         nodes[index].piecesToCrash = count
         nodes[index].absence = absence
     }
 
-    /// Runs while the node writes a piece, and crashes the node if `piecesToCrash` says so.
+    /// Called for each piece that the node writes. Crashes the node if `piecesToCrash` is 0.
     mutating func crashIfTorn(_ index: Int) {
         guard nodes[index].troubles.tearsWrites, let left = nodes[index].piecesToCrash else { return }
         nodes[index].piecesToCrash = left - 1

@@ -7,8 +7,7 @@ extension VirtualNetwork {
         schedule(.fault(fault), at: max(now, .zero + fault.at))
     }
 
-    /// Schedules a fault that begins at `moment` and lasts for `duration`. If `duration` is nil, the fault does not
-    /// end.
+    /// Schedules a fault. If `duration` is nil, the fault does not end.
     mutating func schedule(
         _ kind: Topology.Kind, on who: Topology.Who, at moment: Instant, for duration: Duration? = nil
     ) {

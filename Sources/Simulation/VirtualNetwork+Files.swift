@@ -84,7 +84,7 @@ extension VirtualNetwork {
         nodes.indices.filter { nodes[$0].isUp && nodes[$0].disk.hasWhole(file) }
     }
 
-    /// The nodes that have a whole copy, according to this running node. They can include the node itself.
+    /// The nodes with a whole copy, according to the given node. The list can include that node.
     func knownHolders(of file: FileID, at index: Int) -> [Int] {
         guard let route = nodes[index].process?.overlay.catalogue.route(of: file) else { return [] }
         let others = route.holders.filter(\.isComplete).map { self.index(of: $0.id) }

@@ -54,8 +54,8 @@ extension VirtualNetwork {
         return draws(1 - (1 - conditions.links.loss) * (1 - there) * (1 - here), at: sender)
     }
 
-    /// The extra delay of a datagram, so that later datagrams can overtake it. Zero for datagrams that stay in order.
-    /// The extra delay is at most the one-way latency.
+    /// An extra delay that lets later datagrams overtake this one. Zero for datagrams that stay in order. The extra
+    /// delay is at most the one-way latency.
     mutating func overtaken(from sender: Int, to receiver: Int) -> Duration {
         guard draws(conditions.links.reordering, at: sender) else { return .zero }
         let way = latency.way(nodes[sender].location, nodes[receiver].location, over: conditions.links)

@@ -8,7 +8,7 @@ extension VirtualNetwork {
     /// Creates a node on the inviter's side of a partition and gives it the inviter's member table.
     @discardableResult
     mutating func join(through inviter: Int, share: ByteCount = .gigabytes(1)) -> Int {
-        // If the founder has certified all nodes so far, it certifies this one too.
+        // The founder certifies the new node if it has certified all others.
         let index = create(share: share, invitedBy: nodes.contains { $0.machine.invitedBy != 0 } ? inviter : 0)
         nodes[index].side = nodes[inviter].side
         nodes[index].inviter = inviter

@@ -49,8 +49,8 @@ extension VirtualNetwork {
         PeriodExpiry(of: state, at: reading) { (period(at: $0, of: index), day: nil) }
     }
 
-    /// Sets when the allowance period ends, as `status` says. While it is uncertain whether a new period has begun,
-    /// sent bytes count towards the old period and also towards the new one.
+    /// Sets the end of the allowance period. While it is uncertain whether a new period has begun, sent bytes count
+    /// towards the old period and also towards the new one.
     private func apply(_ status: PeriodExpiry, to run: Run) {
         guard let process = nodes[run.node].process else { return }
         process.publicServer.end(at: status.remaining.map { now + $0 })

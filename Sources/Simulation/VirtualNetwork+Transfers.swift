@@ -32,7 +32,7 @@ struct VirtualTransfer {
     var inFlight: Range<Int>
     /// The number of the allowance period that paid for the slice that is being sent.
     var periodNumber: UInt32 = 0
-    /// For a response to a node: the permission to send the pieces, and the first of them.
+    /// For a response to a node: the permission to send the pieces, and the index of the first piece.
     var copy: (grant: CopyGrant, firstPiece: Int)?
 
     var kind: TrafficClass {
@@ -63,9 +63,9 @@ extension VirtualNetwork {
     /// The approximate number of slices in a response to a client. In a response to a node, each piece of the file is a
     /// slice of its own, because nodes store single pieces.
     private static let clientSlices = 16
-    /// The probability that a connection breaks after a slice, as a fraction of the probability that a datagram gets
-    /// lost. TCP sends lost packets again. But paths that lose many packets also break connections, for example when an
-    /// address or a route changes. The number is a guess.
+    /// A connection breaks after a slice with the probability `loss * breakingPart`. TCP sends lost packets again. But
+    /// paths that lose many packets also break connections, for example when an address or a route changes. The number
+    /// is a guess.
     private static let breakingPart = 0.1
 
     mutating func fetch(_ id: PieceFetchID, _ file: FileID, _ pieces: Range<Int>, by run: Run, from holder: NodeID) {

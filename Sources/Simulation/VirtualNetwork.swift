@@ -97,7 +97,7 @@ struct VirtualNetwork {
     /// Puts every node's card on every node's disk.
     mutating func introduceAll() {
         for index in nodes.indices { dateBack(index) }
-        // Member tables are sorted in this order, so each node only appends cards to its table.
+        // Sorts the cards in the order of a member table, so that each node only has to append them.
         let cards = nodes.map { $0.card.part(MemberNews.card) }.sorted { $0.value.subject < $1.value.subject }
         for index in nodes.indices { nodes[index].disk.install(cards) }
     }
@@ -123,8 +123,8 @@ struct VirtualNetwork {
         nodes[index].run += 1
         let run = Run(node: index, number: nodes[index].run)
         nodes[index].disk.reconcile()
-        // At its first start, a node uses the card that it was created with. At each later start, it signs a newer
-        // card, as a real node does, so that the other members notice the restart.
+        // At its first start, a node uses its original card. At each later start, it signs a newer card, as a real node
+        // does, so that the other members notice the restart.
         if run.number > 1 {
             var card = nodes[index].card.value
             card.version = max(card.version + 1, UInt64(wallTime(of: index).milliseconds))

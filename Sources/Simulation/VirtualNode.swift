@@ -45,13 +45,13 @@ final class VirtualNode {
     /// Disk space for copies of other nodes' files.
     var freeDisk: ByteCount
     var card: Verified<ContactCard>
-    /// The source of random numbers for this node's network, disk and process. Each node has its own, so that no node
-    /// changes the numbers that another draws.
+    /// The random generator for this node's network, disk and process. It is not shared, so that nodes do not affect
+    /// each other's draws.
     var chance: SeededGenerator
     /// How far the node's wall clock is ahead of the simulated time.
     var clockError: Duration
     var honesty: Topology.Honesty
-    /// Whether the node exchanges the statements about the network with others. Nodes of older versions do not.
+    /// Whether the node exchanges bans and charters with other nodes. Nodes of older versions do not.
     var exchangesStatements = false
     var troubles = MachineFaults()
     var uplink: Uplink
@@ -83,7 +83,7 @@ final class VirtualNode {
     var lastPeriod: Period?
     /// The node crashes after this many further actions.
     var actionsToCrash: Int?
-    /// The node crashes while it writes a piece of a file, after this many further pieces. Only pieces written during a
+    /// The node writes this many more pieces, and crashes during the next one. Only pieces written during a
     /// `tornWrites` fault are counted.
     var piecesToCrash: Int?
     /// How long the node stays down after a crash that `actionsToCrash` or `piecesToCrash` has caused.
@@ -108,10 +108,10 @@ final class VirtualNode {
     var share: ByteCount { machine.share }
 }
 
-/// The allowance that a crash wasted. A node leases bytes before it sends them: it records them on its disk as spent.
-/// After a crash, leased bytes count as spent even if they were not sent. `size` is the number of these unsent bytes. A
-/// node lowers its leases only some time after a burst of traffic, so `size` can be as large as a recent burst.
-/// `busiest` has the most bytes of each traffic class that were recently sent within one second.
+/// The allowance that a crash wasted. Before a node sends bytes, it leases them: it records them on disk as spent.
+/// `size` counts the leased bytes that were still unsent at the crash. A node lowers its leases only some time after a
+/// burst of traffic, so `size` can be as large as a recent burst. `busiest` is the recent peak of each traffic class,
+/// in bytes per second.
 struct CrashWaste {
     let size: ClassTotals
     let busiest: ClassTotals

@@ -5,7 +5,7 @@ internal import Overlay
 internal import Primitives
 internal import Routing
 
-/// The HTTP servers of a node from a start to the next crash, with their shared allowance and the routing table.
+/// A node's HTTP servers during one run, with their shared allowance and the routing table.
 struct VirtualServer {
     /// A message that waits to be paid for from the allowance. The allowance has already reserved its bytes.
     struct UnpaidMessage {
@@ -48,7 +48,7 @@ struct VirtualServer {
     func knows(_ file: FileID) -> Bool { router[file] != nil || router.absence(of: file) != nil }
 
     /// Sets when the allowance period ends, as `LockedAllowance.end(when:)` does. Nil means that the end is not known,
-    /// so the server may send.
+    /// and sending is allowed.
     mutating func end(at moment: Instant?) {
         endsAt = moment
         if moment == nil { meter.isOver = false }
@@ -69,8 +69,7 @@ extension VirtualNetwork {
     /// Whether the node can verify all statements in an answer: it knows each signer, or the answer contains the
     /// signer's card.
     func canVerify(_ answer: PeerAnswer, at index: Int) -> Bool {
-        // A member table contains the card of every signer, before the statements of that signer. So its entries need
-        // no check.
+        // A member table needs no check: it lists each signer's card before that signer's statements.
         if case .table = answer { true } else { canVerify(all: answer, at: index) }
     }
 

@@ -3,22 +3,21 @@ internal import Primitives
 
 /// A random scenario: its nodes, connections and faults, and the actions of operators and readers.
 struct RandomScenarioPlan {
-    /// An action of a person, or something that happens to a node. The affected node or file is drawn when the action
-    /// happens, unless the action itself says which one.
+    /// An action of a person, or something that happens to a node. Unless stated otherwise, the affected node or file
+    /// is drawn when the action happens.
     enum Action: Equatable {
         case post(ByteCount, replicas: UInt8, expiresIn: Duration?)
-        /// Withdraws any file.
+        /// Withdraws a random file.
         case withdraw
         /// A publisher posts a file again, for some nodes only or for all.
         case repost(isNarrower: Bool)
         case deny
         case allow
-        /// This number of clients, at any places, request one file within a few seconds.
+        /// This many clients request one file from random nodes within a few seconds.
         case ask(Int)
         /// Crashes the node that last acted or got a request, once it has performed this many more actions.
         case crash(afterActions: Int, absence: Duration)
-        /// Selects the nodes that have the fault `tornWrites` at this moment. Each crashes while it writes a piece of a
-        /// file, after this many further pieces.
+        /// Each node that has the fault `tornWrites` now writes this many more pieces, and crashes during the next one.
         case tear(afterPieces: Int, absence: Duration)
         case join
         case leave
@@ -206,8 +205,8 @@ struct RandomScenarioPlan {
         }
     }
 
-    /// In half of the scenarios, the founder has invited all nodes. In the others, any earlier node has, or one member
-    /// has invited nearly all.
+    /// In half of the scenarios, the founder has invited all nodes. In the others, either each node has a random
+    /// earlier node as inviter, or one member has invited nearly all.
     private mutating func drawInviters(_ chance: inout SeededGenerator) {
         guard Bool.random(using: &chance) else { return }
         let hasOneInviter = Bool.random(using: &chance)

@@ -3,8 +3,8 @@ internal import Catalogue
 internal import Overlay
 internal import Primitives
 
-/// Runs one random scenario. First, its faults happen, and no promise may be broken. Then the faults end, and a random
-/// majority of the nodes restarts. These nodes have to reach a correct state within a limited time.
+/// Runs one random scenario. First, its faults happen, and no promise may be broken. Then the faults end, and only a
+/// random majority of the nodes runs. These nodes must reach a correct state in limited time.
 struct RandomScenarioRun {
     let world: RandomScenarioPlan
     var network: VirtualNetwork
@@ -12,7 +12,7 @@ struct RandomScenarioRun {
     private var files: [(id: FileID, publisher: Int)] = []
     /// The node that last acted or got a request.
     private var last: Int?
-    /// The nodes that restart once the faults have ended.
+    /// The nodes that run after the faults have ended.
     private(set) var core: [Int] = []
 
     init(_ world: RandomScenarioPlan, isLogging: Bool = false) {
@@ -40,7 +40,7 @@ struct RandomScenarioRun {
 
     // MARK: Actions
 
-    /// Runs the phase with faults, or only its beginning if `length` is shorter.
+    /// Runs the phase with faults until the virtual time `length`.
     mutating func live(for length: Duration) {
         for scheduled in world.scheduledActions where scheduled.at < length {
             if scheduled.at > network.now - .zero { network.run(for: scheduled.at - (network.now - .zero)) }
@@ -144,7 +144,7 @@ struct RandomScenarioRun {
 
     // MARK: Healing
 
-    /// Restarts a random majority of the nodes and ends all faults. The other nodes are lost for good.
+    /// Ends all faults, and keeps or starts a random majority of the nodes. The others are lost for good.
     mutating func heal() {
         let there = network.nodes.indices.filter { !network.nodes[$0].isGone }
         let size = Int.random(
@@ -157,8 +157,7 @@ struct RandomScenarioRun {
         network.heal(core)
     }
 
-    /// The longest time from a client's first request until the client gets the file. The client retries during this
-    /// time.
+    /// How long a client keeps retrying, counted from its first request.
     private static let clientPatience = Duration.seconds(120)
 
     /// Whether an allowance period of a node has just begun or ends soon. At the change of periods, clients get no
@@ -185,8 +184,8 @@ struct RandomScenarioRun {
         takeBack()
     }
 
-    /// Waits until `complaint` returns nil, and then returns true. If there is still a complaint after `patience`,
-    /// records it and returns false.
+    /// Returns true as soon as `complaint` returns nil. If the time is up first, records the complaint and returns
+    /// false.
     private mutating func settles(
         within patience: Duration,
         _ complaint: (borrowing RandomScenarioRun) -> (checker: CheckedPromise, sentence: String)?
@@ -219,8 +218,7 @@ struct RandomScenarioRun {
         if isGone { find(file) }
     }
 
-    /// Requests the file from each node of the core, with a client near that node. If the node tells the client to
-    /// retry later, the client does so.
+    /// Requests the file from each node in `core`, with a client near that node. The client retries when told to.
     mutating func find(_ file: FileID) {
         let expectation = network.expectation(of: file, core: core)
         guard expectation != .anything else { return }

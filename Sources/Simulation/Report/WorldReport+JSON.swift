@@ -186,7 +186,7 @@ extension WorldReport {
     }
 }
 
-/// Writes the members of an object. Each has a key and a value, which is `null` in JSON if it is nil.
+/// Writes the members of an object. A nil value is written as `null`.
 extension JSONText {
     /// One object and a line break.
     static func document(_ members: (inout JSONText) -> Void) -> String {

@@ -8,7 +8,7 @@ extension VirtualNetwork {
     /// Creates a report of the run so far.
     mutating func report(name: String, summary: String = "", seed: UInt64) -> WorldReport {
         look()
-        // The shares of 10,000 nodes may add up to more than a `ByteCount` can hold.
+        // The shares of 10,000 nodes can add up to more than a `ByteCount` can hold.
         let shares = nodes.reduce(0 as Int128) { $0 + Int128($1.share.bytes) }
         let world = WorldReport.World(
             name: name, summary: summary, seed: seed, length: now - .zero, nodes: nodes.count,
@@ -182,8 +182,7 @@ extension WorldReport.Uses {
 }
 
 extension WorldReport.Bin {
-    /// Sorts values into bins. There are eight bins between a value and its double, so that even a narrow distribution
-    /// shows its shape.
+    /// Sorts values into bins. There are eight bins per doubling, so that even a narrow distribution shows its shape.
     static func logarithmic(_ values: [ByteCount]) -> [WorldReport.Bin] {
         let sorted = values.filter { $0 > .zero }.sorted()
         guard let first = sorted.first, let last = sorted.last else { return [] }

@@ -21,7 +21,7 @@ public struct WorldReport: Sendable {
     var isAgreed = true
     /// The bytes that all nodes sent, over all allowance periods.
     var spent = ClassTotals.zero
-    /// The length of the first node's allowance period.
+    /// The length of the first running node's allowance period.
     var period: Duration = .zero
     var service = Service()
     var coordinates: [CoordinateSamples.Figure] = []
@@ -54,12 +54,12 @@ public struct WorldReport: Sendable {
         /// The bytes sent and received for each use, as means over all nodes.
         var sentFor = Uses()
         var receivedFor = Uses()
-        /// The most bytes that a node may send for the overlay in a month, as the median over the nodes. The limit is
-        /// the larger of 3 MB and 1 % of the node's monthly share, but at most a tenth of that share.
+        /// The most bytes that a node may send for the overlay in a month, as the median over the nodes. A node's limit
+        /// is `min(max(3 MB, monthly share / 100), monthly share / 10)`.
         var bound: ByteCount = .zero
         /// How many nodes exceed their own limit.
         var beyondBound = 0
-        /// The number of nodes by the bytes that they sent. The bins have equal widths on a logarithmic scale.
+        /// A histogram of the bytes that each node sent. The bins have equal widths on a logarithmic scale.
         var bins: [Bin] = []
         /// How many statuses a node signs in a day.
         var statusesPerNodeAndDay = 0.0
@@ -117,9 +117,8 @@ public struct WorldReport: Sendable {
         var passedOver: Quantiles<Duration>?
         var wrongPasses = 0
         var wrongPassSpell: Quantiles<Duration>?
-        /// A node watches the holders to which it redirects many clients, and redirects none to a holder that does not
-        /// answer. This is the fraction of the watched time in which a node wrongly avoided a holder that was running;
-        /// nil if no holder was watched.
+        /// A node watches the holders to which it redirects many clients, and skips those that do not answer. This is
+        /// the fraction of the watched time in which a running holder was skipped; nil if no holder was watched.
         var wrongPassShare: Double?
     }
 
@@ -137,8 +136,8 @@ public struct WorldReport: Sendable {
         /// The most bytes that the publishers could have sent if each served only its own files, from its own
         /// allowance.
         var alone: ByteCount = .zero
-        /// The bytes that would have been sent with the same copies if the nearest holder with enough allowance had
-        /// served each request.
+        /// The bytes that would have been sent if the nearest holder with enough allowance had served each request. The
+        /// holders are the same as in the run.
         var byNearestRule: ByteCount = .zero
         var lackingCopies = 0
         var lackingCopiesLater = 0
@@ -158,15 +157,15 @@ public struct WorldReport: Sendable {
         /// and so on.
         var roundTripCurve: [Duration] = []
         var nearestCurve: [Duration] = []
-        /// The number of copies made, the bytes that publishers sent for each copy, and the bytes that all nodes sent
-        /// for it. Bytes are divided by the length of the file: 1.1 means a tenth more than the file.
+        /// The number of copies made, and the bytes sent per copy: by publishers, and by all nodes. The unit is the
+        /// file's length: 1.1 means a tenth more than the file.
         var replicas = 0
         var originPerReplica: Double?
         var sentPerReplica: Double?
         /// The bytes that a publisher sent for copies of its file, divided by the length of the file. This is the
         /// median over all files with copies.
         var originCopies: Double?
-        /// The file of which the most bytes were requested.
+        /// The file with the largest `requests * length`.
         var mostWanted: MostWanted?
 
         struct MostWanted {

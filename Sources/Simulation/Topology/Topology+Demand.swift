@@ -18,8 +18,8 @@ extension Topology {
     struct Demand: Equatable {
         /// The average number of requests a day, for all regions together. The requests of flash crowds are additional.
         var requestsPerDay = 0
-        /// The k-th file in the list is requested in proportion to k to the power of −exponent (Zipf). With an exponent
-        /// of 0, all files are requested equally. On the web, the exponent is about 1.
+        /// The k-th file in the list is requested in proportion to `1 / k^exponent` (Zipf). With an exponent of 0, all
+        /// files are requested equally. On the web, the exponent is about 1.
         var exponent = 0.9
         /// How much the number of requests varies over the day, from 0 (not at all) to 1 (no requests in the quietest
         /// hour). Most requests come at 20:00 and fewest at 8:00, by the local time at each region's longitude.
@@ -30,7 +30,7 @@ extension Topology {
 
     /// The node that clients ask first.
     enum Entry: String, CaseIterable, Sendable {
-        /// The node that posted the file, which the link to the file names.
+        /// The node that posted the file. The file's link points to it.
         case publisher
         /// Any running node.
         case anybody

@@ -29,10 +29,10 @@ extension Topology {
         /// The process is paused. What arrives during the pause is delivered when the process resumes, unless the
         /// sender has given up or the buffer for datagrams was full.
         case pause
-        /// These nodes and all others do not reach each other. If the partition is one-way, datagrams from these nodes
+        /// The affected nodes are cut off from all others. If the partition is one-way, datagrams from these nodes
         /// still reach the others.
         case partition(oneWay: Bool)
-        /// These groups do not reach each other. Nodes in no group form another group.
+        /// These groups cannot reach each other. The remaining nodes form one more group.
         case split([[Int]])
         /// Nodes and clients cannot open HTTP connections to these nodes. Datagrams and the nodes' own requests still
         /// work.
@@ -45,13 +45,13 @@ extension Topology {
         case slowDisk(factor: Int)
         /// The disk is full.
         case fullDisk
-        /// A crash during this fault is a power failure: each piece that is being written may be torn and lost. Durable
+        /// A crash during this fault is a power failure: each piece that is being written can be torn and lost. Durable
         /// data remains, and the last transaction is written as a whole or not at all, as in every crash.
         case tornWrites
         /// The wall clock jumps by this duration, backwards if it is negative. The clock is corrected when the fault
         /// ends.
         case clockJump(Duration)
-        /// The nodes become honest, or dishonest in this way.
+        /// Sets the honesty of the nodes until the fault ends.
         case lie(Honesty)
     }
 
@@ -60,9 +60,9 @@ extension Topology {
         case everybody
         /// Positions in `nodes`, each once, in order.
         case nodes([Int])
-        /// This many of these positions, drawn when the fault begins.
+        /// This many nodes, drawn from the list when the fault begins.
         case drawn(Int, of: [Int])
-        /// This many running nodes with a copy of this file, except its publisher, drawn when the fault begins.
+        /// This many running holders of the file, drawn when the fault begins. The publisher is never drawn.
         case holding(file: Int, some: Int)
     }
 }

@@ -4,8 +4,8 @@ internal import Primitives
 
 /// Creates simulations from topologies.
 extension VirtualNetwork {
-    /// In runs longer than this, nodes read their clock and free disk space as rarely as the overlay allows. Otherwise
-    /// most of the computing time for a simulated month would go into these readings.
+    /// In runs longer than this, nodes read their clock and their free disk space as rarely as the overlay allows.
+    /// Otherwise most of the computing time for a simulated month would go into these readings.
     private static let longRun = Duration.seconds(2 * 86_400)
 
     /// Schedules the start of each node, the files, the demand and the faults. Nothing happens until the simulation
@@ -31,9 +31,9 @@ extension VirtualNetwork {
     }
 
     /// In reality, a joining node gets the cards of the existing members. So each node's disk gets the cards of the
-    /// members that start earlier than this node. To save memory, the nodes are divided into about a hundred groups by
-    /// their start, and each group shares one list with the cards of all earlier groups. The nodes of the first group
-    /// get each other's cards.
+    /// members that start earlier than this node. To save memory, the nodes form about a hundred groups by start time.
+    /// A group shares one list, which has the cards of all earlier groups. The nodes of the first group get each
+    /// other's cards.
     private mutating func introduceEarlier(_ starts: [Duration]) {
         let order = nodes.indices.sorted { (starts[$0], $0) < (starts[$1], $1) }
         for index in nodes.indices where starts[index] == .zero { dateBack(index) }

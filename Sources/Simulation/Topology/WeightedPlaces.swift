@@ -6,7 +6,7 @@ struct WeightedPlaces {
 
     var total: Double { all.reduce(0) { $0 + $1.weight } }
 
-    /// Adds one place, written as in `node.yaml`, or one city, or all cities of a continent or of the world. Several
+    /// Adds what the text names: a place as in `node.yaml`, a city, or all cities of a continent or the world. Several
     /// cities share the weight by population.
     /// - Returns: false if the text is none of these.
     mutating func add(_ text: String, weight: Double) -> Bool {
@@ -40,8 +40,7 @@ extension Place {
         let direction = Double.random(in: 0..<1, using: &generator) * 2 * .pi
         let perDegree = Self.earthRadius * .pi / 180
         let latitude = Double(self.latitude) / 100 + radius / perDegree * DeterministicMath.cos(direction)
-        // Near the poles, degrees of longitude are very close together. The minimum of 0.1 limits the result of the
-        // division below.
+        // Near the poles, degrees of longitude are very close together. The minimum avoids a division by nearly 0.
         let shrinking = max(0.1, DeterministicMath.cos(Double(self.latitude) / 18_000 * .pi))
         var longitude = Double(self.longitude) / 100 + radius / perDegree / shrinking * DeterministicMath.sin(direction)
         if longitude > 180 { longitude -= 360 }

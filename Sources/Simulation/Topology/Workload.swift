@@ -68,8 +68,7 @@ struct Workload {
     private static let day = 86_400.0
 
     /// When the next request of a region comes; nil if there is none. The method is thinning (Lewis and Shedler, 1979):
-    /// requests are drawn at the rate of the busiest hour, and some are dropped at random, so that the rate of the
-    /// current hour remains.
+    /// requests are drawn at the rate of the busiest hour, and then dropped at random to match the current rate.
     mutating func next(of region: Int, after now: Instant) -> Instant? {
         guard streams[region].perDay > 0 else { return nil }
         let busiest = streams[region].perDay * (1 + demand.dailyVariation) / Self.day
@@ -168,7 +167,7 @@ struct WeightedPositions {
         }
     }
 
-    /// The position at this fraction of the total weight, 0 to below 1; nil if there are no weights.
+    /// The position at this fraction (`0..<1`) of the total weight; nil if there are no weights.
     func draw(_ part: Double) -> Int? {
         guard total > 0 else { return nil }
         var left = part * total

@@ -30,8 +30,8 @@ extension Row {
 }
 
 extension GRDB::Database {
-    /// The values in the first column of a query's result. Skips values that cannot be decoded, since another version
-    /// of Potluck wrote them.
+    /// The values in the first column of a query's result. Skips undecodable values, which come from another version of
+    /// Potluck.
     func values<Value: WireCodable>(_ sql: String, _ arguments: StatementArguments = []) throws -> [Value] {
         try Array(Row.fetchCursor(self, sql: sql, arguments: arguments).compactMap { try? $0.value(at: 0) })
     }

@@ -13,7 +13,7 @@ public struct Damage: Equatable, Sendable {
     public var progress: [FileID] = []
     /// Withdrawals by publishers; trackers deliver them again.
     public var withdrawals = 0
-    /// The operator's rules that denied files and publishers.
+    /// The operator's rules that block files and publishers.
     public var denials = 0
     /// Links to private files; no other node knows them.
     public var privateLinks = 0

@@ -47,7 +47,7 @@ extension Database {
         }
     }
 
-    /// The invites that can still be used, the first to expire first.
+    /// The invites that can still be used, in order of expiry.
     public func invites(at now: WallTime) throws(StorageError) -> [InviteRecord] {
         try read { database in
             let sql = """
@@ -65,8 +65,8 @@ extension Database {
 
     /// Revokes invites: no further node can join with them.
     ///
-    /// The invites lose their uses and are not deleted. So this node still knows who joined with them, and these nodes
-    /// can repeat their requests, for example if an answer was lost.
+    /// The invites are kept, with no uses left. So a node that has already joined can repeat its request, for example
+    /// if the answer was lost.
     public func revoke(_ secretHashes: [Bytes32]) throws(StorageError) {
         try transaction { database in
             for secretHash in secretHashes {

@@ -59,8 +59,8 @@ extension Database {
         }
     }
 
-    /// Removes the node from its network, and makes it the founder of one of its own, in one transaction. Deletes
-    /// everything that the node knew about the old network or held for it. The allowance record stays.
+    /// Removes the node from its network and makes it the founder of a new network, in one transaction. Deletes the old
+    /// network's members, statements, invites and files. The allowance record stays.
     /// - Parameter keepsPosted: whether to keep the files that this node posted. Pass false if the node gets a new
     ///   identity.
     /// - Returns: the files that are not kept. The caller should remove their bytes. Otherwise the next start removes
@@ -85,8 +85,8 @@ extension Database {
         }
     }
 
-    /// All stored certificates, including those of forgotten members: the chain of certificates from another member to
-    /// the founder may need them.
+    /// All stored certificates, including those of forgotten members: they can be part of another member's chain of
+    /// certificates to the founder.
     public func certificates() throws(StorageError) -> [Verified<MembershipCertificate>] {
         try read { database in
             try database.values("SELECT statement FROM certificates ORDER BY subject, issuer").map {

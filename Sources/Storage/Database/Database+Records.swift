@@ -23,8 +23,7 @@ extension Database {
                 }
             }
         }
-        // The database has already stored the new state, so a failure to write the backup is ignored: the backup then
-        // still has an older state.
+        // A failure is ignored: the database has the new state, and the backup keeps an older one.
         if let newest { try? ledgerBackup.note(newest) }
     }
 
@@ -77,8 +76,8 @@ extension GRDB::Database {
         }
     }
 
-    /// The key of a row of news consists of its subject and these columns. A statement replaces the earlier one of the
-    /// same kind about the same member. But a failure vote replaces only its issuer's earlier vote.
+    /// The columns that form the key of a `news` row, together with the subject. A statement replaces the earlier one
+    /// of the same kind about the same member. But a failure vote replaces only its issuer's earlier vote.
     private static func key(of news: MemberNews) -> (kind: Int64, issuer: Int64) {
         switch news {
         case .card: (1, 0)
@@ -115,7 +114,7 @@ extension GRDB::Database {
             try upsert(.progress, [file, holding.pieces.wireData, holding.sha256?.data])
             try run("DELETE FROM leftovers WHERE file = ?", [file])
         case .pieces(let file, let pieces):
-            // Does nothing if the file was removed after its pieces were fetched and before this record is written.
+            // Does nothing if the file has been removed since its pieces were fetched.
             try run(
                 """
                 INSERT INTO progress (file, pieces, checksum)

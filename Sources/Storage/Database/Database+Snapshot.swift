@@ -1,7 +1,7 @@
 import GRDB
 
 extension Database {
-    /// Copies the database at `path` to a new file, as it is at this moment. A running node may go on writing.
+    /// Copies the database at `path` to a new file, as it is at this moment. A running node can keep writing.
     public static func copy(_ path: String, to target: String) throws(StorageError) {
         try makeFile(target)
         do {

@@ -12,9 +12,9 @@ public struct Database: Sendable {
     let path: String
     private let queue: DatabaseQueue
     let ledgerBackup: LedgerBackup
-    /// Whether the database has lost its last transactions. This is so if `ledgerBackup`, the second copy of the
-    /// allowance record, was newer than the database when the database was opened. The node then uses the allowance
-    /// record from the backup. The other data of these transactions is lost.
+    /// Whether the database has lost its last transactions. True if the backup of the allowance record was newer than
+    /// the database at opening. The node then uses the allowance record from the backup. The other data of these
+    /// transactions is lost.
     public let isBehind: Bool
 
     /// How long to wait for another program that has locked the database, such as a backup.
@@ -48,8 +48,7 @@ public struct Database: Sendable {
 
     /// Creates the database file with a mode that lets only its owner read it. If SQLite created the file, other users
     /// could read it. SQLite gives the files beside the database the same mode. An existing file is checked but not
-    /// opened. Otherwise, closing it would release the locks that this process may hold on it through another
-    /// connection (fcntl(2)).
+    /// opened, because closing it would release the locks of this process's other connections to it (fcntl(2)).
     static func makeFile(_ path: String) throws(StorageError) {
         do {
             _ = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
@@ -139,9 +138,9 @@ extension StorageError {
 
 extension StorageError {
     /// Finds out why SQLite could not open the database at `path` or a file beside it, since SQLite does not report the
-    /// reason. If all these files can be used and new files can be created, the process has reached its limit of open
-    /// files. The check does not open any of these files, because closing one would release the locks that SQLite holds
-    /// on it (fcntl(2)).
+    /// reason. If these files are accessible and a new file can be created, the cause must be the limit of open files.
+    /// The check does not open any of these files, because closing one would release the locks that SQLite holds on it
+    /// (fcntl(2)).
     private init(unopened path: String) {
         for file in ["", "-wal", "-shm"].map({ path + $0 }) where access(file, R_OK | W_OK) != 0 && errno != ENOENT {
             self.init(code: errno, path: file)

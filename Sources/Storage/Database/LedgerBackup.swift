@@ -23,8 +23,8 @@ final class LedgerBackup: Sendable {
     static let slots: Int64 = 2
     static let length = ByteCount(slots * slotStride)
     private static let title: [UInt8] = Array("potluck account 1\n".utf8)
-    /// The title of an entry that also contains the current day, and the bytes that were spent in the period before
-    /// that day. Must be as long as `title`.
+    /// The title of an entry that also contains the current day, and the bytes already spent when that day began. Must
+    /// be as long as `title`.
     private static let titleWithDay: [UInt8] = Array("potluck account 2\n".utf8)
     private static let checksumLength = 8
 
@@ -79,7 +79,7 @@ final class LedgerBackup: Sendable {
         return newest
     }
 
-    /// Writes an entry to the slot that has the older of the two entries. Does not wait until the new entry is durable.
+    /// Writes an entry to the slot `entry.number % slots`. Does not wait until the entry is durable.
     func note(_ entry: Entry) throws(StorageError) {
         try file.write(Self.bytes(of: entry), at: entry.number % Self.slots * Self.slotStride)
     }

@@ -42,7 +42,7 @@ extension DirectoryLock {
             let file = try OpenFile(path, O_RDONLY)
             return flock(file.descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK
         } catch {
-            // The lock file does not exist, or this user may not read it because the node belongs to another user.
+            // The lock file does not exist, or is unreadable because the node belongs to another user.
             return isListed(path)
         }
     }

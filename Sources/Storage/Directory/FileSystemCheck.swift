@@ -37,7 +37,7 @@ extension DataDirectory {
         }
     }
 
-    /// These error numbers show that a feature is missing. Other error numbers may come from a full or failing disk.
+    /// These error numbers show that a feature is missing. Others can come from a full or failing disk.
     private static let refusals = [EPERM, EOPNOTSUPP, ENOSYS, EINVAL, ENODEV, ENOLCK]
 
     private func hasSockets(_ path: String) -> Bool {

@@ -1,8 +1,8 @@
 import Glibc
 
 // Replaces a node's identity. First, the new identity is written to a file beside the old one. Then the database
-// records to which identity its content belongs. Last, the new file takes the old one's place. If the node is killed in
-// between, the next start reads from the database which identity to use. The caller must hold the directory's lock.
+// records which identity it belongs to. Last, the new file replaces the old file. If the node is killed in between, the
+// next start reads from the database which identity to use. The caller must hold the directory's lock.
 extension DataDirectory {
     public var successorPath: String { identityPath + ".next" }
 
@@ -22,9 +22,8 @@ extension DataDirectory {
         try removeFile(successorPath)
     }
 
-    /// Puts the new identity in the old one's place, and keeps the old one at `retiredPath(name)`. Another call with
-    /// the same name changes nothing. If there is a different identity at that path already, this throws and changes
-    /// nothing.
+    /// Switches to the new identity, and keeps the old identity at `retiredPath(name)`. If that path already holds a
+    /// different identity, throws and changes nothing. Repeating a successful call does nothing.
     public func succeed(keepingOldAs name: String) throws(StorageError) {
         let old = retiredPath(name)
         if access(successorPath, F_OK) != 0 {
@@ -32,7 +31,7 @@ extension DataDirectory {
             guard code == ENOENT, access(old, F_OK) == 0, try keys(at: old) != identity() else {
                 throw StorageError(code: code, path: successorPath)
             }
-            // An earlier call has completed the replacement: no new identity is waiting, and the old one is at `old`.
+            // An earlier call has completed the replacement: no new identity is waiting, and the old one is retired.
             return
         }
         if link(identityPath, old) != 0 {

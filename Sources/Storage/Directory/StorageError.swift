@@ -17,11 +17,10 @@ public enum StorageError: Error, Hashable, Sendable {
     case inUse(path: String, process: Int32?)
     case identityMissing(path: String)
     case identityExists(path: String)
-    /// Other users may read the secret keys.
+    /// Other users can read the secret keys.
     case identityExposed(path: String, mode: UInt32)
     case identityMalformed(path: String)
-    /// The node is to get a new identity, but its old one cannot be kept at this path, because a different identity is
-    /// already there.
+    /// The node's identity cannot be replaced: the path for keeping the old identity already holds a different one.
     case identityKept(path: String)
     case databaseNewer(path: String)
     case databaseDamaged(path: String, detail: String)
@@ -92,8 +91,7 @@ extension StorageError: CustomStringConvertible {
         }
     }
 
-    /// The same error with another path. Use this if an internal file caused the error, to name a path that the
-    /// operator knows.
+    /// The same error with another path. Use it to replace an internal path with one that the operator knows.
     public func at(_ path: String) -> StorageError {
         switch self {
         case .noPermission: .noPermission(path: path)

@@ -8,14 +8,14 @@ import Synchronization
 
 /// Verifies pieces before they are sent, and remembers which parts of files were verified. So a piece is hashed once
 /// and can then be sent any number of times. Parts are verified again after they have left the page cache, after the
-/// file was written to, and after `lifetime`. The first verification of a piece covers all of it. Later ones cover only
-/// the requested parts.
+/// file was written to, and when `lifetime` has passed. The first verification of a piece covers all of it. Later ones
+/// cover only the requested parts.
 ///
 /// A result is valid as long as the file is unchanged. The system records the time of every change in `st_ctim`.
-/// Programs cannot set that time, unlike the file's other times. Two kinds of changes may leave `st_ctim` as it was,
+/// Programs cannot set that time, unlike the file's other times. Two kinds of changes can leave `st_ctim` as it was,
 /// and stay unnoticed. First, a few file systems store only whole seconds, so all changes within one second have the
-/// same time. Second, a program may map the file into its memory. If it writes twice to the same page before the system
-/// saves the page, only the first write updates the time.
+/// same time. Second, if a program writes to a memory-mapped page twice before the system saves the page, only the
+/// first write updates the time.
 public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// Identifies a state of a file. After every change of the file, its stamp is different.
     fileprivate struct Stamp {
@@ -57,7 +57,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         /// How old the last change must be, in nanoseconds: twice the longest step.
         private static let clockStep: Int64 = 20_000_000
 
-        /// Whether the file is still in this earlier state. While pieces are being fetched, changes do not matter: the
+        /// Whether the file is unchanged since this stamp. While pieces are being fetched, changes do not matter: the
         /// node writes to the file all the time, and verifies each piece before it writes it.
         func holds(_ now: Stamp) -> Bool {
             guard (device, inode, length) == (now.device, now.inode, now.length) else { return false }
@@ -75,22 +75,22 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         var whole: Bitfield
     }
 
-    /// How long a verification is valid. Bytes may leave the page cache, and another process may cause them to be read
-    /// from the disk again. If this object does not notice, it treats the bytes as verified, although the disk may have
-    /// damaged them. After this time, they are verified again in any case. The value is a guess: hashing popular files
-    /// once an hour takes a thousandth of a core per gigabyte.
+    /// How long a verification is valid. Bytes can leave the page cache, and another process can load them from the
+    /// disk again unnoticed. They would still count as verified, even if the disk has damaged them. This limit ensures
+    /// that they are verified again. The value is a guess: hashing popular files once an hour takes a thousandth of a
+    /// core per gigabyte.
     static let lifetime = Duration.seconds(3600)
     /// The most files to remember. A file usually takes 2 KiB of memory, and 128 KiB at most. When the limit is
     /// reached, all files are forgotten and verified again.
     static let recordLimit = 4096
-    /// How many bytes to verify ahead of the requested ones, so that disk and processor work while the network sends. A
-    /// hard disk reads this many in 40 ms.
+    /// How many bytes to verify ahead of the requested ones, so that reading and hashing overlap with sending. A hard
+    /// disk reads this many in 40 ms.
     private static let ahead: Int64 = 4 << 20
     /// The most readers for whom bytes are verified ahead at the same time. Each takes a file descriptor. Other readers
     /// wait until the bytes that they request are verified.
     private static let aheadLimit = 8
-    /// How many times to try to verify bytes before they are sent. A try fails if some of the bytes have left the page
-    /// cache again at its end, because memory is very short. After this many tries, the bytes are sent nevertheless.
+    /// How many times to try to verify bytes before they are sent. A try fails if memory is so short that some bytes
+    /// leave the page cache before the try ends. After this many tries, the bytes are sent nevertheless.
     private static let tries = 2
 
     private let manifest: @Sendable (FileID) -> Manifest?
@@ -258,8 +258,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         }
     }
 
-    /// Verifies the bytes after the part that contains `last`, on another thread, since these bytes are probably
-    /// requested next. If they are damaged, this is reported only when they are requested.
+    /// Verifies the bytes that will probably be requested next, on another thread. They begin after the part that
+    /// contains the offset `last`. Damage is reported only when they are requested.
     private func verifyAhead(after last: Int64, of manifest: Manifest, _ descriptor: Int32) {
         let geometry = manifest.geometry
         let parts = PieceParts(geometry)

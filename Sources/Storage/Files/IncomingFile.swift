@@ -15,8 +15,7 @@ final class IncomingFile: Sendable {
 
     init(in folder: PieceFolder) throws(StorageError) {
         self.folder = folder
-        // The number is unique until the node stops. Files from before the node's start were removed when the folder
-        // was opened.
+        // The number is unique until the node stops. Opening the folder has removed the files of earlier runs.
         let number = Self.counter.wrappingAdd(1, ordering: .relaxed).newValue
         path = folder.incomingPath + "/\(number)"
         file = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)

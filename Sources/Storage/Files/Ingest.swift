@@ -8,8 +8,8 @@ import Synchronization
 /// thread. They share a fixed number of memory blocks. When all blocks are in use, `write` waits. If the ingest is
 /// released before the file is committed, nothing is left on the disk.
 public final class Ingest: Sendable {
-    /// The size of a block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at once, so
-    /// it can hash all leaves of a full block.
+    /// The size of a block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at once, so a
+    /// full block has no remainder.
     static let blockByteCount = 256 << 10
     /// The most blocks of an ingest. They take 4 MiB of memory.
     static let blockLimit = 16
@@ -62,7 +62,7 @@ public final class Ingest: Sendable {
     public func finish() async throws(StorageError) -> IngestedFile {
         if let last = ingestState.withLock({ $0.current.take() }) { submit(last) }
         await disk.result { _ in
-            // The file may be longer than the received bytes, since its expected length was reserved.
+            // The file was extended to its expected length, but fewer bytes may have arrived.
             self.attempt { () throws(StorageError) in
                 try self.incoming.file.truncate(to: ByteCount(self.ingestState.withLock { $0.length }))
                 try self.incoming.file.synchronize()
@@ -159,7 +159,7 @@ public struct IngestedFile: Sendable {
     fileprivate let incoming: IncomingFile
 
     /// Moves the file to its final place, durably: from now on it can be opened.
-    /// - Parameter file: the ID under which to open it; nil for the ID of its content.
+    /// - Parameter file: the ID to store the file under; nil for the ID of its content.
     public func commit(as file: FileID? = nil) throws(StorageError) {
         try incoming.move(to: file ?? digests.fileID)
     }

@@ -60,9 +60,8 @@ struct PieceChecker: ~Copyable {
         return try hash(part, also: &none)
     }
 
-    /// The hash of a part is computed from the hashes of its leaves, and from the plain bytes of those leaves that
-    /// `SIMDLeafHasher` does not hash. The leaves' hashes are also added to `whole`, the hasher of the piece, so that
-    /// each leaf is hashed only once.
+    /// Hashes a part. The input is the hashes of its leaves, and any bytes that `SIMDLeafHasher` leaves over. Both also
+    /// go to `whole`, the hasher of the piece, so that each leaf is hashed only once.
     private func hash(_ part: Range<Int64>, also whole: inout PieceHasher?) throws(StorageError) -> Bytes32? {
         var (leaves, rest) = ([Bytes32](), FlatHasher())
         leaves.reserveCapacity(part.count / SIMDLeafHasher.leafByteCount + 1)
@@ -82,8 +81,7 @@ struct PieceChecker: ~Copyable {
         return rest.finish()
     }
 
-    /// Reads `bytes` and calls `body` with one block after the other. Returns false if the file ends before these bytes
-    /// do.
+    /// Reads a range of the file, and calls `body` with each block. Returns false if the file ends too early.
     private func readBlocks(
         of bytes: Range<Int64>, _ body: (UnsafeRawBufferPointer) -> Void
     ) throws(StorageError) -> Bool {

@@ -5,7 +5,7 @@ import Primitives
 
 extension PieceFolder {
     /// Whether a piece matches the manifest. Reads the piece from the disk itself if the file system allows it, since
-    /// the page cache may contain other bytes than the disk. Leaves the page cache as it was.
+    /// the page cache can differ from the disk. Leaves the page cache as it was.
     public func isIntact(_ piece: Int, of manifest: Manifest) throws(StorageError) -> Bool {
         let path = path(of: manifest.file)
         let direct = clinux_open_direct(path)

@@ -3,13 +3,12 @@ import Glibc
 public import Primitives
 
 extension PieceFolder {
-    /// Returns the `known` pieces, and further ones that are on the disk and match the manifest. There may be such
-    /// pieces after a crash, since the pieces fetched last were not yet recorded in the database. All returned pieces
-    /// are durable.
+    /// Returns the pieces in `known`, plus all others on the disk that match the manifest. A crash can leave pieces
+    /// that are written but not yet recorded in the database. All returned pieces are durable.
     /// - Parameters:
     ///   - limit: the most bytes to hash; pieces beyond it have to be fetched again.
-    ///   - isRenewing: whether the disk has damaged some of the pieces. Those that are still correct in the page cache
-    ///     are then written to the disk again.
+    ///   - isRenewing: whether to write the found pieces again. This repairs pieces that are damaged on the disk, but
+    ///     still correct in the page cache.
     public func find(
         _ manifest: Manifest, beside known: Bitfield, limit: ByteCount, isRenewing: Bool = false
     ) throws(StorageError) -> Bitfield {

@@ -110,7 +110,7 @@ public struct PieceFolder: LocalFileOpener {
         return (flat.finish(), damaged)
     }
 
-    /// Disk space that files may not use. It is kept free for the database and the log.
+    /// Disk space that is kept free for the database and the log.
     public static let reserve = ByteCount.mebibytes(16)
 
     /// Checks that the folder can be written to; leaves no files behind.

@@ -3,8 +3,8 @@ import Primitives
 import Synchronization
 
 /// Divides a piece into parts that can be verified separately, once the whole piece was verified. If some bytes of a
-/// large file have left the page cache, only their part must be read again, and not a whole piece of up to 16 MiB. A
-/// part is a sixteenth of a piece, but no smaller than the smallest piece size.
+/// large file have left the page cache, only their part must be read again, and not a whole piece of up to 16 MiB. The
+/// size of a part is `max(pieceSize / 16, smallestPiece)`.
 struct PieceParts {
     /// The most parts of a piece: the number of bits in `Set`. Small pieces have fewer parts.
     private static let partLimit: Int64 = 16

@@ -41,7 +41,7 @@ public final class PieceWriter: Sendable {
     private let queue = DispatchQueue(label: "potluck.pieces")
     private let state: Mutex<State>
 
-    /// Creates a writer for consecutive pieces of a prepared file (`PieceFolder.prepare`). `durable` is called on the
+    /// Creates a writer for consecutive pieces of a prepared file (`PieceFolder.prepare`). The closure is called on the
     /// writer's own queue with each range of pieces that has become durable. Each range begins where the one before
     /// ended. More pieces arrive while the disk is busy, so a slow disk leads to longer ranges and not to more calls.
     public init(
@@ -133,8 +133,8 @@ public final class PieceWriter: Sendable {
             do throws(StorageError) {
                 try file.synchronize()
             } catch {
-                // The kernel may have dropped the data that it could not write. A second try could then succeed
-                // although the data is not on the disk. So there is no second try.
+                // Does not retry: the kernel may have dropped the data that it could not write, so a retry could
+                // succeed although the data is not on the disk.
                 state.withLock { state in
                     state.end = .failed(error)
                     state.next = state.durableEnd

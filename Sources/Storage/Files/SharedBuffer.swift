@@ -31,8 +31,8 @@ final class SharedBuffer: @unchecked Sendable {
         return taken
     }
 
-    /// Call this before `count` workers begin to read the buffer. Its content must not change until the last of them
-    /// has called `release`.
+    /// Call this before the workers begin to read the buffer. Its content must not change until the last of them has
+    /// called `release`.
     func share(among count: Int) {
         readers.store(count, ordering: .releasing)
     }

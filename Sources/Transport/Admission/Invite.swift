@@ -103,8 +103,8 @@ extension Invite: CustomStringConvertible {
     /// Reads the content that follows the prefix. The content contains its own length.
     private init(_ letters: InviteText, from start: Int) throws(InviteError) {
         let run = letters.run(from: start, atMost: 1_024)
-        // The length is found first, from the beginning of the content. Eight letters encode five bytes, and only
-        // complete groups are decoded here. An incomplete last group belongs to the URL or the checksum.
+        // First reads the length from the beginning of the content. Eight letters encode five bytes, and only complete
+        // groups are decoded here. An incomplete last group belongs to the URL or the checksum.
         guard let beginning = Base32.decode(run.prefix(run.count / 8 * 8)),
             let length = Self.length(from: beginning),
             case let count = (length * 8 + 4) / 5, count <= run.count,
@@ -126,8 +126,8 @@ extension Invite: CustomStringConvertible {
         }
     }
 
-    /// Calculates the length of an invite's content and checksum in bytes. `beginning` must reach at least to the
-    /// length field of the URL.
+    /// Calculates the length of an invite's content and checksum in bytes. The given bytes must include the length
+    /// field of the URL.
     private static func length(from beginning: [UInt8]) -> Int? {
         var reader = WireReader(beginning)
         guard (try? reader.raw(count: secretLength + Bytes32.byteCount)) != nil, let isLong = try? reader.bool(),

@@ -5,7 +5,7 @@ internal import Primitives
 /// and spaces.
 struct InviteText {
     private var letters: [UInt8] = []
-    /// The indices of letters before which something was left out. A new word may begin there.
+    /// The indices of letters that follow removed characters. A new word can begin there.
     private var gaps: Set<Int> = []
 
     /// The most characters that are read. Mails with invites are shorter.

@@ -62,14 +62,14 @@ public enum JoinRefusal: Error, Hashable, Sendable {
     case itself
     case badProof
     case inviteNeeded
-    /// The invite is expired, used up or revoked, or was not made here. The caller that stores the invites throws this.
+    /// The invite is expired, used up or revoked, or was not made here. Thrown by the caller, which stores the invites.
     case inviteVoid
-    /// The node's operator lets nobody join through it. The caller that knows the settings throws this.
+    /// The operator does not let newcomers join through this node. Thrown by the caller, which knows the settings.
     case notHere
-    /// The node has admitted as many members as it may. The caller that knows the certificates throws this.
+    /// The node has reached its limit of admitted members. Thrown by the caller, which knows the certificates.
     case issuerLimit
     case badAgreementKey
-    /// The newcomer gives a private address, which members outside its own network cannot reach.
+    /// The newcomer gives a private address, which members outside its local network cannot reach.
     case privateAddress(Endpoint, seenAs: IPAddress?)
 
     /// The HTTP status of the response.

@@ -14,8 +14,8 @@ public struct JoinAnswer: Statement {
     /// The newcomer's certificate. It also names the issuer and the network.
     let certificate: MembershipCertificate
     let sealedKey: SealedNetworkKey
-    /// Certificates of members that have left, whose cards are not in `table`. The newcomer needs them, since these
-    /// members' statements, and the certificates that they issued, remain valid.
+    /// Certificates of former members, whose cards are not in `table`. The newcomer needs them to verify the statements
+    /// and certificates that these members signed.
     let certificates: [MembershipCertificate]
     let table: [MemberNews]
     /// The address that the newcomer's request came from.

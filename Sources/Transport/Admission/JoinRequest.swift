@@ -11,12 +11,12 @@ public struct JoinRequest: Hashable, Sendable {
     /// Proof that the newcomer has an invite. Nil if the newcomer assumes that the network is open, that is, needs no
     /// invites.
     public let proof: InviteProof?
-    /// The IP addresses and ports that the newcomer's card will contain. Host names are left out. If one of the
-    /// addresses is private, the member may refuse the newcomer.
+    /// The IP addresses and ports that the newcomer's card will contain. Host names are left out. Depending on its
+    /// settings, the member refuses private addresses.
     public let reachedAt: [Endpoint]
 
     static let version: UInt8 = 2
-    /// Limits the length of `reachedAt`. It allows all endpoints of a card, plus the address in the card's URL.
+    /// The most entries in `reachedAt`: all endpoints of a card, plus the address in the card's URL.
     static let addressLimit = ContactCard.endpointLimit + 1
 
     /// - Parameter invite: nil to join an open network.

@@ -18,8 +18,8 @@ public struct Joined: Hashable, Sendable {
 }
 
 extension Joined {
-    /// Checks that the answer is for this node, that it comes from the expected inviter and network if these are given,
-    /// and that its certificate proves the membership to others.
+    /// Checks that the answer is for this node, and that its certificate leads to the founder. If an inviter or a
+    /// network is given, the answer must come from it.
     init(
         _ answer: JoinAnswer, for identity: Identity, inviter: NodeID?, network: NodeID?
     ) throws(JoinFailure) {

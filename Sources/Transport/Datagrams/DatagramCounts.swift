@@ -17,7 +17,7 @@ public enum DropReason: String, Error, CaseIterable, Hashable, Sendable {
     /// Authentic, but without a valid token. This node gives out new tokens after each start. So the datagram is
     /// usually a replay from before the start, or its sender does not know yet that this node was restarted.
     case stale
-    /// A response to a challenge that this node did not send, that has expired, or that was already answered.
+    /// A response whose challenge is unknown, expired or already answered.
     case unasked
     /// The member sent more challenges than this node answers.
     case excessive

@@ -2,18 +2,18 @@ internal import Primitives
 
 /// The decrypted content of a datagram.
 ///
-/// Data carry a token that the receiver gave to the sender. Each node gives out new tokens after every start, so data
-/// with a valid token cannot be a replay from before the receiver's last start. A challenge carries a nonce, a random
-/// number. The nonce is sent to one endpoint only, so a peer that returns it is reachable there (RFC 9000, section
-/// 8.2).
+/// A data payload carries a token that the receiver gave to the sender. Each node gives out new tokens after every
+/// start, so a payload with a valid token is not a replay from before the receiver's last start. A challenge carries a
+/// nonce, a random number. The nonce is sent to one endpoint only, so a peer that returns it is reachable there (RFC
+/// 9000, section 8.2).
 enum DatagramPayload: Hashable {
     /// An encoded `Envelope`, with the token that the receiver gave to the sender.
     case data([UInt8], token: UInt64)
     /// Asks the peer to return the nonce. `isStale` also tells the peer that its data came with an invalid or expired
     /// token.
     case challenge(nonce: UInt64, isStale: Bool)
-    /// Returns the nonce of a challenge. Also contains the token that the peer has to send with its data, and the nonce
-    /// of a challenge to the peer if one is due.
+    /// Returns the nonce of a challenge. Also contains the token that the peer has to send with its data, and a new
+    /// nonce if the peer has to be challenged too.
     case response(nonce: UInt64, token: UInt64, challenge: UInt64?)
 
     /// Challenges and responses have the same length, so that a response is never larger than the datagram that caused

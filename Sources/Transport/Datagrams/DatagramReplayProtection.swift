@@ -4,10 +4,10 @@ internal import Primitives
 
 /// Makes the tokens that one peer's data must carry, and detects replayed data.
 ///
-/// A token is an HMAC of the peer and its epoch, a random number that the peer draws at each start. The key is a secret
-/// that this node chooses at each start. Each response to a challenge contains a token. Tokens are computed and not
-/// stored, so replayed challenges cannot push valid tokens out of a table. A replay window, which remembers the
-/// datagrams received in one epoch, is made only for data with a valid token.
+/// A token is an HMAC of the peer's ID and epoch. The epoch is a random number that the peer draws at each start. The
+/// key is a secret that this node chooses at each start. Each response to a challenge contains a token. Tokens are
+/// computed and not stored, so replayed challenges cannot push valid tokens out of a table. A replay window remembers
+/// the datagrams of one epoch. Only data with a valid token creates a window.
 struct DatagramReplayProtection {
     /// The maximum number of replay windows for a peer, one for each epoch. If data from one more epoch arrive, all the
     /// peer's tokens become invalid.
@@ -42,8 +42,8 @@ struct DatagramReplayProtection {
         }
         guard token == self.token(for: epoch) else { return .stale }
         guard windows.count < Self.epochLimit else {
-            // Removes all windows to make room. Without its window, replayed data of an epoch could not be detected any
-            // more, so all tokens given so far become invalid too.
+            // Removes all windows to make room. Replays cannot be detected without a window, so all earlier tokens
+            // become invalid too.
             generation &+= 1
             windows = []
             return .stale

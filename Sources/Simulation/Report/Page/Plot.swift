@@ -114,7 +114,7 @@ struct Plot {
             """
     }
 
-    /// Draws a vertical line with a label at one of several heights, so that neighbouring labels do not overlap.
+    /// Draws a vertical line with a label. `row` sets the label's height, so that labels need not overlap.
     mutating func mark(at value: Double, _ words: String, row: Int, _ style: String) {
         let place = horizontal(value)
         let (height, base) = (Self.top + 10 + Double(row) * 19, Self.number(Self.height - Self.bottom))

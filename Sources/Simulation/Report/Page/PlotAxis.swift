@@ -23,7 +23,7 @@ struct PlotAxis {
 
     /// An approximate logarithm to base 2. A plot only needs a monotonic curve without a visible kink.
     private static func logarithm(_ value: Double) -> Double {
-        // The natural logarithm of the mantissa, which is from 1 to 2, is calculated by its series.
+        // The mantissa is between 1 and 2. A power series gives its natural logarithm.
         let mantissa = value.significand
         let ratio = (mantissa - 1) / (mantissa + 1)
         let square = ratio * ratio

@@ -87,7 +87,7 @@ struct WorldMapDrawing {
         var text = ""
         for circle in circles.sorted(by: { ($1.share, $0.x) < ($0.share, $1.x) }) {
             let radius = max(2.2, Self.largestCircle * crowd * (circle.share / max(1, largest)).squareRoot())
-            // The filled disc covers the same fraction of the circle's area as the node has sent of its share.
+            // area of the disc / area of the circle = bytes sent / share
             let inner = radius * min(1, circle.spent / max(1, circle.share)).squareRoot()
             let place = "cx=\"\(Plot.number(circle.x))\" cy=\"\(Plot.number(circle.y))\""
             let style = circle.isUp ? "node" : "node down"

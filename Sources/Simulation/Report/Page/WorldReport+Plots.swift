@@ -29,7 +29,7 @@ extension WorldReport {
             \.self)
     }
 
-    /// If a table has more rows than `limit`, keeps only `limit` rows, at even distances.
+    /// Shortens a long table to `limit` evenly spaced rows.
     static func thin<Element>(_ elements: [Element], to limit: Int = 48) -> [Element] {
         guard elements.count > limit else { return elements }
         return (0..<limit).map { elements[$0 * (elements.count - 1) / (limit - 1)] }
@@ -87,7 +87,7 @@ extension WorldReport {
         }
     }
 
-    /// A node's line, split where the node does not run, and where an allowance period ends.
+    /// A node's spending curve, with breaks while the node is down and at the ends of allowance periods.
     private func spendingLine(of node: Int) -> [[(x: Double, y: Double)]] {
         var pieces: [[(x: Double, y: Double)]] = [[]]
         for sample in history {

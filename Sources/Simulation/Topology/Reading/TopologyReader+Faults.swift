@@ -67,7 +67,7 @@ extension TopologyReader {
         }
     }
 
-    /// Groups that do not reach each other. Nodes in no group form another group.
+    /// Groups that cannot reach each other. The remaining nodes form one more group.
     private func sides(_ written: YAMLValue) throws(TopologyError) -> [[Int]] {
         var sides: [[Int]] = []
         var taken: Set<Int> = []

@@ -62,7 +62,7 @@ extension TopologyReader {
 
         /// A smaller share is rejected, because its unit is probably missing.
         static let leastShare = ByteCount.megabytes(1)
-        /// The share as a percentage of the allowance, if the file gives no share. `node.yaml` has the same default.
+        /// The default share, as a percentage of the allowance. `node.yaml` has the same default.
         static let shareDefaultPercent: Int64 = 80
         /// The nodes of a group are scattered over a circle with this radius in kilometres, because nodes in one city
         /// are not all in the same place.

@@ -27,8 +27,8 @@ struct TopologyReader {
     let file: String
     /// Returns the text of another file, or nil if it cannot be read.
     let read: (String) -> String?
-    /// The latest time that the file may contain. Later times are rejected as mistakes. This is the length of the run,
-    /// or the length in the file if that is greater.
+    /// All times in the topology file must be before this one. It is the length of the run, or the length that the file
+    /// gives if that is greater.
     private(set) var end = Duration.zero
     /// Draws values from ranges and places. Each group draws from a generator of its own, which is split off from this
     /// one.
@@ -48,7 +48,7 @@ struct TopologyReader {
         self.file = file
         self.read = read
         topology.seed = seed
-        // The generator of the run begins with the same seed, so the seed is changed here to get other random numbers.
+        // Changes the seed, so that this generator and that of the run draw different numbers.
         generator = SeededGenerator(seed: SeededGenerator.mix(seed ^ 0x706f_746c_7563_6b21))
     }
 

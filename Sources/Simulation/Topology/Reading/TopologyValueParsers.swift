@@ -2,8 +2,8 @@ internal import Primitives
 
 /// Parses the values of a topology file, which have the same formats as in `node.yaml`. Unreadable text gives nil.
 enum TopologyValueParsers {
-    /// A kind of value, such as a size or a duration. If a text cannot be read, the error message quotes the text and
-    /// continues with `wanted`. `wanted` names the expected kind of value, and gives an example.
+    /// A kind of value, such as a size or a duration. The error message for an unreadable text is that text in quotes,
+    /// followed by `wanted`: the expected kind of value, with an example.
     struct Unit<Value>: Sendable {
         let wanted: String
         let read: @Sendable (String) -> Value?
@@ -35,7 +35,7 @@ enum TopologyValueParsers {
         text in range(text, duration.read)
     }
 
-    /// A duration that may be negative.
+    /// A positive or negative duration.
     static let shift = Unit(wanted: "is not a time; write for example 2h, or -2h to go back") { text in signed(text) }
 
     static let shifts = Unit(wanted: "is not a time; write for example 2s or -2s, or a range such as -2s..2s") {

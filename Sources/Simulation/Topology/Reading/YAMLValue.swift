@@ -57,7 +57,7 @@ struct YAMLValue {
     var isList: Bool { node.sequence != nil }
     var isMapping: Bool { node.mapping != nil }
 
-    /// The items of a list. With `orOne`, a single value counts as a list of one.
+    /// The items of a list. If `orOne` is true, a single value counts as a list.
     func items(orOne: Bool = false) throws(TopologyError) -> [YAMLValue] {
         guard case .sequence(let sequence) = node else {
             guard orOne else {
