@@ -49,7 +49,7 @@ public final class LockedAllowance: Sendable {
     /// Whether leases cannot be written to disk at the moment.
     public var cannotLease: Bool { state.withLock(\.meter.cannotLease) }
 
-    /// Sets whether leases cannot be written to disk. While they cannot, a response begins only if the last lease
+    /// Sets whether leases cannot be written to disk. During such a failure, a response begins only if the last lease
     /// covers it. All callers that wait for a lease are called back, so that they can try again or give up.
     public func setCannotLease(_ cannotLease: Bool) {
         guard cannotLease != self.cannotLease else { return }
@@ -83,21 +83,21 @@ public final class LockedAllowance: Sendable {
     public var canSendRequests: Bool { state.withLock(\.meter.canSendRequests) }
 
     /// Whether the overlay's part of the allowance still covers announcements to other nodes. An announcement tells
-    /// other nodes which files this node has. Announcements may use more of this part than other requests, so that a
+    /// other nodes which files this node has. Announcements have a higher limit than other requests, so that a
     /// publisher can still withdraw a file.
     public var canAnnounce: Bool { state.withLock(\.meter.canAnnounce) }
 
-    /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers may use less
-    /// of this part than this node's own requests.
+    /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers have a lower
+    /// limit than this node's own requests.
     public var canAnswerRequests: Bool { state.withLock(\.meter.canAnswerRequests) }
 
-    /// Counts an answer that refuses a node which is not a member, before it is paid. Returns false if these nodes have
-    /// used up their part of the allowance.
+    /// Counts a refusal that is about to be paid for and sent to a non-member. Returns false if non-members have used
+    /// up their part of the allowance.
     public func admitAnswerToStranger(_ size: ByteCount) -> Bool {
         state.withLock { $0.meter.admitAnswerToStranger(size) }
     }
 
-    /// Nil while nodes that are not members get answers.
+    /// Nil while non-members get answers.
     public var strangerShortage: StrangerShortage? { state.withLock(\.meter.strangerShortage) }
 
     /// Reserves `size` for one response, if it fits. Nothing is spent yet.
@@ -123,7 +123,7 @@ public final class LockedAllowance: Sendable {
         }
     }
 
-    /// Whether reserved bytes of a file may no longer be sent, because the limits were lowered. A new lease does not
+    /// Whether the limits were lowered so far that they forbid sending these reserved bytes. A new lease does not
     /// change that, so the response has to end.
     public func exceedsLimits(_ size: ByteCount, of traffic: TrafficClass) -> Bool {
         state.withLock { $0.meter.exceedsLimits(size, of: traffic) }
@@ -140,9 +140,8 @@ public final class LockedAllowance: Sendable {
         renewing { $0.meter.spend(size, for: traffic) }
     }
 
-    /// Counts bytes that were sent before they were paid for, such as repeated packets, even if they exceed the limits.
-    /// Also counts `likely` more bytes, which are expected to be sent soon, if the limits allow it. Returns the number
-    /// of counted bytes.
+    /// Counts bytes that were sent before they were paid for, such as retransmissions, even if they exceed the limits.
+    /// Also counts the bytes expected soon (`likely`), if the limits allow it. Returns the number of counted bytes.
     public func record(
         _ sent: ByteCount, likely: ByteCount, for traffic: TrafficClass, in periodNumber: UInt32
     ) -> ByteCount {

@@ -27,9 +27,8 @@ enum Main {
     }
 
     /// Replaces closed standard streams by /dev/null. Otherwise, a file that is opened later could get the descriptor
-    /// of a closed stream, and results would be written into the file. Also ignores the signals that the system sends
-    /// when a program writes to a closed pipe, or more than the allowed length of a file. The write then fails, but
-    /// does not end the program.
+    /// of a closed stream, and results would be written into the file. Also ignores SIGPIPE and SIGXFSZ, so that a
+    /// write to a closed pipe or beyond the file size limit fails without ending the program.
     private static func prepareStreams() {
         signal(SIGPIPE, SIG_IGN)
         signal(SIGXFSZ, SIG_IGN)

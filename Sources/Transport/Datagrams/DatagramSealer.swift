@@ -12,7 +12,7 @@ internal import Synchronization
 /// bytes. The header is authenticated too.
 ///
 /// The key is HKDF-SHA256 of the X25519 secret of the two agreement keys. The salt is the network key, a secret that
-/// all members share. The info is "potluck datagram 2", the sender and the receiver.
+/// all members share. HKDF's `info` is "potluck datagram 2" + the sender's ID + the receiver's ID.
 final class DatagramSealer: Sendable {
     static let version: UInt8 = 2
     static let headerLength = 1 + 8 + 12

@@ -9,9 +9,8 @@ extension DatagramTransport {
     /// datagram with a random number that the member has to return. An answer is no larger than its challenge, so
     /// probes cannot be used to multiply traffic.
     ///
-    /// Sends from a separate port, to find out whether any sender can reach the member. Once the member has sent
-    /// something to this node's usual port, many firewalls let packets from that port pass, although they block all
-    /// other senders.
+    /// Sends from a separate port, to find out whether any sender can reach the member. The usual port would not show
+    /// this: many firewalls admit packets only from ports to which the member has sent something.
     public func probe(_ card: ContactCard) async -> [DialBackResult.EndpointResult] {
         await withTaskGroup(of: (Int, DialBackResult.EndpointResult).self) { group in
             for (index, endpoint) in card.endpoints.prefix(DialBackResult.endpointLimit).enumerated() {

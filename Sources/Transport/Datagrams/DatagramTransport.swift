@@ -5,8 +5,8 @@ public import NIOCore
 internal import Synchronization
 
 /// The UDP sockets over which this node gossips with its neighbours. Each datagram is encrypted for its receiver and
-/// paid for from the part of the allowance for traffic between nodes. Data are sent only to endpoints where the
-/// receiver has answered a challenge, that is, has returned a random number. Dropped datagrams are counted by reason.
+/// charged to the allowance as traffic between nodes. Data are sent only to endpoints where the receiver has answered a
+/// challenge, that is, has returned a random number. Dropped datagrams are counted by reason.
 public final class DatagramTransport: Sendable {
     private let statementVerifier: StatementVerifier
     private let allowance: LockedAllowance

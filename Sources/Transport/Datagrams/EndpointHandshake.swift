@@ -8,8 +8,8 @@ internal import Primitives
 ///
 /// A node that wants to send and has no token sends a challenge, which contains a nonce. The response returns the
 /// nonce, and contains a token. If the responder needs a token too, its response also contains a challenge. After a
-/// challenge and two responses, both nodes can send. After a restart of one side, the first challenge or the first data
-/// with an invalid token starts this exchange again.
+/// challenge and two responses, both nodes can send. After one side restarts, the exchange is repeated as soon as a
+/// challenge, or data with an invalid token, arrive.
 ///
 /// An endpoint that has not returned a nonce yet gets only challenges, and responses to its own challenges. This
 /// traffic must be small, since the endpoint may be that of an uninvolved host. So the rate of challenges is limited,
@@ -20,8 +20,8 @@ struct EndpointHandshake {
     static let silenceLimit = Duration.seconds(1_800)
     /// The rate of challenges to one member.
     static let challenges = TokenRate(burst: 4, every: .seconds(15))
-    /// The rate of challenges that tell one member that its data are stale, that is, came without a valid token. This
-    /// rate is separate, so that replayed data do not use up the rate of other challenges.
+    /// The rate of notices to one member: challenges which say that its data had no valid token. This rate is separate,
+    /// so that replayed data do not use up the rate of other challenges.
     static let notices = TokenRate(burst: 2, every: .seconds(15))
     /// The rate of responses to one member. It is higher than that of challenges, since responses to replayed
     /// challenges count too.
@@ -148,8 +148,8 @@ struct EndpointHandshake {
         return [.send(.challenge(nonce: peer.nonce(for: endpoint, at: now), isStale: false), to: endpoint)]
     }
 
-    /// Whether a probe may be sent: a challenge that only checks whether a member can be reached. Probes count towards
-    /// the limit on challenges to the address, whichever member has asked for them.
+    /// Whether a probe is allowed now. A probe is a challenge that only tests reachability. Probes count towards the
+    /// limit on challenges to the address, whichever member has asked for them.
     mutating func mayProbe(_ endpoint: Endpoint, at now: Instant) -> Bool {
         targets.spend(on: endpoint.address, at: now)
     }
@@ -203,9 +203,8 @@ struct EndpointHandshake {
         return [.send(.challenge(nonce: peer.nonce(for: endpoint, at: now), isStale: true), to: endpoint)]
     }
 
-    /// Answers a challenge. A challenge may mean that the peer was restarted, and that the token that this node has
-    /// from the peer is no longer valid. But this node uses the token until it gets a new one, since the challenge may
-    /// be a replay.
+    /// Answers a challenge. The peer may have restarted, which makes the token that it gave this node invalid. But the
+    /// challenge could be a replay, so this node uses the old token until it gets a new one.
     private mutating func respond(
         to nonce: UInt64, _ peer: inout Peer, _ arrival: Arrival, isStale: Bool, _ now: Instant
     ) -> [Step] {

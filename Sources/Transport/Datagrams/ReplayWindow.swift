@@ -1,6 +1,6 @@
-/// A sender numbers its datagrams with a counter, which begins again in each epoch, that is, at each start. This window
-/// remembers which of the last 1,024 counters of one epoch were received (as in RFC 4303, section 3.4.3, and RFC 6479).
-/// Datagrams may arrive out of order, but none is accepted twice.
+/// A sender numbers its datagrams with a counter. Each start of the sender begins a new epoch and resets the counter.
+/// This window remembers which of the last 1,024 counters of one epoch were received (as in RFC 4303, section 3.4.3,
+/// and RFC 6479). Datagrams may arrive out of order, but none is accepted twice.
 struct ReplayWindow {
     /// Counters this far behind the newest are always refused.
     static let size: UInt32 = 1_024
@@ -42,7 +42,7 @@ struct ReplayWindow {
 /// another response.
 struct EpochReplayWindows {
     /// How many epochs are remembered. An attacker can replay datagrams from before this node's last start, and each
-    /// old epoch then takes a place here. Up to three old epochs do not remove the one in use.
+    /// old epoch then takes a place here. There is room for the current epoch and three old ones.
     static let epochLimit = 4
 
     private var epochs: [(epoch: UInt64, window: ReplayWindow)] = []

@@ -12,7 +12,7 @@ public enum DatagramOutage: Sendable {
 /// Distinguishes an outage of this machine from single members that cannot be reached. This machine has an outage only
 /// if no datagram at all could be sent for a while.
 struct SendingOutage {
-    /// An outage begins when no datagram could be sent for this long, and at least `least` have failed. The time is a
+    /// An outage begins when all sends have failed for this long, and their number has reached `least`. The time is a
     /// guess. An operator wants to know soon, but a cable that is unplugged for a moment is not an outage.
     static let patience = Duration.seconds(5)
     static let least = 3
@@ -26,8 +26,7 @@ struct SendingOutage {
     private var since: Instant?
     private var count = 0
     private var isOutage = false
-    /// Whether the last datagram that was sent went to an IPv6 address. From then on, only errors of the same address
-    /// family count.
+    /// Whether the last successful send was to an IPv6 address. Only errors of that send's address family count.
     private var wasIPv6: Bool?
 
     /// - Parameter error: the system's error number; nil if the datagram was sent.
@@ -36,8 +35,8 @@ struct SendingOutage {
             defer { self = SendingOutage(wasIPv6: isIPv6) }
             return isOutage ? .over : .unchanged
         }
-        // Ignores errors that pass quickly or affect one datagram or receiver only. Also ignores errors of an address
-        // family that this machine may not have.
+        // Ignores errors that pass quickly or affect one datagram or receiver only. Also ignores errors of the other
+        // address family, which this machine might lack.
         guard ![EMSGSIZE, EAGAIN, ENOBUFS, ENOMEM, EACCES].contains(error), wasIPv6 ?? isIPv6 == isIPv6 else {
             return .unchanged
         }

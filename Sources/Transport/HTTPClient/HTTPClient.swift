@@ -15,11 +15,10 @@ public final class HTTPClient: Sendable {
         /// The most transfers in progress or waiting for a connection. Further ones fail as busy. The value is an
         /// estimate, and far more than a node needs.
         public var transfers = 4_096
-        /// The most concurrent transfers in each lane (`HTTPClientQueue.Lane`). There is one lane for questions, one
-        /// for short downloads and one for long transfers.
+        /// The most concurrent transfers in each lane (`HTTPClientQueue.Lane`). Ordinary requests, short downloads and
+        /// long transfers each have a lane.
         public var connections = 128
-        /// The most concurrent transfers in each lane with one host and port. Further ones would only compete with
-        /// these.
+        /// The most concurrent transfers in each lane with one host and port. More would only compete for bandwidth.
         public var connectionsPerHost = 8
         /// A PEM file with certificate authorities to trust in addition to the system's. Applies to requests without
         /// their own `authority`.

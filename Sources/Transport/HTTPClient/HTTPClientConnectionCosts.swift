@@ -7,8 +7,8 @@ internal import Primitives
 /// are charged to the exchange that uses the connection. If no exchange uses it now, they are charged to the last
 /// exchange that used it. Accessed only on the client's thread.
 final class HTTPClientConnectionCosts {
-    /// The packets to charge for closing a connection. Two packets are sent. The third is charged for the longer header
-    /// of a connection's first packet.
+    /// The packets to charge for closing a connection. Closing takes two; the third pays for the longer header of the
+    /// connection's first packet.
     private static let closingPackets: Int64 = 3
     /// The most packets that a sender has in flight before the first acknowledgement (RFC 6928).
     private static let initialPackets: Int64 = 10

@@ -2,14 +2,14 @@ internal import Primitives
 
 /// Decides which requests start now and which wait. Has no connections itself.
 ///
-/// Each lane (questions, short downloads, long transfers) has its own limits, per host and in total, so that a long
-/// transfer never delays a question. Within a lane, older requests start first.
+/// Each lane (ordinary requests, short downloads, long transfers) has its own limits, per host and in total, so that a
+/// long transfer never delays an ordinary request. Within a lane, older requests start first.
 struct HTTPClientQueue {
     /// The class of an exchange, by its expected length.
     enum Lane: CaseIterable {
         /// A request whose answer fits in memory.
         case question
-        /// The download of a small part of a file, which takes no longer than a question.
+        /// The download of a small part of a file, which takes no longer than an ordinary request.
         case short
         case long
 
@@ -35,8 +35,7 @@ struct HTTPClientQueue {
     private let settings: HTTPClient.Settings
     private var active: [HostLane: Int] = [:]
     private var activeInAll: [Lane: Int] = [:]
-    /// The waiting requests, oldest first, each with the time until which it may wait. `HTTPClientMailbox` limits their
-    /// number.
+    /// The waiting requests, oldest first, each with its deadline. `HTTPClientMailbox` limits their number.
     private(set) var waiting: [(order: HTTPClientJob, until: Instant?)] = []
 
     init(_ settings: HTTPClient.Settings) {

@@ -9,9 +9,9 @@ final class HTTPClientTransfer {
     private static let headLimit = 64 << 10
     /// The time limit for establishing a connection.
     private static let connectMilliseconds = 5_000
-    /// Receiving an answer costs allowance, since this node sends acknowledgements. This cost is checked after this
-    /// many bytes or pieces of the answer. A fast answer arrives in pieces of 16 KiB. If an answer arrives in tiny
-    /// packets, its acknowledgements take more bytes than the answer itself, so the number of pieces counts too.
+    /// Receiving an answer costs allowance, since this node sends acknowledgements. The cost is checked after this many
+    /// bytes or chunks of the answer. A fast answer arrives in chunks of 16 KiB. Chunks are counted too, because the
+    /// acknowledgements of tiny packets take more bytes than the answer itself.
     private static let bytesBetweenChecks = 64 << 10
     private static let piecesBetweenChecks = 4
 

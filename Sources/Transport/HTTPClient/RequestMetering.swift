@@ -4,14 +4,14 @@ internal import Synchronization
 
 /// Pays from the allowance for the bytes that this node sends in one exchange, including packet headers.
 ///
-/// The request, and the expected packets for the connection and for acknowledgements, are paid in advance. So bytes in
-/// flight are paid for even if this process is killed. While the answer arrives, the bytes sent by the kernel are
-/// counted, and more is paid in advance. At the end, the unused rest is refunded. Bytes that are sent on the connection
-/// later are counted too, until another exchange uses the connection.
+/// Three things are paid in advance: the request, opening and closing the connection, and the first acknowledgements.
+/// So bytes in flight are paid for even if this process is killed. While the answer arrives, the bytes sent by the
+/// kernel are counted, and more is paid in advance. At the end, the unused rest is refunded. Bytes that are sent on the
+/// connection later are counted too, until another exchange uses the connection.
 final class RequestMetering: Sendable {
     /// Two packets for the handshake, two for closing the connection, and one that acknowledges the answer's head.
     private static let connectionPackets: Int64 = 5
-    /// One in this many bytes of a request is expected to be retransmitted, as measured with slow readers.
+    /// Expected retransmissions = the request's bytes / this value, as measured with slow readers.
     private static let retransmittedPart: Int64 = 16
     /// The most acknowledgements paid in advance: enough for half a megabyte of an answer.
     private static let acknowledgementLimit: Int64 = 190
@@ -43,8 +43,8 @@ final class RequestMetering: Sendable {
         state = Mutex(State(periodNumber: periodNumber, paid: paid))
     }
 
-    /// Pays for a request of `request` bytes, head included, and for the first acknowledgements of an answer of about
-    /// `answer` bytes. Returns nil if the allowance cannot pay.
+    /// Pays for a request and for the first acknowledgements of its answer. The request's size includes its head; the
+    /// answer's size is an estimate. Returns nil if the allowance cannot pay.
     static func paying(
         for request: ByteCount, answer: ByteCount, from traffic: TrafficClass, of allowance: LockedAllowance
     ) async -> RequestMetering? {

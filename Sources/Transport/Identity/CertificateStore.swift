@@ -4,13 +4,13 @@ internal import Primitives
 /// The verified certificates of a network: one for each node that was admitted, including former members.
 ///
 /// The store always has room for a newcomer. When it is full, it removes certificates from the largest branch of the
-/// tree of invites. So a member that certifies countless identities displaces only its own.
+/// tree of invites. So a member that certifies countless identities displaces only certificates of its own branch.
 struct CertificateStore {
     struct Limits {
         /// All certificates.
         var total = StatementVerifier.limit
-        /// The certificates of each issuer except the founder. Beyond: the issuer's oldest certificate that no member
-        /// needs is removed. If there is none, the new certificate is refused.
+        /// The most certificates of one issuer other than the founder. At the limit, the issuer's oldest certificate
+        /// that no member needs is removed. If there is none, the new certificate is refused.
         var perIssuer = StatementVerifier.issuerLimit
 
         /// How many certificates a full store removes. Choosing them takes long, so many are removed at once.
@@ -76,8 +76,8 @@ struct CertificateStore {
 
     // MARK: A full store
 
-    /// A batch of nodes from the largest branch, each before its inviter. If there are enough certificates that no
-    /// member needs, only these count.
+    /// The nodes to remove: a batch from the largest branch, each listed before its inviter. Members and their inviters
+    /// are spared if the other nodes fill a batch.
     private func expendable(sparing newcomer: NodeID) -> [NodeID] {
         // A newcomer with very many inviters is not spared, since its chain may be what fills the store.
         let chain = withInviters([newcomer])

@@ -5,8 +5,8 @@ internal import Synchronization
 /// Knows the members of this node's network and their keys. All signatures of statements are verified here.
 ///
 /// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates have
-/// no expiry date. They are kept even if a card is forgotten, so that statements of a departed publisher can still be verified.
-/// All servers and clients of a node share one verifier. Its lock is never held while a signature is verified.
+/// no expiry date. They outlast forgotten cards, so that statements of a departed publisher can still be verified. All
+/// servers and clients of a node share one verifier. Its lock is never held while a signature is verified.
 public final class StatementVerifier: Sendable {
     /// The most certificates remembered: twice the number of members in the largest network. See `CertificateStore`.
     public static let limit = 20_000
@@ -67,11 +67,10 @@ public final class StatementVerifier: Sendable {
         state.withLock { $0.bans = bans }
     }
 
-    /// The ban because of which this node refuses the requests of another one; nil if there is none.
+    /// The ban that this node enforces against the given node; nil if there is none.
     public func ban(of id: NodeID) -> Ban? { state.withLock { $0.bans[id] } }
 
-    /// All certificates ever verified, sorted by subject. A newcomer needs them to verify statements of departed
-    /// members.
+    /// All stored certificates, sorted by subject. A newcomer needs them to verify statements of departed members.
     public var certificates: [MembershipCertificate] {
         state.withLock { $0.store.certificates.values.sorted { $0.subject < $1.subject } }
     }
@@ -108,10 +107,10 @@ public final class StatementVerifier: Sendable {
         return try verify(value.keeping { !failed.contains($0) })
     }
 
-    /// An entry of a table may depend on a later one, so a table is checked in several passes, but at most this many.
-    /// This limits the work that a peer can cause with a bad order of the entries. In the worst order, each pass
-    /// verifies only one more certificate of each chain that leads to the founder. The rest of a longer chain is
-    /// verified when another table arrives.
+    /// The most passes over a table. Several can be needed, since an entry can depend on a later one. The limit bounds
+    /// the work that a peer can cause by ordering the entries badly. In the worst order, each pass verifies only one
+    /// more certificate of each chain that leads to the founder. The rest of a longer chain is verified when another
+    /// table arrives.
     private static let passLimit = 32
 
     /// Returns the entries that are not valid. Tries an entry again if it may depend on another one of the table.

@@ -11,7 +11,7 @@ public enum VerificationError: Error, Hashable, Sendable {
     case uncertified(NodeID)
     /// A card with an endpoint that cannot belong to a single host, for example a multicast address or port 0.
     case unusableEndpoint(NodeID)
-    /// This node has issued as many certificates as it may (`StatementVerifier.issuerLimit`).
+    /// The given issuer has reached its limit of certificates (`StatementVerifier.issuerLimit`).
     case issuerLimit(NodeID)
 }
 

@@ -2,8 +2,8 @@ public import Primitives
 
 /// A member's report of a file to the nodes that have it: the file is illegal, harmful or not what it claims to be.
 ///
-/// The report itself names neither its sender nor a time. Both follow from the signature of the request that contains
-/// it, so no member can report a file in another one's name.
+/// The report itself names neither its sender nor a time. Both come from the signature of the enclosing request, so no
+/// member can report a file in another member's name.
 public struct FileReport: Hashable, Sendable {
     public let file: FileID
     /// What is wrong with the file, in one line.

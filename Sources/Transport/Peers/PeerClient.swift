@@ -19,8 +19,8 @@ public struct PeerClient: Sendable {
     private static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
     private static let headSize = ByteCount.kibibytes(1)
-    /// The size of most answers. Receiving an answer costs allowance too, since this node sends acknowledgements. They
-    /// are paid in advance for an answer of this size, and the rest is paid while a longer answer arrives.
+    /// The size of most answers. Receiving an answer costs allowance too, since this node sends acknowledgements. Those
+    /// for an answer of this size are paid in advance; further ones are paid while the answer arrives.
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
     private let httpClient: HTTPClient
@@ -173,8 +173,8 @@ public struct PeerClient: Sendable {
         return await send(named).outcome
     }
 
-    /// Asks a member to reply with this answer if a certificate authority contacts it. Returns whether the member
-    /// agreed.
+    /// Asks a member to give this answer to a certificate authority that contacts the member. Returns whether the
+    /// member agreed.
     public func share(_ answer: ACMEChallengeResponse, with card: ContactCard) async -> Bool {
         let result = await tell(answer, as: PeerProtocol.certificateCheckName, to: card, within: Self.proofLimit)
         return if case .success = result { true } else { false }

@@ -9,13 +9,13 @@ public enum PeerProtocol {
     /// The name of the request to join, the only one that nodes outside the network may send. Its body is a
     /// `JoinRequest`.
     public static let joinName = "join"
-    /// The name of the request with which a member passes on a `ACMEChallengeResponse`. Older nodes refuse it.
+    /// The name of the request with which a member passes on an `ACMEChallengeResponse`. Older nodes refuse it.
     public static let certificateCheckName = "certificate-check"
     /// The name of the request with which a member reports a file (`FileReport`). Older nodes refuse it.
     public static let fileReportName = "file-report"
-    /// The requests that this node accepts even if it does not know the sender. One is the request to join. The other
-    /// two may come from a new member that this node has not heard of yet: with one, the member introduces itself; with
-    /// the other, it checks that this node answers.
+    /// The requests that this node accepts from unknown senders. Besides the request to join, these are the
+    /// introduction and the request for a proof that this node answers: a new member can send both before this node has
+    /// heard of it.
     public static let requestsFromUnknownNodes: Set<String> = [joinName, PeerRequest.introduction, PeerRequest.proof]
     /// The requests that this node accepts even from banned members, so that they learn of the ban and of its end.
     public static let requestsFromBannedMembers: Set<String> = [PeerRequest.proof, PeerRequest.rules]
@@ -23,8 +23,8 @@ public enum PeerProtocol {
     /// The field that marks an answer as the refusal of a Potluck node. The body of such an answer is one sentence. If
     /// the address is wrong, another kind of server may answer, but without this field.
     public static let refusalField = "potluck-refusal"
-    /// The field with a node's HTTPS URL. It is part of the answer with which the node proves that it answers at the
-    /// URL of its card. The receiver still has to check the HTTPS URL (`PeerClient.answers`).
+    /// The field with a node's HTTPS URL. The node sends it with its proof that it answers at the URL of its card. The
+    /// receiver still has to check the HTTPS URL (`PeerClient.answers`).
     public static let secureURLField = "potluck-secure-url"
     /// The longest refusal that is shown, in bytes.
     static let refusalLimit = 500

@@ -8,7 +8,7 @@ public import Primitives
 public struct RedirectHistoryTokens: Sendable {
     /// The maximum number of nodes in a token. No download is redirected more often than this.
     public static let limit = 2
-    /// How long a token is valid. The clocks of two nodes may also differ by this much, as with signed requests.
+    /// How long a token is valid. This is also the tolerated clock difference, as with signed requests.
     public static let lifetime: Duration = .seconds(60)
 
     private static let version: UInt8 = 1

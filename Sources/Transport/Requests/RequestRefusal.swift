@@ -36,8 +36,8 @@ public enum RequestRefusal: Error, Hashable, Sendable {
         }
     }
 
-    /// Whether the request certainly comes from a member, or from another process with this node's identity. Requests
-    /// with the other refusals may come from anybody.
+    /// Whether the request certainly comes from a member, or from another process with this node's identity. If false,
+    /// anybody could have sent it.
     public var isForMember: Bool {
         switch self {
         case .itself: true

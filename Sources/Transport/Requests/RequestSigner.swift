@@ -19,8 +19,8 @@ enum RequestSignatureFormat {
     /// How far the signer's clock may differ from the verifier's, in either direction.
     static let window: Duration = .seconds(60)
 
-    /// The components that the signature must cover. The signature may cover no others, so that there is only one valid
-    /// form of each request.
+    /// The components that the signature must cover. It must cover no others, so that there is only one valid form of
+    /// each request.
     static func components(hasDigest: Bool, hasRun: Bool) -> [String] {
         ["@method", "@path", "@query"] + (hasDigest ? [digestField] : []) + [receiverField] + (hasRun ? [runField] : [])
     }
@@ -43,7 +43,7 @@ public struct RequestSigner: Sendable {
     /// Returns the fields to add to the request.
     /// - Parameters:
     ///   - target: the path and query exactly as on the request line.
-    ///   - receiver: nil only to join an open network by address. Then any node may accept the request.
+    ///   - receiver: nil only to join an open network by address. The request is then valid at any node.
     ///   - run: the name of the receiver's current run, if the receiver has told it to this node.
     public func fields(
         method: String, target: String, body: [UInt8]?, receiver: NodeID?, run: String? = nil, at now: WallTime

@@ -5,8 +5,8 @@ public import Primitives
 internal import RawStructuredFieldValues
 internal import Synchronization
 
-/// Verifies incoming requests. A request is valid if the node that it names as its signer has signed it recently and
-/// for this node, and if it is not a replay.
+/// Verifies incoming requests. A valid request was signed by its claimed signer, recently and for this node, and is not
+/// a replay.
 public final class RequestVerifier: Sendable {
     /// The nodes whose requests are accepted.
     public enum Signers: Hashable, Sendable {
@@ -19,8 +19,8 @@ public final class RequestVerifier: Sendable {
 
     private let own: NodeID
     private let statementVerifier: StatementVerifier
-    /// This node's current run, which began with its last start. A node whose request does not name this run is told
-    /// the name.
+    /// This node's current run, which began with its last start. If a request lacks the run's name, the refusal
+    /// contains it.
     public let run: RunID?
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)

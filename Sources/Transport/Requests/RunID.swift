@@ -34,8 +34,7 @@ public struct RunID: Hashable, Sendable {
     }
 }
 
-/// The names of other nodes' current runs, as these nodes have sent them. The next request to a node contains the name
-/// of that node's run.
+/// The run name that each other node sent last. Requests to that node contain it.
 final class KnownBootIDs: Sendable {
     /// The most names remembered: as many as there are members in the largest network. If there is one more, all are
     /// forgotten and learned again.

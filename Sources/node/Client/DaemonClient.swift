@@ -28,7 +28,7 @@ struct DaemonClient: Sendable {
 
     /// Whether the node is running.
     ///
-    /// - Throws: if a node is running, but this program may not connect to it or cannot read its answer.
+    /// - Throws: if a node is running, but this program lacks permission to connect or cannot read the answer.
     func answers() async throws -> Bool {
         guard access(socket, F_OK) == 0, canConnect() || errno == EACCES else { return false }
         let _: StatusView = try await ask(AdminAPI.Path.status)

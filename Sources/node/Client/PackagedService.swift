@@ -4,7 +4,7 @@ import Foundation
 import Glibc
 import Runtime
 
-/// The system service of the Debian package. It runs the node in `Settings.packagedData` as soon as there is one.
+/// The system service of the Debian package. It runs the node in `Settings.packagedData` once that node is created.
 enum PackagedService {
     private static let unit = "/lib/systemd/system/potluck.service"
     private static let patience = Duration.seconds(20)

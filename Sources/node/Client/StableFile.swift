@@ -32,8 +32,8 @@ final class StableFile: Sendable {
     static let rest = Duration.seconds(1)
     /// How long to wait for a changing file to stay unchanged (a guess: what a person is willing to wait).
     static let patience = Duration.seconds(10)
-    /// A file on another machine that changed within this time is read twice, because the clocks of the two machines
-    /// may differ by this much.
+    /// A file whose writers cannot be detected is read twice if it changed within this time. The file could be on
+    /// another machine, whose clock can differ by this much.
     private static let recently = Duration.seconds(600)
 
     private init(_ source: PostSource, _ handle: FileHandle, _ version: FileVersion, isReadTwice: Bool) {
@@ -44,7 +44,7 @@ final class StableFile: Sendable {
     }
 
     /// Opens the file when it has been unchanged for a moment. Any later write then gets another timestamp. Waits
-    /// longer if a program has the file open for writing, because the program may only be pausing, as in a slow
+    /// longer if a program has the file open for writing, because the program might just be pausing, as in a slow
     /// download.
     /// - Parameters:
     ///   - before: an earlier attempt, during which the file changed. If the path no longer exists, the file that the
@@ -99,8 +99,8 @@ final class StableFile: Sendable {
         return !isLast || (readsAlike() && isStillThere && FileVersion(descriptor: descriptor) == version)
     }
 
-    /// Whether the path still leads to this file, or to no file. The file may have been moved or deleted, but not
-    /// replaced.
+    /// Whether the path still leads to this file, or to no file. Moving or deleting the file is allowed; replacing it
+    /// is not.
     private var isStillThere: Bool {
         guard let current = FileVersion(path: path) else { return access(path, F_OK) != 0 }
         return current == version

@@ -170,8 +170,7 @@ struct AllowanceCommand: AsyncParsableCommand {
 }
 
 extension AllowanceView {
-    /// The operator's limits for a period: how many bytes the machine may send in total, and how many of these the node
-    /// may send.
+    /// The operator's limits for a period: the bytes that the machine may send in total, and the node's share of them.
     typealias Limits = (allowance: ByteCount, share: ByteCount)
 
     fileprivate var limits: Limits { (allowance, share) }

@@ -55,7 +55,7 @@ struct AllowanceWarning {
             + "\(options.joined(separator: " "))` or a higher limit."
     }
 
-    /// Rounds up to two significant digits, because the node sends some more until the operator sets the limit.
+    /// Rounds up to two significant digits, because the node keeps sending until the operator sets the limit.
     private static func roundedUp(_ size: ByteCount) -> ByteCount {
         var step: Int64 = 1
         while size.bytes / step >= 100 { step *= 10 }

@@ -71,7 +71,7 @@ enum CommandAdvice {
             + (near.map { "did you mean '--\($0)'?" } ?? "`\(program) help \(command)` explains the command.")
     }
 
-    /// Typing errors are recognised only in those `words` that have at least this many letters. Shorter words are too
+    /// Typing errors are matched only against keys of `words` with at least this many letters. Shorter words are too
     /// similar to each other.
     private static let guessedLength = 4
 

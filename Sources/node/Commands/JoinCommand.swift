@@ -154,8 +154,7 @@ struct JoinCommand: AsyncParsableCommand {
 
     /// The address, if the text contains nothing else.
     private static func address(in text: String) -> String? {
-        // If the text was ASCII in UTF-16, removes the additional bytes: the byte order mark, and a zero byte for each
-        // character.
+        // Removes what UTF-16 adds to ASCII text: the byte order mark, and a zero byte for each character.
         let plain = text.filter { $0 != "\0" && $0 != "\u{FFFD}" }.withoutOuterQuotes.asciiFolded
         let word = plain.trimmingCharacters(in: CharacterSet(charactersIn: "<>\"'.,;"))
         if word.contains("://") { return word.contains(where: \.isWhitespace) ? nil : word }

@@ -76,7 +76,7 @@ struct LeaveCommand: AsyncParsableCommand {
         }
         let came = try await handOver(seconds, daemon)
         try await waitForEnd(of: directory)
-        // Users who may operate the service may lack the permission to read its data. The check is then skipped.
+        // Skips the check for users who can operate the service but cannot read its data.
         let canCheck = access(directory + "/identity.key", R_OK) == 0
         guard try !canCheck || LocalNode.isAlone(in: directory) else {
             throw CommandError(

@@ -36,7 +36,7 @@ struct ListCommand: AsyncParsableCommand {
         }
     }
 
-    /// If all members that answer have a copy of a file, but more copies are wanted, says when more follow.
+    /// Says when more copies will follow, if a file has too few although every responsive member has one.
     static func remark(on files: [FileView], _ members: MemberCounts) -> String? {
         // `replicasPossible` also counts members that are slow to answer, but `replicas` does not count their copies.
         // So the number of these members is added to `replicas`.
@@ -100,8 +100,7 @@ extension FileView {
     /// Whether the file can be withdrawn here.
     var isPostedHere: Bool { isOwn && isOffered }
 
-    /// The texts whose beginnings name the file: its identifier, and that in its link, which is another one if the file is
-    /// private.
+    /// The IDs by whose first letters a user can name the file. A private file has a second ID, the one in its link.
     var idTexts: [String] {
         let linked = isPrivate == true ? FileLink(link)?.file.description : nil
         return [id.description] + (linked.map { [$0] } ?? [])

@@ -61,9 +61,8 @@ struct PeersCommand: AsyncParsableCommand {
     }
 
     /// The member's share and its period, such as "8 GB/month". If the member has a daily limit, this shows the limit,
-    /// such as "500 MB/day". Such a member reports its daily limit for a period of several days, so that the total does
-    /// not exceed its real share. For example, a member that may send 8 GB a month and 500 MB a day reports 500 MB in
-    /// two days.
+    /// such as "500 MB/day". Such a member reports the limit as its share, with a period long enough not to overstate
+    /// its real share. For example, 8 GB a month with 500 MB a day is reported as 500 MB in two days.
     static func share(_ peer: PeerView) -> String {
         let (day, week, month) = (86_400, 604_800, Int(Duration.month.components.seconds))
         let isDaily = peer.periodSeconds > day && peer.periodSeconds != week && peer.periodSeconds < month

@@ -203,8 +203,8 @@ struct PostCommand: AsyncParsableCommand {
         for line in Self.lines(estimate, of: what, mayHaveCopies: mayHaveCopies) { Terminal.remark(line) }
     }
 
-    /// - Parameter mayHaveCopies: whether a known file of the same length has copies. The new file may be the same one,
-    ///   but the node must read it to know.
+    /// - Parameter mayHaveCopies: whether a known file of the same length has copies. Whether it is the same file is
+    ///   known only once the node has read the new one.
     static func lines(_ estimate: EstimateView, of what: String, mayHaveCopies: Bool = false) -> [String] {
         var lines = ["\(what): \(estimate.length) of the \(estimate.freeDisk) that can still be stored here."]
         guard estimate.replicas > 0 else { return lines + ["No copies on other nodes."] }
@@ -272,7 +272,7 @@ struct PostCommand: AsyncParsableCommand {
         file.replicas > 0 && file.replicas >= min(file.replicasWanted, file.replicasPossible ?? file.replicasWanted)
     }
 
-    /// Says which earlier links to the content of a private file have ended, or that everybody can still open it.
+    /// For a private file, says which earlier links have ended, or that its content still has a public link.
     static func remark(onOtherLinksOf view: PostedView, option: String = "") -> String? {
         if let link = view.openLink {
             return "Everybody can still open the same content at \(link); `\(program) unpost\(option) \(link)` ends "

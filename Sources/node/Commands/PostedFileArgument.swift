@@ -109,7 +109,7 @@ struct PostedFileArgument: ParsableArguments {
                 + "http://<host>/f/<52 characters>/<name>.")
     }
 
-    /// The files with this name or ID. If there are none, the files that have a further link with this name. If some of
+    /// The files with this name or ID; if there are none, the files with this name among their other names. If some of
     /// these files are preferred, returns only those.
     static func files(
         named text: String, among files: [FileView], preferring isPreferred: (FileView) -> Bool = { _ in true }

@@ -141,8 +141,8 @@ struct ReplicationMonitor {
     }
 
     /// Estimates how many bytes of all copies together are done. Holders pass pieces on to each other, so their copies
-    /// become complete at about the same time, after this node has sent about one copy. Until then, the part of the
-    /// file that this node has sent is taken as the progress of every copy.
+    /// become complete at about the same time, after this node has sent about one copy. Until then, the progress of
+    /// every copy is taken as sent / length.
     static func done(copies: Int, wanted: Int, sent: ByteCount, length: ByteCount) -> ByteCount {
         let complete = length * Int64(copies)
         let total = length * Int64(wanted)

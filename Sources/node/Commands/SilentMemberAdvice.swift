@@ -15,7 +15,7 @@ struct SilentMemberAdvice {
 
     private var absence: String? {
         let members = status.members
-        // Suspect members may only be slow to answer. `absent` contains only members that do not answer at all.
+        // Suspect members might just be slow to answer. `absent` contains only members that do not answer at all.
         let isAlone = members.alive == 0 && (members.suspect == 0 || absent.count == members.dead + members.suspect)
         // If all silent members have announced that they stop, this node is not cut off.
         let haveStopped = absent.allSatisfy { $0.hasStopped == true } && absent.count >= members.dead + members.suspect
@@ -26,8 +26,8 @@ struct SilentMemberAdvice {
                 : "\(absent.count) other members were stopped: \(named). This node goes on without them."
         }
         if isAlone, members.dead + members.suspect > 0 {
-            // If another process runs with this node's identity, members answer that process instead. The alert for
-            // this trouble says what to do. Members do not answer a banned node either, which is told elsewhere.
+            // If another process runs with this node's identity, members answer that process instead. Members do not
+            // answer a banned node either. Both cases have their own message.
             guard status.ban == nil, !status.troubles.contains(where: { $0.kind == .twin }) else { return nil }
             return "No other member answers, so this node may be cut off. Check whether this machine is online, "
                 + "\(ways). If all that is well, the others are not running"
@@ -42,8 +42,8 @@ struct SilentMemberAdvice {
             + "this node goes on without it."
     }
 
-    /// The addresses and ports to check. Behind a web server, the node's own port may be closed for TCP, so the node's
-    /// URL is to be checked instead.
+    /// The addresses and ports to check. Behind a web server, the node's own port need not be open for TCP, so the
+    /// advice names the node's URL instead.
     private var ways: String {
         let port = status.listen.split(separator: ":").last.map(String.init) ?? ""
         let url = URLComponents(string: status.url)

@@ -91,7 +91,7 @@ struct UnpostCommand: AsyncParsableCommand {
     }
 
     /// After a restart, a node does not know the holders of its files. Members that have not answered since the restart
-    /// may have a copy.
+    /// might have a copy.
     private static func noCopies(_ view: WithdrawnView) -> String {
         guard let unheard = view.unheard, let first = unheard.first else { return "no other member had a copy" }
         return unheard.count == 1

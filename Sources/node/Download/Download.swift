@@ -22,7 +22,7 @@ final class Download: Sendable {
     /// The result of fetching a run of consecutive pieces.
     private enum Outcome {
         case finished
-        /// The holder did not send the pieces, for this reason. `rest` is the time in its Retry-After header.
+        /// The holder did not send the pieces, for this reason. The duration comes from its Retry-After header.
         case unavailable(String, rest: Duration?)
         case corrupt(piece: Int)
     }
@@ -180,8 +180,8 @@ final class Download: Sendable {
         }
         if let wrong = try store(buffer.take(), pieces) {
             forget(ByteCount(range.upperBound - range.lowerBound))
-            // After a redirect, another node sent the wrong data. So the holder that redirected is not excluded, and
-            // may redirect to a different node next time.
+            // After a redirect, another node sent the wrong data. So the holder that redirected is not excluded: it
+            // might redirect to a different node next time.
             guard hops == 0 else {
                 remember(asked, asDetourOf: url)
                 return .unavailable("\(asked) sent wrong data", rest: nil)

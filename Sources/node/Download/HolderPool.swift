@@ -45,8 +45,7 @@ struct HolderPool: Equatable {
         change(url) { $0.failuresInARow = 0 }
     }
 
-    /// The holder did not answer, refused or broke off. It may be asked again later, but not before `rest` has passed,
-    /// or `longestRest` if that is shorter.
+    /// The holder did not answer, refused or broke off. It is not asked again for at least `min(rest, longestRest)`.
     mutating func failed(_ url: String, rest: Duration? = nil, at now: Instant) {
         change(url) { holder in
             let doubled = Self.firstRest * (1 << min(holder.failuresInARow, 10))

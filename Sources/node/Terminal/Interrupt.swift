@@ -10,7 +10,7 @@ final class Interrupt: @unchecked Sendable {
     private let standing: Mutex<@Sendable () -> String>
     private let sources: [any DispatchSourceSignal]
 
-    /// - Parameter standing: returns the message to print. A call of `now` replaces this function.
+    /// - Parameter standing: returns the message to print. `now(_:)` replaces this closure.
     init(_ standing: @escaping @Sendable () -> String) {
         self.standing = Mutex(standing)
         let queue = DispatchQueue(label: "potluck.interrupt")

@@ -14,8 +14,8 @@ struct Table {
 
     /// The minimum width of a flexible column, if shortening the flexible columns makes the lines fit.
     private static let narrowest = 8
-    /// The minimum width of a flexible column, if the lines do not fit even with columns of width `narrowest`. The
-    /// terminal then wraps the lines, so narrower columns would not help.
+    /// The minimum width of a flexible column, if shortening cannot make the lines fit. The terminal then wraps the
+    /// lines, so narrower columns would not help.
     private static let narrowestWrapped = 24
     private static let gap = "  "
 

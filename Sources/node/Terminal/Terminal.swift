@@ -70,8 +70,8 @@ enum Terminal {
         return readLine()
     }
 
-    /// Asks the user for confirmation. If there is no terminal, a program runs the command, so this returns true
-    /// without asking.
+    /// Asks the user for confirmation. Without a terminal, assumes that a script is calling, and returns true without
+    /// asking.
     static func confirms(_ question: String) -> Bool {
         guard canAsk else { return true }
         return ["y", "yes"].contains(ask("\(question) [y/N]")?.trimmingCharacters(in: .whitespaces).lowercased())

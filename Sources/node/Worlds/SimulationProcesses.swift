@@ -19,7 +19,7 @@ final class SimulationProcesses: Sendable {
         self.program = program
     }
 
-    /// Whether `end` was called. After that, no further process may start.
+    /// Whether `end` was called. After that, callers must start no further process.
     var isEnded: Bool { state.withLock(\.isEnded) }
 
     /// Calls `work` once for each core, in parallel, and returns when all calls have returned.
@@ -54,8 +54,8 @@ final class SimulationProcesses: Sendable {
         state.withLock { _ = $0.running.remove(number) }
     }
 
-    /// Kills all running processes and starts no more. Uses SIGKILL, because the processes have no data to lose and may
-    /// ignore weaker signals.
+    /// Kills all running processes and starts no more. Uses SIGKILL, because the processes have no data to lose and
+    /// might ignore weaker signals.
     func end() {
         state.withLock { state in
             state.isEnded = true
