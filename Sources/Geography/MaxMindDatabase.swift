@@ -4,7 +4,7 @@ import Primitives
 
 /// A MaxMind DB file (`*.mmdb`), as published by MaxMind, DB-IP, IPinfo and others, read through libmaxminddb.
 ///
-/// A private copy is read (`PrivateFileCopy`), so that the file can be replaced or overwritten at any time.
+/// A private copy is read (`FileSnapshot`), so that the file can be replaced or overwritten at any time.
 ///
 /// `@unchecked Sendable`: only `init` and `deinit` write to the memory behind the pointer. In between, libmaxminddb
 /// only reads it and the mapped file, and its documentation allows several threads to use one handle.
@@ -13,7 +13,7 @@ final class MaxMindDatabase: @unchecked Sendable {
     let path: String
 
     init(path: String) throws(GeographyError) {
-        let copy = try PrivateFileCopy(of: path)
+        let copy = try FileSnapshot(of: path)
         let handle = UnsafeMutablePointer<MMDB_s>.allocate(capacity: 1)
         handle.initialize(to: MMDB_s())
         let status = MMDB_open(copy.path, UInt32(MMDB_MODE_MMAP), handle)

@@ -17,7 +17,7 @@ struct AdvertisedAddresses: Equatable {
 
     /// - Parameters:
     ///   - joinsAtStart: whether this node is about to join a network. If so, a private address is accepted for now.
-    ///     After a member has admitted this node, `AdvertisedAddressCheck` compares the address with the one from which
+    ///     After a member has admitted this node, `AdvertisedAddressSnapshot` compares the address with the one from which
     ///     the member received the request.
     ///   - last: this node's latest contact card. If the host has several addresses, those on the card are preferred.
     /// - Throws: a sentence for the operator, if there is a problem that does not go away by waiting.

@@ -168,7 +168,7 @@ struct NodeRunner {
             routing: routing, peerRequests: peerRequests, writeQueue: writeQueue, leaving: leaving,
             secureURLs: MemberSecureURLs(client: client), logger: logger)
         let advertised = { @Sendable [card, settings] in
-            AdvertisedAddressCheck(url: card.url, endpoints: card.endpoints, settings: settings)
+            AdvertisedAddressSnapshot(url: card.url, endpoints: card.endpoints, settings: settings)
         }
         let joiner = Joiner(
             inbox: inbox, client: client, statementVerifier: statementVerifier, datagrams: datagrams,

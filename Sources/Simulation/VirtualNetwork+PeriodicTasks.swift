@@ -45,13 +45,13 @@ extension VirtualNetwork {
         VirtualNetworkSettings.period(of: nodes[index].machine.period, at: time)
     }
 
-    private func status(of state: LedgerState, at reading: TrustedClock.Reading, _ index: Int) -> PeriodExpiry {
-        PeriodExpiry(of: state, at: reading) { (period(at: $0, of: index), day: nil) }
+    private func status(of state: LedgerState, at reading: TrustedClock.Reading, _ index: Int) -> PeriodState {
+        PeriodState(of: state, at: reading) { (period(at: $0, of: index), day: nil) }
     }
 
     /// Sets the end of the allowance period. While it is uncertain whether a new period has begun, sent bytes count
     /// towards the old period and also towards the new one.
-    private func apply(_ status: PeriodExpiry, to run: Run) {
+    private func apply(_ status: PeriodState, to run: Run) {
         guard let process = nodes[run.node].process else { return }
         process.publicServer.end(at: status.remaining.map { now + $0 })
         let usage = process.publicServer.meter.usage

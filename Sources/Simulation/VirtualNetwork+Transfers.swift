@@ -44,7 +44,7 @@ struct VirtualTransfer {
 }
 
 /// Bytes of a file that have reached their receiver.
-struct Arrival {
+struct ReceivedSlice {
     let transfer: TransferID
     let sink: VirtualTransfer.Sink
     let file: FileID
@@ -204,7 +204,7 @@ extension VirtualNetwork {
         }
         let isLast = transfer.pieces.isEmpty
         if case .client(let client) = transfer.sink { noteSent(transfer, to: client) }
-        let arrival = Arrival(
+        let arrival = ReceivedSlice(
             transfer: id, sink: transfer.sink, file: transfer.file, pieces: transfer.inFlight,
             source: transfer.source.node, isLast: isLast,
             isBad: nodes[transfer.source.node].honesty == .sendsBadPieces)
@@ -245,14 +245,14 @@ extension VirtualNetwork {
 
     // MARK: Arriving
 
-    mutating func arrived(_ arrival: Arrival) {
+    mutating func arrived(_ arrival: ReceivedSlice) {
         switch arrival.sink {
         case .client(let client): arrived(arrival, at: client)
         case .node(let run, let fetch): arrived(arrival, at: run, fetch)
         }
     }
 
-    private mutating func arrived(_ arrival: Arrival, at client: ClientID) {
+    private mutating func arrived(_ arrival: ReceivedSlice, at client: ClientID) {
         if arrival.isBad { clients[client]?.isSpoilt = true }
         clients[client]?.received = arrival.pieces.upperBound
         guard arrival.isLast, let isSpoilt = clients[client]?.isSpoilt else { return }
@@ -260,7 +260,7 @@ extension VirtualNetwork {
         conclude(client, isSpoilt ? .spoilt(by: source) : .served(by: source))
     }
 
-    private mutating func arrived(_ arrival: Arrival, at run: Run, _ fetch: PieceFetchID) {
+    private mutating func arrived(_ arrival: ReceivedSlice, at run: Run, _ fetch: PieceFetchID) {
         guard isRunning(run), nodes[run.node].process?.publicServer.fetches.contains(fetch) == true else { return }
         if arrival.isBad, let piece = arrival.pieces.first {
             return failed(fetch, .corrupt(piece: piece), of: run)

@@ -116,10 +116,10 @@ struct RefreshTests {
     @Test func `large files are copied onto the disk and leave nothing there`() throws {
         let bytes = database("DE")
         try Data(bytes).write(to: URL(fileURLWithPath: path))
-        for limit in [0, PrivateFileCopy.memoryLimit] {
+        for limit in [0, FileSnapshot.memoryLimit] {
             let name: String
             do {
-                let copy = try PrivateFileCopy(of: path, memoryLimit: limit)
+                let copy = try FileSnapshot(of: path, memoryLimit: limit)
                 name = copy.path
                 #expect(name.hasPrefix("/proc/") == (limit > 0))
                 #expect(FileManager.default.contents(atPath: name).map(Array.init) == bytes)

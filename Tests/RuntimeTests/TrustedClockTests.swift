@@ -78,11 +78,11 @@ import Transport
             Period(starts: truth, ends: truth + .seconds(30)),
             Period(starts: truth + .seconds(30), ends: truth + .seconds(3_600))
         )
-        func status(after seconds: Int64, isSynchronised: Bool = false) -> PeriodExpiry {
+        func status(after seconds: Int64, isSynchronised: Bool = false) -> PeriodState {
             let time = truth + .seconds(seconds)
             var clock = TrustedClock(wall: time, at: .zero)
             let reading = clock.read(time, .none, at: .zero, isSynchronised: isSynchronised)
-            return PeriodExpiry(of: LedgerState(period: period, leased: .zero), at: reading) {
+            return PeriodState(of: LedgerState(period: period, leased: .zero), at: reading) {
                 ($0 < period.ends ? period : next, day: nil)
             }
         }
@@ -95,9 +95,9 @@ import Transport
     @Test func `a day ends like a period if it has a limit`() {
         let (period, noon) = (Period(starts: truth, ends: truth + month), truth + .seconds(43_200))
         let today = Period(starts: truth, ends: noon)
-        func status(at time: WallTime, day: Period?) -> PeriodExpiry {
+        func status(at time: WallTime, day: Period?) -> PeriodState {
             let state = LedgerState(period: period, leased: .zero, day: LedgerDay(today, before: .zero))
-            return PeriodExpiry(of: state, at: TrustedClock.Reading(time: time, lead: .zero)) { _ in (period, day) }
+            return PeriodState(of: state, at: TrustedClock.Reading(time: time, lead: .zero)) { _ in (period, day) }
         }
         #expect(status(at: truth, day: today) == .running(.seconds(43_200)))
         #expect(status(at: noon, day: Period(starts: noon, ends: noon + .seconds(86_400))) == .over)

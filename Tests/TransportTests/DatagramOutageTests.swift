@@ -130,8 +130,8 @@ import Testing
 
     @Test
     func `only when nothing at all leaves for a while is it an outage`() {
-        var failures = SendingOutage()
-        func note(_ error: Int32?, isIPv6: Bool = false, _ seconds: Int) -> SendingOutage.Verdict {
+        var failures = OutageDetector()
+        func note(_ error: Int32?, isIPv6: Bool = false, _ seconds: Int) -> OutageDetector.Verdict {
             failures.note(error, isIPv6: isIPv6, at: .zero + .seconds(seconds))
         }
         let early = [

@@ -294,7 +294,7 @@ import Testing
         let (bad, good) = (try #require(AddressRange("192.0.2.0/24")), try #require(AddressRange("198.51.100.0/24")))
         var forged = head(of: asker)
         forged.target += "&y=2"
-        for _ in 0..<FailedChecks.limit {
+        for _ in 0..<InvalidSignatureLimiter.limit {
             #expect(throws: RequestRefusal.badSignature) {
                 try verifier.verify(forged, from: .members, in: bad, at: present)
             }
@@ -320,7 +320,7 @@ import Testing
         let prefix = try #require(AddressRange("192.0.2.0/24"))
         let once = head(of: asker)
         _ = try verifier.verify(once, from: .members, in: prefix, at: present)
-        for _ in 0..<2 * Int(FailedChecks.limit) {
+        for _ in 0..<2 * Int(InvalidSignatureLimiter.limit) {
             #expect(throws: RequestRefusal.replayed) {
                 try verifier.verify(once, from: .members, in: prefix, at: present)
             }
@@ -329,12 +329,12 @@ import Testing
     }
 
     @Test func `a flood of prefixes keeps few others waiting`() throws {
-        var checks = FailedChecks()
+        var checks = InvalidSignatureLimiter()
         func prefix(_ number: UInt32) throws -> AddressRange {
             try #require(AddressRange(.v4(number << 8), prefixLength: 24))
         }
         for number in 0..<1000 as Range<UInt32> {
-            for _ in 0..<FailedChecks.limit { checks.note(try prefix(number), at: present) }
+            for _ in 0..<InvalidSignatureLimiter.limit { checks.note(try prefix(number), at: present) }
         }
         var refused = 0
         for number in 1000..<11_000 as Range<UInt32> {
@@ -349,9 +349,9 @@ import Testing
         let start = present + .seconds(40)
         for (milliseconds, pause) in [(0, 60_000), (1, 59_999), (59_999, 1), (60_000, 60_000)] as [(Int64, Int64)] {
             let now = start + .milliseconds(milliseconds)
-            var checks = FailedChecks()
+            var checks = InvalidSignatureLimiter()
             let prefix = try #require(AddressRange("192.0.2.0/24"))
-            for _ in 0..<FailedChecks.limit { checks.note(prefix, at: now) }
+            for _ in 0..<InvalidSignatureLimiter.limit { checks.note(prefix, at: now) }
             #expect(throws: RequestRefusal.tooManyBad(pause: .milliseconds(pause))) {
                 try checks.check(prefix, at: now)
             }

@@ -18,7 +18,7 @@ public struct FileCatalogue: Sendable {
     var rules: PolicyAndDenials
     var withdrawals: WithdrawalTable
     var misbehaviourLog: MisbehaviourLog
-    var publisherShares: DiskShareRefusals
+    var publisherShares: DiskQuotaRefusals
     var capacity = RemainingAllowanceAndDisk()
     var lookUps: TrackerLookUps
     var downloads: ReplicaDownloads
@@ -26,7 +26,7 @@ public struct FileCatalogue: Sendable {
     /// Announcements that wait to be sent, by receiver.
     var outboxes: [NodeID: Outbox] = [:]
     /// After a restart, the files about which this node must still ask each tracker.
-    var inquiries: [NodeID: Inquiry] = [:]
+    var inquiries: [NodeID: ConfirmationQueue] = [:]
     var leaving: Leaving?
     var clock = ExpiryClock()
     var timers = TimerQueue()
@@ -59,7 +59,7 @@ public struct FileCatalogue: Sendable {
         members = KnownMembers(own: own)
         rules = PolicyAndDenials(policy: policy, denials: denials)
         misbehaviourLog = MisbehaviourLog(misbehaviour, limits: limits)
-        publisherShares = DiskShareRefusals(limits: limits)
+        publisherShares = DiskQuotaRefusals(limits: limits)
         lookUps = TrackerLookUps(limits: limits)
         downloads = ReplicaDownloads(limits: limits)
         self.withdrawals = WithdrawalTable(own: own, limits: limits)

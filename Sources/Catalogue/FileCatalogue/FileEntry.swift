@@ -45,7 +45,7 @@ struct FileEntry: Sendable {
     /// Set while this node is a tracker of the file.
     var placement: PlacementState?
     /// The bytes of the file that this node sent to readers.
-    var readership: Readership?
+    var readership: ServedBytes?
     /// Until when clients are told that the file is gone, after its publishers withdrew it and no tracker knew another
     /// publisher.
     var goneUntil: Instant?

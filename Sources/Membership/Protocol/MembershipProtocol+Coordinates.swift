@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// The regular measurements of round trips to members that are not neighbours.
-struct RandomMemberProbe: Equatable, Sendable {
+struct CoordinateProbeSchedule: Equatable, Sendable {
     /// When the next measurement begins.
     var due: Instant?
     /// The pending probe.
@@ -94,7 +94,7 @@ extension MembershipProtocol {
         _ index: Int, isSecond: Bool, isRepeated: Bool, at now: Instant, _ effects: inout Effects
     ) {
         let number = nextNumber()
-        distantProbe.probe = RandomMemberProbe.Probe(
+        distantProbe.probe = CoordinateProbeSchedule.Probe(
             number: number, target: table.members.ids[index], at: now, isSecond: isSecond, isRepeated: isRepeated)
         effects.append(.send(Envelope(.probe(number: number)), to: table.members.id(index)))
     }

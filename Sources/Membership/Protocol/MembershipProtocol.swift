@@ -96,7 +96,7 @@ public struct MembershipProtocol: Sendable {
     var vivaldi: Vivaldi
     /// The coordinate has moved so far since the last status that other members should know.
     var hasMoved = false
-    var distantProbe = RandomMemberProbe()
+    var distantProbe = CoordinateProbeSchedule()
     /// The health checks of members that clients are redirected to, in order of ID.
     var healthChecks: [HolderHealthCheck] = []
     var health = LocalHealth()

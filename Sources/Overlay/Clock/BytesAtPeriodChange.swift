@@ -18,7 +18,7 @@ public struct BytesAtPeriodChange: Sendable {
 
     /// Call this after each reading of the clock. Once a new period has begun, it returns the bytes to add to that
     /// period. Otherwise it returns nil.
-    public mutating func update(_ status: PeriodExpiry, _ usage: AllowanceSnapshot) -> ClassTotals? {
+    public mutating func update(_ status: PeriodState, _ usage: AllowanceSnapshot) -> ClassTotals? {
         if status == .uncertain {
             if case .settled = phase { phase = .waiting(usage.spent, periodNumber: usage.periodNumber) }
             return nil

@@ -15,7 +15,7 @@ struct Joiner: Sendable {
     let writeQueue: DurableWriteQueue
     let card: OwnContactCard
     let leaving: LeavingState
-    let advertised: @Sendable () -> AdvertisedAddressCheck
+    let advertised: @Sendable () -> AdvertisedAddressSnapshot
 
     /// How long to wait for a name that cannot be looked up yet, and the pause between two attempts.
     private static let patience = Duration.seconds(120)

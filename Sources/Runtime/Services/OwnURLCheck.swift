@@ -12,7 +12,7 @@ struct OwnURLCheck: Sendable {
 
     let httpClient: HTTPClient
     let node: NodeID
-    let advertised: @Sendable () -> AdvertisedAddressCheck
+    let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let mark: OwnRequestToken
 
     private static let timeLimit = Duration.seconds(5)
@@ -44,7 +44,7 @@ struct OwnURLCheck: Sendable {
     }
 }
 
-extension AdvertisedAddressCheck {
+extension AdvertisedAddressSnapshot {
     /// The address of this machine at which a proxy should answer requests to the node's URL.
     var proxyHere: IPAddress? {
         guard let authority = NodeURL(url)?.authority else { return nil }

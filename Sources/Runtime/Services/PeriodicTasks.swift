@@ -102,9 +102,9 @@ struct PeriodicTasks: Service {
             until: min(limits.period(containing: now).ends, limits.day(containing: now).ends), from: now)
     }
 
-    private func status(of state: LedgerState, at reading: TrustedClock.Reading) -> PeriodExpiry {
+    private func status(of state: LedgerState, at reading: TrustedClock.Reading) -> PeriodState {
         let limits = limits.current
-        return PeriodExpiry(of: state, at: reading) {
+        return PeriodState(of: state, at: reading) {
             (limits.period(containing: $0), limits.daily == nil ? nil : limits.day(containing: $0))
         }
     }
@@ -127,7 +127,7 @@ struct PeriodicTasks: Service {
         inbox.post(.day(limits.day(containing: certain), limits.daily == nil ? earlier : account.usage))
     }
 
-    private func warn(of reading: TrustedClock.Reading, _ state: LedgerState, _ status: PeriodExpiry) {
+    private func warn(of reading: TrustedClock.Reading, _ state: LedgerState, _ status: PeriodState) {
         switch reading.doubt {
         case .unheard where status != .uncertain: break
         case .some(let doubt): alerts.raise(.clock, doubt.sentence)
@@ -212,7 +212,7 @@ struct PeriodicTasks: Service {
 extension LockedAllowance {
     /// Ends the allowance period at the time that `status` gives. Nothing is leased for the next period until the
     /// overlay has begun it, which may be later.
-    func end(by status: PeriodExpiry) {
+    func end(by status: PeriodState) {
         guard let remaining = status.remaining else { return end(when: nil) }
         let end = ContinuousClock.now + remaining
         self.end { ContinuousClock.now >= end }
@@ -220,7 +220,7 @@ extension LockedAllowance {
 
     /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The provider might
     /// count them in either period. So they count in the old one, and also in the new one once it has begun.
-    func settle(_ bytesInBoth: inout BytesAtPeriodChange, _ status: PeriodExpiry) {
+    func settle(_ bytesInBoth: inout BytesAtPeriodChange, _ status: PeriodState) {
         let usage = usage
         guard let owed = bytesInBoth.update(status, usage) else { return }
         for kind in TrafficClass.allCases {

@@ -8,7 +8,7 @@ import Transport
 /// operator which line of the proxy's configuration to change. Only a proxy on the same machine is checked.
 struct ProxySetupCheck: Service {
     let httpClient: HTTPClient
-    let advertised: @Sendable () -> AdvertisedAddressCheck
+    let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let mark: OwnRequestToken
     let alerts: ActiveAlerts
     let timer: CheckTimer

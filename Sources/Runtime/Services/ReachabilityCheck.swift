@@ -13,7 +13,7 @@ struct ReachabilityCheck: Service {
     let statementVerifier: StatementVerifier
     let node: NodeID
     let currentNetwork: CurrentNetwork
-    let advertised: @Sendable () -> AdvertisedAddressCheck
+    let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let alerts: ActiveAlerts
     let timer: CheckTimer
     let selfRequest: OwnURLCheck

@@ -33,7 +33,7 @@ struct ReachabilityReport: Equatable {
 
 extension ReachabilityReport {
     /// Explains why others do not reach this node's URL; nil if they reach it, or if that is not known.
-    func complaint(about own: AdvertisedAddressCheck, seenAs: IPAddress?) -> String? {
+    func complaint(about own: AdvertisedAddressSnapshot, seenAs: IPAddress?) -> String? {
         guard let url, url != .answered else { return nil }
         let authority = NodeURL(own.url)?.authority
         let (port, inside) = (authority?.port ?? own.settings.listen.port, own.settings.listen.port)
@@ -56,7 +56,7 @@ extension ReachabilityReport {
     }
 
     /// Explains why datagrams do not reach this node; nil if they reach it, or if that is not known.
-    func complaintAboutDatagrams(to own: AdvertisedAddressCheck, seenAs: IPAddress?) -> String? {
+    func complaintAboutDatagrams(to own: AdvertisedAddressSnapshot, seenAs: IPAddress?) -> String? {
         guard let closed else { return nil }
         return "UDP port \(closed.port) cannot be reached from outside (nobody answers at "
             + "\(closed)\(Self.hint(own.elsewhere(seenAs)))); \(Self.remedy(closed.port, own.settings.listen.port)), "

@@ -17,7 +17,7 @@ public final class DatagramTransport: Sendable {
     let probing = Mutex<[UInt64: AsyncStream<Void>.Continuation]>([:])
     private let received: @Sendable (Verified<Envelope>, NodeID) -> Void
     private let onOutage: @Sendable (DatagramOutage?) -> Void
-    private let failures = Mutex(SendingOutage())
+    private let failures = Mutex(OutageDetector())
     private let start = ContinuousClock.now
     private let counter = Mutex(DatagramCounts())
     private let sockets = Mutex<[DatagramSocket]>([])
@@ -200,7 +200,7 @@ public final class DatagramTransport: Sendable {
         guard statementVerifier.ban(of: opened.sender) == nil else { return drop(.banned) }
         guard let content = try? DatagramPayload(wireBytes: opened.payload) else { return drop(.malformed) }
         guard let card = statementVerifier.card(of: opened.sender) else { return drop(.unknownSender) }
-        let arrival = EndpointHandshake.Arrival(
+        let arrival = EndpointHandshake.ReceivedSlice(
             sender: opened.sender, epoch: opened.epoch, counter: opened.counter, source: source,
             // A neighbour behind the same router may send from a private address that this node must not use. The reply
             // then goes to an endpoint from the neighbour's card.

@@ -182,7 +182,7 @@ public final class StatementVerifier: Sendable {
 
     private func checkSignature(of statement: some Statement, by signer: NodeID) throws(VerificationError) {
         let bytes = statement.signedBytes
-        let digest = VerifiedStatements.digest(of: bytes, statement.signature, by: signer)
+        let digest = SignatureCache.digest(of: bytes, statement.signature, by: signer)
         guard !state.withLock({ $0.seen.contains(digest) }) else { return }
         guard statement.signature.isValid(for: bytes, by: signer) else { throw .badSignature(statement.signer) }
         state.withLock { $0.seen.insert(digest) }
@@ -194,7 +194,7 @@ private struct StatementVerifierState {
     var store: CertificateStore
     var cards: [NodeID: ContactCard] = [:]
     var bans: [NodeID: Ban] = [:]
-    var seen = VerifiedStatements()
+    var seen = SignatureCache()
     var rejections = 0
 
     init(founder: NodeID) { store = CertificateStore(founder: founder) }

@@ -31,7 +31,7 @@ public struct PeerClient: Sendable {
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
     private let authority: String?
     private let now: @Sendable () -> WallTime
-    private let runs = KnownBootIDs()
+    private let runs = KnownRunIDs()
 
     /// - Parameter refusesPrivate: whether to send nothing to private addresses.
     public init(

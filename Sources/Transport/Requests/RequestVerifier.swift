@@ -24,7 +24,7 @@ public final class RequestVerifier: Sendable {
     public let run: RunID?
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)
-    private let failures = Mutex(FailedChecks())
+    private let failures = Mutex(InvalidSignatureLimiter())
 
     /// - Parameter run: nil if requests need not name a run.
     public init(own: NodeID, statementVerifier: StatementVerifier, run: RunID? = nil) {

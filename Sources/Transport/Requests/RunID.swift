@@ -35,7 +35,7 @@ public struct RunID: Hashable, Sendable {
 }
 
 /// The run name that each other node sent last. Requests to that node contain it.
-final class KnownBootIDs: Sendable {
+final class KnownRunIDs: Sendable {
     /// The most names remembered: as many as there are members in the largest network. If there is one more, all are
     /// forgotten and learned again.
     static let limit = 10_000

@@ -104,13 +104,13 @@ enum RequestAttacks {
         let prove = PeerRequest.prove(nonce: .zero, by: try #require(card))
         var statuses: [Int] = []
         // The limit is for each minute, and this loop may run into a second one.
-        for _ in 0..<2 * Int(FailedChecks.limit) + 10 {
+        for _ in 0..<2 * Int(InvalidSignatureLimiter.limit) + 10 {
             statuses.append(
                 try await stage.victim.status(for: stage.mallory.signed(prove, for: stage.victim, by: stranger)))
         }
         #expect(statuses.allSatisfy { $0 == 403 || $0 == 429 } && statuses.count { $0 == 429 } >= 10)
         try await control(stage, 7)
-        return "\(text(statuses)) (\(FailedChecks.limit) a minute are checked); members go on"
+        return "\(text(statuses)) (\(InvalidSignatureLimiter.limit) a minute are checked); members go on"
     }
 
     static let oversized = Attack(name: "request of 300 kB, of 5 kB to knock, of 10^19 and of -1 bytes") { stage in

@@ -12,7 +12,7 @@ import Testing
     ) throws -> IPAddress? {
         let settings = try Settings(overrides: ["listen": listen], environment: [:], data: "/data")
         let endpoints = [Endpoint(address: address, port: 8080)]
-        return AdvertisedAddressCheck(url: url, endpoints: endpoints, settings: settings, interfaces: [Self.here])
+        return AdvertisedAddressSnapshot(url: url, endpoints: endpoints, settings: settings, interfaces: [Self.here])
             .proxyHere
     }
 

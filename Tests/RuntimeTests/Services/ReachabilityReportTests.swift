@@ -20,8 +20,8 @@ import Testing
     private func advertised(
         url: String = "http://9.9.9.9:8080", interfaces: [IPAddress] = [], overrides: [String: String] = [:],
         environment: [String: String] = [:], data: String = "/data"
-    ) throws -> AdvertisedAddressCheck {
-        AdvertisedAddressCheck(
+    ) throws -> AdvertisedAddressSnapshot {
+        AdvertisedAddressSnapshot(
             url: url, endpoints: [four, six],
             settings: try Settings(overrides: overrides, environment: environment, data: data), interfaces: interfaces)
     }
@@ -132,7 +132,7 @@ import Testing
         #expect(own.advice(on: nil) == nil)
         // Another address of the same machine, and one of a family that the node does not advertise.
         #expect(try advertised(interfaces: [.v4(0x0808_0808)]).advice(on: IPAddress("8.8.8.8")) == nil)
-        let onlyFour = AdvertisedAddressCheck(
+        let onlyFour = AdvertisedAddressSnapshot(
             url: "http://pot.example:8080", endpoints: [four], settings: own.settings, interfaces: [])
         #expect(onlyFour.advice(on: IPAddress("2a00::5")) == nil)
         #expect(onlyFour.unusable == nil && onlyFour.addresses == [four])
@@ -143,8 +143,8 @@ import Testing
         let settings = try [false, true].map { isPrivate in
             try Settings(overrides: ["private": "\(isPrivate)"], environment: [:], data: "/data")
         }
-        func own(_ isPrivate: Bool) -> AdvertisedAddressCheck {
-            AdvertisedAddressCheck(
+        func own(_ isPrivate: Bool) -> AdvertisedAddressSnapshot {
+            AdvertisedAddressSnapshot(
                 url: "http://192.168.1.5:80", endpoints: [inside], settings: settings[isPrivate ? 1 : 0], interfaces: []
             )
         }

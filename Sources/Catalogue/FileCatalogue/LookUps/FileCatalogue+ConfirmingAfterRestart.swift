@@ -39,7 +39,7 @@ extension FileCatalogue {
             files[file]?.revalidation?.waiting.removeLast()
             files[file]?.revalidation?.underWay += 1
             files[file]?.revalidation?.asked[tracker, default: 0] += 1
-            inquiries[tracker, default: Inquiry()].files.append(file)
+            inquiries[tracker, default: ConfirmationQueue()].files.append(file)
             turn.inquired.append(tracker)
         } else if revalidation.underWay > 0 {
             return

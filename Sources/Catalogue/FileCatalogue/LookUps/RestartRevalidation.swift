@@ -34,7 +34,7 @@ struct RestartRevalidation: Sendable {
 }
 
 /// The files that one tracker has yet to be asked about. Only one call is under way at a time.
-struct Inquiry: Sendable {
+struct ConfirmationQueue: Sendable {
     var files: OrderedSet<FileID> = []
     var isUnderWay = false
 }

@@ -9,7 +9,7 @@ extension FileCatalogue {
         capacity.serving = remaining
         var files: [FileID] = []
         for part in traffic where self.files[part.file]?.holding != nil {
-            var readership = self.files[part.file]?.readership ?? Readership(at: now)
+            var readership = self.files[part.file]?.readership ?? ServedBytes(at: now)
             let isTurnedAway = part.size == .zero
             if isTurnedAway { readership.turnAway(at: now) } else { readership.add(part, at: now) }
             let isNewsDue = isTurnedAway && !lookUps.isFull && readership.shouldAskForHolders(at: now)
@@ -58,7 +58,7 @@ extension FileCatalogue {
 
     /// The part of this node's remaining allowance that is available for a file, in proportion to the file's part of
     /// all bytes that readers took.
-    private func remaining(for readership: Readership, length: ByteCount) -> ByteCount {
+    private func remaining(for readership: ServedBytes, length: ByteCount) -> ByteCount {
         let all = max(capacity.taken.amount(at: now), 1)
         let length = Double(length.bytes)
         let part = min(1, (readership.taken.amount(at: now) + length) / (all + length))

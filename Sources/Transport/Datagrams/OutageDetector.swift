@@ -11,7 +11,7 @@ public enum DatagramOutage: Sendable {
 
 /// Distinguishes an outage of this machine from single members that cannot be reached. This machine has an outage only
 /// if no datagram at all could be sent for a while.
-struct SendingOutage {
+struct OutageDetector {
     /// An outage begins when all sends have failed for this long, and their number has reached `least`. The time is a
     /// guess. An operator wants to know soon, but a cable that is unplugged for a moment is not an outage.
     static let patience = Duration.seconds(5)
@@ -32,7 +32,7 @@ struct SendingOutage {
     /// - Parameter error: the system's error number; nil if the datagram was sent.
     mutating func note(_ error: Int32?, isIPv6: Bool, at now: Instant) -> Verdict {
         guard let error else {
-            defer { self = SendingOutage(wasIPv6: isIPv6) }
+            defer { self = OutageDetector(wasIPv6: isIPv6) }
             return isOutage ? .over : .unchanged
         }
         // Ignores errors that pass quickly or affect one datagram or receiver only. Also ignores errors of the other

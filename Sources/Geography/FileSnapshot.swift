@@ -3,7 +3,7 @@ import Foundation
 
 /// A private copy of a file, for mapping into memory. If the original were mapped and another program truncated it,
 /// reading the missing pages would crash this process.
-final class PrivateFileCopy {
+final class FileSnapshot {
     private let descriptor: Int32
     /// The path of a copy on disk, which is deleted with this object; nil for a copy in memory.
     private let name: String?

@@ -6,7 +6,7 @@ internal import Primitives
 ///
 /// Prefixes share counters. So while a thousand prefixes are over the limit, about 0.2 % of all other prefixes are
 /// refused too, although they did nothing wrong.
-struct FailedChecks {
+struct InvalidSignatureLimiter {
     /// The most invalid signatures of a prefix in a minute: on average one a second. Honest nodes send none. A check
     /// takes some 0.1 ms, so this is 0.01 % of a core.
     static let limit: UInt8 = 60
@@ -28,7 +28,7 @@ struct FailedChecks {
 
     private mutating func begin(_ now: WallTime) {
         guard minute != now.minute else { return }
-        self = FailedChecks()
+        self = InvalidSignatureLimiter()
         minute = now.minute
     }
 }

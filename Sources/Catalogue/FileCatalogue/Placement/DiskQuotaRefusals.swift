@@ -2,7 +2,7 @@ internal import OrderedCollections
 internal import Primitives
 
 /// The publishers that have used up their share of a disk, here or at other members.
-struct DiskShareRefusals: Sendable {
+struct DiskQuotaRefusals: Sendable {
     private struct Pair: Hashable {
         let member: NodeID
         let publisher: NodeID

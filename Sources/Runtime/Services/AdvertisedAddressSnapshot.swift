@@ -3,7 +3,7 @@ import Primitives
 
 /// The addresses that this node tells others to use. They are compared with the addresses at which others see this
 /// node.
-struct AdvertisedAddressCheck: Sendable {
+struct AdvertisedAddressSnapshot: Sendable {
     let url: String
     let endpoints: [Endpoint]
     let settings: Settings

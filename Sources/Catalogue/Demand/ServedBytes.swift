@@ -2,7 +2,7 @@ internal import Primitives
 
 /// Counts the bytes of one file that this node sent to readers, and remembers what it last reported about them to the
 /// file's tracker.
-struct Readership: Sendable {
+struct ServedBytes: Sendable {
     private(set) var taken: RecentBytes
     /// The regions whose readers took the most bytes, sorted by region. The byte counts decay like `taken`.
     private var regions: [(region: ReaderRegion, bytes: Double)] = []

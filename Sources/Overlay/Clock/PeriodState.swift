@@ -3,7 +3,7 @@ public import Primitives
 
 /// Whether the current period of the allowance is over, according to a reading of the clock. If each day has a limit
 /// too, the end of a day counts like the end of a period.
-public enum PeriodExpiry: Equatable, Sendable {
+public enum PeriodState: Equatable, Sendable {
     /// The period ends after this duration; bytes sent later belong to the next period. Nil if the start of the next
     /// period is not known yet. This happens if the operator has changed the periods, and the calendar's current period
     /// ends before the period in the allowance record.

@@ -6,7 +6,7 @@ internal import Primitives
 ///
 /// The cache consists of two sets (generations). When the young set is full, it replaces the old one, whose statements
 /// are forgotten. A look-up copies a statement from the old set to the young one, so statements in use stay.
-struct VerifiedStatements {
+struct SignatureCache {
     /// The most statements in a generation. This is enough for the statuses and cards of 4,000 members. Each statement
     /// takes 32 bytes and the set's overhead.
     static let generationLimit = 8_192
