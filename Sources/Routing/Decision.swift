@@ -88,6 +88,8 @@ public enum Unavailability: Comparable, Sendable {
     /// All permitted holders of the file have spent their allowance. The client should retry when a new period begins,
     /// or earlier if `Router.untilServed` gives a time.
     case exhausted
+    /// Another holder could serve the client, but the client was redirected too often. A new request can reach it.
+    case redirectedEnough
     /// The client uses HTTPS, and the holders that could serve it have no valid certificate.
     case withoutHTTPS
     /// No holder can serve the client, and none of the reasons above applies. For example, all holders are dead, or the
@@ -100,6 +102,7 @@ extension Unavailability: CustomStringConvertible {
     public var description: String {
         switch self {
         case .exhausted: "Every holder of this file has spent its allowance for this period."
+        case .redirectedEnough: "The nodes that this client was sent to could not send the file; others may."
         case .filling: "The nodes that hold this file are still receiving it."
         case .unproven: "No holder of this file has proven its address yet."
         case .passedOver: "The holders of this file do not answer just now, and are asked again until they do."
@@ -170,8 +173,9 @@ public struct Exclusion: Equatable, Sendable {
             case .passedOver, .silent: .passedOver
             case .incomplete: .filling
             case .cannotAfford: .exhausted
+            case .redirectedEnough: .redirectedEnough
             case .withoutHTTPS: .withoutHTTPS
-            case .notMember, .dead, .notPermitted, .unreached, .alreadyTried, .wrongFamily, .redirectedEnough: nil
+            case .notMember, .dead, .notPermitted, .unreached, .alreadyTried, .wrongFamily: nil
             }
         }
     }

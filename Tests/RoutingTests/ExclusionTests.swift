@@ -48,7 +48,7 @@ struct ExclusionTests {
                 == nobody(.exhausted, .cannotAfford(remaining: .megabytes(9))))
         #expect(decision(Table.node(2, nil), tried: [2]) == nobody(.unreachable, .alreadyTried))
         #expect(decision(Table.node(2, nil, families: .v6)) == nobody(.unreachable, .wrongFamily))
-        #expect(decision(Table.node(2, nil), tried: [5, 0]) == nobody(.unreachable, .redirectedEnough))
+        #expect(decision(Table.node(2, nil), tried: [5, 0]) == nobody(.redirectedEnough, .redirectedEnough))
     }
 
     @Test func `a client that uses HTTPS is only sent to holders with HTTPS`() {
@@ -116,8 +116,14 @@ struct ExclusionTests {
         let spent = Table.node(2, nil, remaining: .zero, isPassedOver: true, isProven: false)
         #expect(decision(spent) == nobody(.exhausted, .cannotAfford(remaining: .zero)))
         for node in [Table.node(2, nil, isPassedOver: true), Table.node(2, nil, isProven: false)] {
-            #expect(decision(node, tried: [5, 0]) == nobody(.unreachable, .redirectedEnough))
+            #expect(decision(node, tried: [5, 0]) == nobody(.redirectedEnough, .redirectedEnough))
         }
+    }
+
+    @Test func `a client whose second redirect led to a former holder is told to retry in a moment`() {
+        let query = Table.query(from: Table.berlin, tried: [1, 0])
+        let decision = Table.router([Table.node(1, nil), Table.node(2, nil)]).explain(query, at: Table.now)
+        #expect(decision.response(to: query, at: Table.now) == .retry(after: .busyPause, .redirectedEnough))
     }
 
     @Test func `only the bytes asked for must be affordable`() {

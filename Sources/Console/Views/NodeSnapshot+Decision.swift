@@ -107,6 +107,7 @@ extension Unavailability {
     var sentence: String {
         switch self {
         case .exhausted: "the nodes that have it have used up their allowance for now"
+        case .redirectedEnough: "the nodes that can send it would need a third redirect"
         case .filling: "the nodes that have it are still receiving it themselves"
         case .unproven: "the nodes that have it have not proved yet that they can be reached at their URLs"
         case .passedOver: "the nodes that have it do not answer now, and are asked again until they do"

@@ -114,6 +114,7 @@ extension Choice {
         case .nobody(.filling): "nobody: holders are still filling"
         case .nobody(.unproven): "nobody: no holder has proven its address yet"
         case .nobody(.passedOver): "nobody: holders do not answer just now, and are asked again until they do"
+        case .nobody(.redirectedEnough): "nobody: the other holders would need a third redirect"
         case .nobody(.withoutHTTPS): "nobody: no holder can be reached over HTTPS"
         case .nobody(.unreachable): "nobody: no holder can be reached"
         }

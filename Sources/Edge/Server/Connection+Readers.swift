@@ -199,6 +199,7 @@ extension Unavailability {
     fileprivate var sentence: String {
         switch self {
         case .exhausted: "Every node that has this file has used up its allowance"
+        case .redirectedEnough: "The nodes that you were sent to cannot send this file; open the original link again"
         case .filling: "The nodes are still copying this file"
         case .unproven: "The nodes that have this file have not proven their addresses yet"
         case .passedOver: "The nodes that have this file do not answer now"

@@ -51,6 +51,15 @@ extension VirtualNetwork {
         return isServed ? .served : .anything
     }
 
+    /// The running holders of a file that have enough allowance to send it.
+    func ableHolders(of file: FileID) -> Set<Int> {
+        let able = holders(of: file).filter { index in
+            let left = nodes[index].process?.publicServer.meter.usage.promise ?? .zero
+            return manifest(of: file, at: index).map { left >= $0.posting.length + .megabytes(1) } ?? false
+        }
+        return Set(able)
+    }
+
     /// The postings of a file that still count. They were not replaced or lost in a crash, no running node knows of a
     /// withdrawal, and they have not expired.
     func validPostings(of file: FileID, core: [Int]) -> [Posting] {

@@ -138,7 +138,8 @@ struct RequestResults: Sendable {
             case .unavailable(.unproven): self = .unproven
             case .unavailable(.passedOver): self = .passedOver
             // Simulated clients do not use HTTPS, so `withoutHTTPS` never occurs.
-            case .unavailable(.unreachable), .unavailable(.withoutHTTPS): self = .unreachable
+            case .unavailable(.unreachable), .unavailable(.withoutHTTPS), .unavailable(.redirectedEnough):
+                self = .unreachable
             case .cutOff, .spoilt: self = .cutOff
             }
         }

@@ -2,6 +2,7 @@ internal import Allowance
 internal import Catalogue
 internal import Overlay
 internal import Primitives
+internal import Routing
 
 /// Runs one random scenario. First, its faults happen, and no promise may be broken. Then the faults end, and only a
 /// random majority of the nodes runs. These nodes must reach a correct state in limited time.
@@ -225,6 +226,7 @@ struct RandomScenarioRun {
         while isNearPeriodEnd { network.run(for: .seconds(60)) }
         let end = network.now + Self.clientPatience
         var asking = network.entryNodes(to: file, core: core)
+        let able = network.ableHolders(of: file)
         while !asking.isEmpty {
             let asked = asking.map { network.ask(file, at: $0, near: network.nodes[$0].place) }
             network.run(for: Self.clientPatience) { network in
@@ -233,7 +235,8 @@ struct RandomScenarioRun {
             var (postponed, pause) = ([Int](), Duration.zero)
             for (index, client) in zip(asking, asked) {
                 let outcome = network.clients[client]?.outcome
-                if case .postponed(let wait) = outcome, network.now + wait < end {
+                let hasRunOut = !able.isSubset(of: network.ableHolders(of: file))
+                if let wait = outcome?.rightfulPause(hasHolderRunOut: hasRunOut), network.now + wait < end {
                     postponed.append(index)
                     pause = max(pause, wait)
                 } else if let sentence = expectation.complaint(about: outcome) {
@@ -243,6 +246,20 @@ struct RandomScenarioRun {
             }
             network.run(for: pause)
             asking = postponed
+        }
+    }
+}
+
+extension VirtualClient.Outcome {
+    /// The pause after which the client has to ask again, if a network without faults may answer in this way.
+    /// - Parameter hasHolderRunOut: whether the clients have used up the allowance of a holder. Only then may they have
+    ///   to wait for a new copy.
+    fileprivate func rightfulPause(hasHolderRunOut: Bool) -> Duration? {
+        switch self {
+        case .postponed(let pause): pause
+        case .unavailable(.redirectedEnough): .busyPause
+        case .unavailable(.filling) where hasHolderRunOut: .busyPause
+        case .served, .notFound, .gone, .unavailable, .spoilt, .cutOff: nil
         }
     }
 }
