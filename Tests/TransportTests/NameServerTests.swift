@@ -1,3 +1,4 @@
+import Allowance
 import Glibc
 import Primitives
 import Testing
@@ -98,6 +99,21 @@ struct NameServerTests {
         let further = connection(to: earlier.port)
         defer { close(further) }
         #expect(answerLength(on: further) == 0)
+        await server.close()
+    }
+
+    @Test func `pays for the packets of an answer, not only for its content`() async throws {
+        let earlier = TinyServer { _ in .stall("") }
+        earlier.close()
+        let allowance = account()
+        let server = try #require(
+            await NameServer.open(
+                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
+                current: { Self.addresses }))
+        let connection = connection(to: earlier.port)
+        defer { close(connection) }
+        let length = try #require(answerLength(on: connection))
+        #expect(allowance.usage.spent.sum == ByteCount(length + 5 * 66))
         await server.close()
     }
 }

@@ -1,3 +1,4 @@
+internal import Allowance
 internal import NIOCore
 internal import NIOPosix
 public import Primitives
@@ -78,12 +79,13 @@ private final class NameServerZone: Sendable {
     func endConnection() { connectionCount.wrappingSubtract(1, ordering: .relaxed) }
 
     /// Nil if the question cannot be answered, or if the rate limit or the allowance permits no answer now.
-    func response(to query: ByteBuffer) -> ByteBuffer? {
+    /// - Parameter headers: the bytes that the answer costs in addition to its content.
+    func response(to query: ByteBuffer, headers: Int64) -> ByteBuffer? {
         let now = Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds))
         guard bucket.withLock({ $0.spend(Self.rate, at: now) }),
             let response = DNSReply(
                 to: Array(query.readableBytesView), name: name, addresses: current().shuffled()),
-            account.spendOnDatagram(ByteCount(response.bytes.count))
+            account.spendOnDatagram(ByteCount(Int64(response.bytes.count) + headers))
         else { return nil }
         return ByteBuffer(bytes: response.bytes)
     }
@@ -101,7 +103,8 @@ private final class NameServerDatagramHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let query = unwrapInboundIn(data)
-        guard let response = zone.response(to: query.data) else { return }
+        let headers = PacketHeaders.udp(isIPv6: query.remoteAddress.protocol == .inet6)
+        guard let response = zone.response(to: query.data, headers: headers) else { return }
         context.writeAndFlush(
             wrapOutboundOut(AddressedEnvelope(remoteAddress: query.remoteAddress, data: response)), promise: nil)
     }
@@ -118,6 +121,9 @@ private final class NameServerConnectionHandler: ChannelInboundHandler {
 
     private static let lifetime = TimeAmount.seconds(5)
     private static let queryLimit = 512
+    /// The packets that are paid for with each answer: the handshake, an acknowledgement of the question, the answer,
+    /// and two packets to close the connection.
+    private static let packets: Int64 = 5
 
     private let zone: NameServerZone
     private var received = ByteBuffer()
@@ -140,7 +146,10 @@ private final class NameServerConnectionHandler: ChannelInboundHandler {
             guard Int(length) <= Self.queryLimit else { return context.close(promise: nil) }
             guard received.readableBytes >= 2 + Int(length) else { return }
             received.moveReaderIndex(forwardBy: 2)
-            guard let query = received.readSlice(length: Int(length)), let response = zone.response(to: query) else {
+            let headers = 2 + Self.packets * PacketHeaders.tcp(isIPv6: context.remoteAddress?.protocol == .inet6)
+            guard let query = received.readSlice(length: Int(length)),
+                let response = zone.response(to: query, headers: headers)
+            else {
                 return context.close(promise: nil)
             }
             var answer = ByteBuffer(integer: UInt16(response.readableBytes))
