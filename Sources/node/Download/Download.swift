@@ -16,6 +16,8 @@ final class Download: Sendable {
         /// The query of the last redirect that failed, by the URL of the holder that sent the redirect. It is added to
         /// the next request, so that the holder redirects to another node.
         var detours: [String: String] = [:]
+        /// How often each holder's redirects have led to wrong data.
+        var wrongDetours: [String: Int] = [:]
         var lastProblem: String?
     }
 
@@ -44,6 +46,8 @@ final class Download: Sendable {
     /// The most redirects that are followed for one request. Nodes redirect a client no more often than this. A holder
     /// redirects to another one when it has spent its allowance.
     static let redirects = 2
+    /// How often a holder's redirects may lead to wrong data. All runs that are fetched in parallel may fail at once.
+    static let wrongDetourLimit = 3 * parallelism
     static let refreshInterval = Duration.seconds(10)
     static let idleInterval = Duration.milliseconds(200)
 
@@ -180,9 +184,13 @@ final class Download: Sendable {
         }
         if let wrong = try store(buffer.take(), pieces) {
             forget(ByteCount(range.upperBound - range.lowerBound))
-            // After a redirect, another node sent the wrong data. So the holder that redirected is not excluded: it
-            // might redirect to a different node next time.
-            guard hops == 0 else {
+            // After a redirect, another node sent the wrong data. The holder might redirect to a different node next
+            // time, so it is excluded only if this happens again and again.
+            let times = state.withLock { state in
+                state.wrongDetours[url, default: 0] += 1
+                return state.wrongDetours[url, default: 0]
+            }
+            guard hops == 0 || times > Self.wrongDetourLimit else {
                 remember(asked, asDetourOf: url)
                 return .unavailable("\(asked) sent wrong data", rest: nil)
             }

@@ -40,8 +40,8 @@ final class PartFile: Sendable {
                 throw Self.complaint(errno, "“\(shown)” cannot be extended to \(length)")
             }
         } catch {
+            // All properties are set, so `deinit` closes the descriptor.
             if isNew { unlink(path) }
-            close(descriptor)
             throw error
         }
     }
