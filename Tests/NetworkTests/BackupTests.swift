@@ -22,7 +22,12 @@ extension NetworkTests {
                     return try await readers.ask([.init(link: node.url + path, address: client)])[0].isRight(file)
                 }
                 let backup = network.directory.url.appending(path: "boston.tar").path(percentEncoded: false)
+                let bait = network.directory.url.appending(path: "bait")
+                try Data().write(to: bait)
+                try FileManager.default.createSymbolicLink(
+                    at: URL(filePath: backup + ".part"), withDestinationURL: bait)
                 _ = try await old.succeed(["backup", backup])
+                #expect(try Data(contentsOf: bait).isEmpty, "the secret keys do not follow a link")
                 #expect(try await isServed(by: old))
                 let (identity, account) = (try await old.status().id, try await old.account())
 

@@ -28,19 +28,25 @@ struct Archive {
 
     /// Extracts everything into an empty directory. Throws if the file is not a backup of a node.
     func extract(into directory: String) throws {
+        let notABackup = AdminError(
+            .unusable, "This file is not a backup of a node; give one that `node backup` has written.")
         let list = Pipe()
         let names = try run(["--list", "--file=-"], input: file, output: list.fileHandleForWriting, reading: list)
         let entries = String(decoding: names, as: UTF8.self).split(separator: "\n")
         guard entries.contains("identity.key"), entries.contains("potluck.sqlite"),
             entries.allSatisfy({ $0.wholeMatch(of: Self.allowed) != nil })
-        else {
-            throw AdminError(.unusable, "This file is not a backup of a node; give one that `node backup` has written.")
-        }
+        else { throw notABackup }
         try file.seek(toOffset: 0)
         // Only the owner may enter the folders, as in the data directory of the backup.
         let mask = umask(0o077)
         defer { umask(mask) }
         try run(["--extract", "--file=-", "--directory=\(directory)", "--no-same-owner"], input: file)
+        // Restoring writes to these files, so a link would let a forged backup change any file of the machine.
+        for entry in try FileManager.default.subpathsOfDirectory(atPath: directory) {
+            var status = stat()
+            guard lstat("\(directory)/\(entry)", &status) == 0, [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
+            else { throw notABackup }
+        }
     }
 
     /// Returns what the program writes into the pipe, if there is one.

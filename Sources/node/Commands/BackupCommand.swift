@@ -40,7 +40,9 @@ struct BackupCommand: AsyncParsableCommand {
         // The file appears only when it is complete. It is opened before this process switches to the service's user,
         // because that user may lack permission to write there.
         let draft = file + ".part"
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        // An existing file might be readable by others, or be a link to another file.
+        unlink(draft)
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             throw CommandError("\(draft) cannot be written: \(String(cString: strerror(errno))).")
         }
