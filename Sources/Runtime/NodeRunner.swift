@@ -411,9 +411,12 @@ struct NodeRunner {
             let charter = rules.draftCharter(
                 isOpen: settings.isOpen, deputies: rules.foundersCharter?.deputies ?? [], at: SystemClock.wallTime)
         else { return }
-        // If this fails, the next start signs another charter.
-        try? database.set(setting, for: Self.signedSetting)
-        inbox.post(.rules([identity.sign(charter).part(NetworkStatement.charter)]))
+        let signed = identity.sign(charter).part(NetworkStatement.charter)
+        // The charter is stored first. If a write fails or the node crashes, the next start signs another charter.
+        if (try? database.write([.member(.statement(signed))])) != nil {
+            try? database.set(setting, for: Self.signedSetting)
+        }
+        inbox.post(.rules([signed]))
     }
 
     /// The database key for the value of `open` in the last signed charter.

@@ -160,7 +160,9 @@ public struct NetworkRules: Equatable, Sendable {
         var removed: [NetworkStatement.Key] = []
         switch new {
         case .charter:
-            removed = statements(about: founder).map(\.value.key).filter { !influential.contains($0.issuer) }
+            removed = statements(about: founder).map(\.value.key).filter { key in
+                key.issuer != founder && !appointed.contains(key.issuer)
+            }
             statements.removeAll { removed.contains($0.value.key) }
         case .ban(let ban):
             let hasEffect = influential.contains(ban.issuer)
