@@ -5,8 +5,8 @@ import Primitives
 ///
 /// A member is asked for a proof when its URL first matters here: when this node wants to call the member or fetch from
 /// it, or when the member holds a file that is offered here. Its card could name the URL of a third party that has
-/// nothing to do with Potluck. Until the member has proven the URL, this node therefore sends no clients there, only
-/// requests for a proof, with growing pauses. A card with another URL needs a new proof.
+/// nothing to do with Potluck. So this node sends no clients to the URL until the member has proven it. Meanwhile it
+/// only asks for a proof, and waits longer after each failure. A card with another URL needs a new proof.
 ///
 /// A proven URL may stop answering later, while the member's datagrams still arrive: see `check`.
 struct URLProofs: Sendable {
@@ -26,7 +26,7 @@ struct URLProofs: Sendable {
     /// How long a proof is valid while the server at the URL is too busy to give a new one.
     static let longestLifetime = lifetime * 2
     /// The pause after a question that was not sent, or that a busy server declined. It doubles each time, up to
-    /// `longestPause`: if the node has spent its allowance, it gets no more before its period ends.
+    /// `longestPause`. The cause can last long: a node that has spent its allowance must wait for its next period.
     static let patientPause = Duration.seconds(60)
     /// After this many failures, no client, call or fetch waits any longer for a member with an unproven URL.
     static let patience = 3
@@ -146,8 +146,7 @@ struct URLProofs: Sendable {
     private var underWay = 0
     /// The members to ask now.
     private var asked: [NodeID] = []
-    /// The questions whose answers are not late yet, in the order in which they were asked, and when the answers will
-    /// be late.
+    /// The unanswered questions that are not overdue yet, oldest first. A question becomes overdue at `lateAt`.
     var pending: [(id: NodeID, lateAt: Instant)] = []
     /// The budget for checks.
     var checks = TokenBucket()

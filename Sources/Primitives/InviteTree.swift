@@ -7,8 +7,8 @@ public struct InviteTree: Equatable, Sendable {
     public static let depthLimit = 256
 
     public let founder: NodeID
-    /// Omits the nodes that the founder invited, which are all nodes in most networks. A node whose inviter is unknown
-    /// is listed as its own inviter.
+    /// Maps each node to its inviter, unless the inviter is the founder. In most networks the founder invites all
+    /// nodes, so the map is empty. A node whose inviter is unknown is listed as its own inviter.
     private var inviters: [NodeID: NodeID] = [:]
 
     public init(founder: NodeID) { self.founder = founder }
@@ -45,8 +45,9 @@ public struct InviteTree: Equatable, Sendable {
 
     /// The root of the branch that `node` belongs to; nil if it belongs to none.
     ///
-    /// The observer and each of its inviters are branches of one node. Any other node that they invited is the root of
-    /// a branch. So nodes with the same inviter see each other as separate branches, while outsiders see them as one.
+    /// The observer forms a branch by itself, and so does each node in its chain of inviters. Any other node that they
+    /// invited is the root of a branch. So nodes with the same inviter see each other as separate branches, while
+    /// outsiders see them as one.
     public func branch(of node: NodeID, seenFrom observer: NodeID) -> NodeID? {
         guard inviters[node] != nil else { return node }
         let trusted = lineage(of: observer) ?? [observer]

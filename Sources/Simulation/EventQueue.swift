@@ -63,7 +63,7 @@ struct EventQueue {
         return event
     }
 
-    /// Inserts an entry from the top of the heap, whose root has just been removed.
+    /// Puts the entry in place of the removed root, and moves it down until the heap is in order.
     private mutating func sink(_ entry: Entry) {
         var hole = 0
         while true {
