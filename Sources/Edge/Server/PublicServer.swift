@@ -31,8 +31,8 @@ public final class PublicServer: Sendable {
     public var counts: EdgeCounts { shared.counts }
 
     /// How long the client has to wait for the whole file because it has reached the limit for one reader; nil if it
-    /// need not wait. The answer does not apply to clients behind a proxy that `trustedProxies` does not list: their
-    /// downloads are not counted under the client's address.
+    /// need not wait. If a client uses a proxy that is missing from `trustedProxies`, the server counts its downloads
+    /// under the proxy's address, so the result may be wrong for that client.
     public func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
         shared.refusal(of: file, length, to: client)
     }
@@ -140,8 +140,8 @@ public final class PublicServer: Sendable {
         }
     }
 
-    /// Stops accepting connections, but lets the responses in progress continue. Does not wait for them to end, only
-    /// until they have reserved all bytes that they will still send.
+    /// Stops accepting connections, but lets the responses in progress continue. Returns as soon as each response has
+    /// reserved allowance for all its remaining bytes. The responses may still be sending then.
     public func letResponsesEnd() async -> RemainingResponses {
         let channel = channel.withLock { $0 }
         let ended = shared.stop(on: channel.eventLoop)

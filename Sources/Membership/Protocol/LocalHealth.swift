@@ -13,7 +13,8 @@ struct LocalHealth: Equatable, Sendable {
 
     private(set) var score = 0
 
-    /// The highest score that silent helpers can cause. It is low because most of the network might have died at once.
+    /// The highest score that silent helpers can cause. The limit is low because this node may be healthy: helpers are
+    /// also silent when most of the network has died at once.
     static let worstByHelpers = 4
 
     mutating func worsen() { score = min(score + 1, Self.worst) }
@@ -30,8 +31,8 @@ struct LocalHealth: Equatable, Sendable {
     }
 
     /// How long a member must be silent before this node votes against it: the given time if this node is healthy, and
-    /// up to twice as long if not. Three votes make a member dead. Because of the upper limit, these votes are not
-    /// delayed much, even if all nodes have the worst score.
+    /// up to twice as long if not. Three votes make a member dead. The wait at most doubles, so the network still
+    /// detects a failure soon, even if all nodes have the worst score.
     func patience(_ time: Duration) -> Duration { time * (score + Self.worst) / Self.worst }
 }
 

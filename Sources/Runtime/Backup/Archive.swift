@@ -37,7 +37,7 @@ struct Archive {
             entries.allSatisfy({ $0.wholeMatch(of: Self.allowed) != nil })
         else { throw notABackup }
         try file.seek(toOffset: 0)
-        // Only the owner may enter the folders, as in the data directory of the backup.
+        // Makes the extracted folders private to their owner, like those in the original data directory.
         let mask = umask(0o077)
         defer { umask(mask) }
         try run(["--extract", "--file=-", "--directory=\(directory)", "--no-same-owner"], input: file)

@@ -69,8 +69,8 @@ extension Settings.LaunchOptions {
             + "command or service that starts the node."
     }
 
-    /// Leaves out flags whose values the file contains too. Joining a network saves its flags in the file, and from
-    /// then on, changes of the file have to take effect.
+    /// Leaves out flags whose values the file contains too. When a node joins a network, it saves its flags in the
+    /// file. These flags must not override later changes to the file.
     func without(_ file: SettingsFile?) -> Self {
         var rest = self
         for key in SettingsEdit.keys where file?.text(of: key) == overrides[key.rawValue] {

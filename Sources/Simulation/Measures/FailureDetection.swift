@@ -46,8 +46,8 @@ struct FailureDetection: Sendable {
     private var passedPairs: Set<Pair> = []
     /// For each pair in which a node wrongly suspects a running member: the time when this began.
     private var suspicionStarts: [Pair: Instant] = [:]
-    /// The most wrong suspicions whose duration is measured at a time; further ones are only counted. Also the most
-    /// pairs in which a node skips a holder; further ones are ignored.
+    /// Limits the size of `suspicionStarts` and of `passedPairs`. If `suspicionStarts` is full, a new wrong suspicion
+    /// is counted but not timed. If `passedPairs` is full, a newly skipped holder is ignored.
     private static let spellLimit = 100_000
 
     struct Pair: Hashable, Sendable {
