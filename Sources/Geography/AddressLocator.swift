@@ -30,7 +30,7 @@ public final class AddressLocator: Sendable {
         var loaded: Loaded
         /// The files as they were just before the last read.
         var files: [FileStamp]
-        /// The files as the last refresh saw them; nil if they had not changed since the last read.
+        /// The changed files that the last refresh saw but did not read yet; nil if no change is pending.
         var changed: [FileStamp]?
         /// Why new files were rejected.
         var refusal: String?
@@ -124,8 +124,8 @@ public final class AddressLocator: Sendable {
         }
     }
 
-    /// Reads the files again. Throws if the earlier data should stay in use, because its file is now damaged or
-    /// missing.
+    /// Reads the files again. Throws if the file in use is now damaged, or if no usable data is left. The caller then
+    /// keeps the earlier data.
     private func read() throws(GeographyError) -> LocationData {
         let source =
             switch origin {

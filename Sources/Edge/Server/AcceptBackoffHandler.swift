@@ -33,8 +33,8 @@ final class AcceptBackoffHandler: ChannelDuplexHandler {
         guard let error = error as? IOError, Self.isShortage(error.errnoCode) else {
             return context.fireErrorCaught(error)
         }
-        // Report every failure, not only the first: the operator's alert is cleared only if the last report is old
-        // enough.
+        // Report every failure, not only the first. Each report renews the operator's alert, so the alert stays while
+        // the failures continue.
         shared.services.shortage(error.errnoCode)
         let isFirst = lastShortage == nil
         lastShortage = .now()

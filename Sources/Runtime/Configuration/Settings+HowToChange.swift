@@ -27,9 +27,10 @@ extension Settings {
         case flag, environment, file
     }
 
-    /// A node that is started to join a network saves its flags in `node.yaml`, so any setting can be changed with a
-    /// flag. For any other node, a flag or variable that the node was started with takes precedence over the file. A
-    /// flag with the same value as the file is ignored, because the next start does not need it.
+    /// Chooses where the operator should change a setting. If the node is joining a network, the answer is always a
+    /// flag, because joining saves the flags in `node.yaml`. For any other node, a flag or variable that the node was
+    /// started with takes precedence over the file. A flag that only repeats the file's value does not count, because
+    /// the operator can omit it at the next start.
     private func source(of key: Key, joinsAtStart: Bool) -> Source {
         if joinsAtStart || Self.unsaved(launchOptions.overrides, in: data)[key.rawValue] != nil { return .flag }
         return launchOptions.environment[key.environmentVariable, default: ""].isEmpty ? .file : .environment

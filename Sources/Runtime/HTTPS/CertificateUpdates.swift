@@ -124,8 +124,9 @@ struct CertificateUpdates: Service {
             guard let host = networkName?.host else { return nil }
             let operators = settings.tls == nil ? nil : certificates[.ownHost]
             guard operators?.subjects.contains(where: { $0.covers(host) }) != true else { return nil }
-            // Each node at the network's name requests a certificate for it, but authorities issue few certificates a
-            // week for the same set of hosts. This node's own host makes the set unique.
+            // Several nodes share the network's name, and each requests its own certificate. Authorities limit how many
+            // certificates they issue per week for the same set of hosts. Adding this node's own host makes the set
+            // unique.
             return [.name(host)] + (ownHost.map { [$0] } ?? [])
         }
     }

@@ -32,8 +32,8 @@ struct Distribution: Equatable, Sendable {
 
     var mean: Double { count == 0 ? 0 : sum / Double(count) }
 
-    /// The smallest value that this fraction of the observations does not exceed, rounded up to the end of its bin.
-    /// Returns 0 if there are no observations.
+    /// The value at a quantile: a `part` of 0.99 gives the 99th percentile. The result is rounded up to the end of its
+    /// bin, but is at most `largest`. Returns 0 if there are no observations.
     func quantile(_ part: Double) -> Int64 {
         let rank = max(1, Int((part * Double(count)).rounded(.up)))
         var passed = 0

@@ -60,8 +60,9 @@ struct PieceChecker: ~Copyable {
         return try hash(part, also: &none)
     }
 
-    /// Hashes a part. The input is the hashes of its leaves, and any bytes that `SIMDLeafHasher` leaves over. Both also
-    /// go to `whole`, the hasher of the piece, so that each leaf is hashed only once.
+    /// Hashes a part in two steps. First, `SIMDLeafHasher` hashes as many leaves as it can. Then the remaining bytes
+    /// and the leaf hashes are hashed together. The piece's hasher, `whole`, also receives the leaf hashes and the
+    /// remaining bytes, so that each leaf is hashed only once.
     private func hash(_ part: Range<Int64>, also whole: inout PieceHasher?) throws(StorageError) -> Bytes32? {
         var (leaves, rest) = ([Bytes32](), FlatHasher())
         leaves.reserveCapacity(part.count / SIMDLeafHasher.leafByteCount + 1)
