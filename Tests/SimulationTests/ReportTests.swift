@@ -68,7 +68,7 @@ struct ReportTests {
         let rows = lines.map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
         for row in [
             "by the pool 402 GB 97.8 %", "by each publisher alone 120 GB 29.2 %",
-            "by the nearest holder that can pay 290 GB 70.6 %", "at most, with all requests known 411 GB 100 %",
+            "by the nearest holder with allowance 290 GB 70.6 %", "the optimum, with all requests known 411 GB 100 %",
             "mean round trip 42 ms nearest possible: 36 ms (ratio 1.17)", "copying, relative to bytes served 9.5 %",
             "refused for lack of copies 40 after a crowd’s first minute: 11",
         ] { #expect(rows.contains(row), "\(row)") }

@@ -30,8 +30,8 @@ extension WorldReport {
     var comparison: [(name: String, size: ByteCount, part: Double)] {
         [
             ("by the pool", service.sent), ("by each publisher alone", service.alone),
-            ("by the nearest holder that can pay", service.byNearestRule),
-            ("at most, with all requests known", service.optimum),
+            ("by the nearest holder with allowance", service.byNearestRule),
+            ("the optimum, with all requests known", service.optimum),
         ].compactMap { name, size in service.partOfOptimum(size).map { (name, size, $0) } }
     }
 }

@@ -28,7 +28,7 @@ struct RestartCommand: AsyncParsableCommand {
             let now: StatusView? = try? await daemon.ask(AdminAPI.Path.status)
             if let now, now.startedAt != before.startedAt { return Terminal.remark("The node has started again.") }
         }
-        throw CommandError("The node has stopped, but does not answer again; its log says why.")
+        throw CommandError("The restarted node does not answer; its log says why.")
     }
 
     private struct EmptyRequest: Encodable {}

@@ -151,7 +151,7 @@ extension WorldReport {
             ("node stopped, until 99 % of the nodes know", liveness.known),
             ("running node wrongly suspected, until it answers", liveness.wrongSpell),
             ("busy holder stopped, until no client is redirected there", liveness.passedOver),
-            ("busy running holder wrongly skipped, until it answers", liveness.wrongPassSpell),
+            ("a busy holder is skipped although it runs", liveness.wrongPassSpell),
             ("interval between pulses", pulses.interval),
         ]
         let table = MarkupTable(
