@@ -67,7 +67,11 @@ extension FileCatalogue {
         var isTaken = take(postings.filter { !isVoided($0) }, in: request)
         var isNews = false
         for withdrawal in withdrawals where isConcerned(with: withdrawal, from: asker) {
-            if keep(request.part { _ in withdrawal }) { isNews = true }
+            guard keep(request.part { _ in withdrawal }) else { continue }
+            isNews = true
+            // The holders need the successor's posting before the old key is revoked. Every tracker tells them, because
+            // the first one may be the old key.
+            if withdrawal.isForGood, files[withdrawal.file]?.placement != nil { relayPosting(of: withdrawal.file) }
         }
         if !take(postings.filter { isVoided($0) }, in: request) { isTaken = false }
         note(announcements, in: request, from: asker)

@@ -74,6 +74,8 @@ extension FileCatalogue {
     @discardableResult
     mutating func keep(_ withdrawal: Verified<Withdrawal>) -> Bool {
         let value = withdrawal.value
+        // A copy of this node has renewed the identity. That must not delete the files here.
+        if value.isForGood, value.publisher == own { return false }
         if let confirmedWall, let until = value.keptUntil, until <= confirmedWall { return false }
         let isEffective = files[value.file]?.isPublisher(value.publisher) ?? false
         let (kept, forgotten) = withdrawals.insert(

@@ -1,0 +1,36 @@
+public import Primitives
+
+// When a publisher renews its identity, its new key posts each file again, and its old key withdraws it for good.
+
+extension Posting {
+    /// An unsigned draft of the same posting by the publisher's new key.
+    public func draft(bySuccessor successor: NodeID) -> Posting {
+        let audience: PermittedHolders =
+            switch self.audience {
+            case .network: .network
+            case .named(let nodes): .named(nodes.map { $0 == publisher ? successor : $0 })
+            }
+        let draft = Posting(
+            file: file, publisher: successor, length: length, name: name, mediaType: mediaType, sha256: sha256,
+            audience: audience, keyHash: keyHash, replicas: replicas, postedAt: postedAt, expires: expires,
+            sequence: sequence)
+        guard let draft else { preconditionFailure("the limits of a posting do not depend on its publisher") }
+        return draft
+    }
+}
+
+extension Withdrawal {
+    /// Far above the sequences of postings, which follow the clock, and far from overflowing.
+    private static let finalSequence: UInt64 = 1 << 62
+
+    /// A draft that withdraws all postings of the file by this posting's publisher, even those that a copy of its node
+    /// has signed. Nodes of older versions ignore revoked keys, and would otherwise offer the file under these postings
+    /// after the successor has withdrawn it.
+    public init(forGood posting: Posting, at now: WallTime) {
+        self.init(
+            file: posting.file, publisher: posting.publisher, sequence: Self.finalSequence, at: now, keptUntil: nil)
+    }
+
+    /// Whether the publisher has probably handed the file over to its successor.
+    var isForGood: Bool { sequence == Self.finalSequence }
+}
