@@ -6,6 +6,7 @@ import Primitives
 extension OverlayNode {
     mutating func compareStatementsIfDue(at now: Instant, into actions: inout [Action]) {
         guard let due = exchange?.due, due <= now else { return }
+        if exchange?.attemptedAt == nil { spreadOwnRevocation(at: now, into: &actions) }
         exchange?.noteAttempt(at: now)
         let (members, proofs) = (membership.members, proofs)
         guard let member = exchange?.choose(from: members, isProven: { proofs.isProven($0) }) else { return }
@@ -17,7 +18,7 @@ extension OverlayNode {
         statements.reduce(0) { $0 ^ $1.digest }
     }
 
-    private mutating func request(
+    mutating func request(
         _ request: RulesRequest, from member: NodeID, at now: Instant, into actions: inout [Action]
     ) {
         guard let call = exchange?.call(member) else { return }
@@ -32,6 +33,7 @@ extension OverlayNode {
             guard let member = membership[neighbour], exchange.mayKnow(member) else { continue }
             request(.exchange(Array(binding)), from: neighbour, at: now, into: &actions)
         }
+        tellRevoked(statements, at: now, into: &actions)
         // A banned member has no neighbours that would tell it.
         for case .ban(let ban) in statements where ban.issuer == membership.own.id && membership[ban.subject] != nil {
             request(.exchange([.ban(ban)]), from: ban.subject, at: now, into: &actions)

@@ -32,7 +32,7 @@ struct StatementExchange: Sendable {
 
     private(set) var due: Instant?
     var origin = Origin.here
-    private var attemptedAt: Instant?
+    private(set) var attemptedAt: Instant?
     /// The comparisons since the last one that found no difference.
     private var attempts = 0
     /// The comparisons since the start that found no difference, up to `firstAgreements`.

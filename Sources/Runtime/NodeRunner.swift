@@ -38,6 +38,7 @@ struct NodeRunner {
     private let leaving = LeavingState()
     private let goal: JoinAtStart?
     private let replacement: ProcessReplacement
+    private let pendingRenewal = PendingIdentityRenewal()
     private let ownRequestToken = OwnRequestToken()
     private let serverCertificates = ServerCertificates()
     private let certificates: CertificatesInUse
@@ -129,7 +130,9 @@ struct NodeRunner {
         fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
     }
 
-    func run(_ signals: SignalHandler) async throws {
+    /// - Returns: the settings with which this process has to run the node again, because the operator has asked for a
+    ///   new identity; nil if the node has stopped for good.
+    func run(_ signals: SignalHandler) async throws -> Settings? {
         for sentence in locator.skipped { logger.warning("\(sentence)") }
         let routing = Edge.RoutingTable(
             Router(own: identity.nodeID, generator: SeededGenerator(seed: .random(in: 0 ... .max))))
@@ -188,7 +191,7 @@ struct NodeRunner {
             fileStore: fileStore, writeQueue: writeQueue, account: account, routing: routing, peers: peerRequests,
             client: client, joiner: joiner, leaver: leaver, locator: locator, settings: settings, card: card,
             limits: limits,
-            replacement: replacement,
+            replacement: replacement, pendingRenewal: pendingRenewal,
             limitChanges: LimitChanges(
                 settings, limits: limits, inbox: inbox, account: account, server: server, cardUpdater: cardUpdater,
                 alerts: alerts, logger: logger),
@@ -247,11 +250,17 @@ struct NodeRunner {
         httpClient.stop()
         let downloads = replacement.remaining.map(\.count) ?? 0
         if downloads > 0 { logger.notice("Starting again; \(downloads) downloads go on in process \(getpid()).") }
-        guard leaving.isOver else { return logger.info("Stopped.") }
+        guard leaving.isOver else {
+            let startsAgain = try await pendingRenewal.perform(in: data, writeQueue, logger: logger)
+            if startsAgain { return admin.limitChanges.current }
+            logger.info("Stopped.")
+            return nil
+        }
         // Nothing new is queued any more. This waits for the writes that are queued already.
         await writeQueue.flush()
         try currentNetwork.membership.leave(identity, data, database, folder)
         logger.notice("Left the network; this node is now alone in a network of its own.")
+        return nil
     }
 
     /// The endpoint at which this node receives datagrams. A node behind a web server on the same machine usually
@@ -396,6 +405,7 @@ struct NodeRunner {
         tasks.begin(overlay)
         signCharter()
         replacement.begin { Task { await group.triggerGracefulShutdown() } }
+        pendingRenewal.begin { Task { await group.triggerGracefulShutdown() } }
         signals.begin(
             stop: { Task { await group.triggerGracefulShutdown() } },
             reload: { Task { await admin.limitChanges.reload() } })

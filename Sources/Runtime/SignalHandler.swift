@@ -48,6 +48,15 @@ final class SignalHandler: @unchecked Sendable {
         phase.withLock { $0 = .running(stop: stop, reload: reload) }
     }
 
+    /// Call this before the process starts its node once more. Returns false if a signal has told it to stop.
+    func startAgain() -> Bool {
+        phase.withLock { phase in
+            if case .stopping = phase { return false }
+            phase = .starting
+            return true
+        }
+    }
+
     private func interrupt(_ number: Int32) {
         guard number != SIGHUP || hasTerminal else {
             // A node that is starting or stopping has no use for new settings.

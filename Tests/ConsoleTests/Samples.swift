@@ -184,6 +184,10 @@ final class SampleOperator: NodeAdministration {
 
     func restart() throws { state.withLock { $0.restarts += 1 } }
 
+    func renewIdentity() async throws -> IdentityRenewalView {
+        IdentityRenewalView(id: Sample.other, previous: Sample.own, postedFiles: 1, privateFiles: 0, wasDeputy: false)
+    }
+
     func withdraw(_ file: FileID) async throws {
         state.withLock { $0.withdrawn.append(file) }
     }

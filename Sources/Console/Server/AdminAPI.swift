@@ -31,6 +31,7 @@ public enum AdminAPI {
         public static let denials = "/v1/denials"
         public static let bans = "/v1/bans"
         public static let charter = "/v1/charter"
+        public static let identity = "/v1/identity"
         public static let reports = "/v1/reports"
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"

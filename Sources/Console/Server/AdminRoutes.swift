@@ -67,6 +67,7 @@ struct AdminRoutes: Sendable {
             try node.restart()
             return try answer(status)
         }
+        router.post(RouterPath(AdminAPI.Path.identity)) { _, _ in try await answer(node.renewIdentity()) }
         addMetrics(to: router)
         // Added last, so that it handles only requests that match no route.
         router.middlewares.add(WrongMethodMiddleware(routes: router.routes.map { ($0.path, $0.method) }))

@@ -54,6 +54,8 @@ public protocol NodeAdministration: Sendable {
     /// Requests a restart of the node, and returns before the restart. The new process uses the program file and the
     /// settings that are on disk then. Downloads in progress continue.
     func restart() throws
+    /// Requests new keys for the node, and returns before the node stops and starts again with them.
+    func renewIdentity() async throws -> IdentityRenewalView
     /// Returns the routing decision for a client at this address. Sends nothing.
     func why(_ file: FileID, from: IPAddress) async throws -> Decision
     /// If the address has reached the limit for one reader, returns when this node will serve the file to it again. Nil

@@ -34,4 +34,6 @@ public struct BanView: Codable, Equatable, Sendable {
     public var isForAll: Bool
     /// After a ban was lifted: the issuer of another ban that still excludes the node here.
     public var stillBannedBy: NodeReference?
+    /// True if no member has signed this ban, but `node` has revoked its own key; otherwise nil.
+    public var isRevocation: Bool?
 }

@@ -7,7 +7,7 @@ import Primitives
 extension NodeSnapshot {
     var rules: NetworkRules { overlay.membership.rules }
 
-    func bans() -> [BanView] { rules.bans.map { view($0) } }
+    func bans() -> [BanView] { rules.bans.filter { !rules.isRevoked($0.issuer) }.map { view($0) } }
 
     /// The ban that makes this node exclude the given node; nil if there is none.
     func ban(of node: NodeID) -> BanView? {
@@ -21,8 +21,8 @@ extension NodeSnapshot {
     func view(_ ban: Ban) -> BanView {
         BanView(
             node: name(of: ban.subject), by: name(of: ban.issuer), reason: ban.reason.isEmpty ? nil : ban.reason,
-            withInvited: ban.includesInvited, since: ban.at, isInEffect: rules.applies(ban),
-            isForAll: rules.isForAll(ban))
+            withInvited: ban.includesInvited, since: ban.at, isInEffect: ban.isRevocation || rules.applies(ban),
+            isForAll: ban.isRevocation || rules.isForAll(ban), isRevocation: ban.isRevocation ? true : nil)
     }
 
     // MARK: Banning
@@ -51,6 +51,7 @@ extension NodeSnapshot {
     /// A statement that lifts the ban against a node, unsigned.
     func pardon(_ request: BanRequest) throws(AdminError) -> Ban {
         let node = try node(named: request.node)
+        if let confirmation = try confirmation(of: node) { return confirmation }
         let shown = name(of: node).shown
         let applied = overlay.membership.banned.first { $0.node == node }?.ban
         let issuers = rules.bans.filter { $0.subject == node }.map(\.issuer) + [applied?.issuer].compactMap(\.self)
@@ -73,7 +74,8 @@ extension NodeSnapshot {
         let members = [facts.id] + overlay.membership.members.map(\.id)
         let nodes = members + Set(rules.bans.map(\.subject)).subtracting(members).sorted()
         if let id = NodeID(text), nodes.contains(id) { return id }
-        let named = ItemLookup.items(named: text, in: nodes, name: { name(of: $0).name }, id: { $0.description })
+        let named = preferringValidKeys(
+            ItemLookup.items(named: text, in: nodes, name: { name(of: $0).name }, id: { $0.description }))
         guard named.count < 2 else {
             let candidates = named.map { "“\(name(of: $0).shown)” (\($0.description.prefix(ItemLookup.shownLetters)))" }
             throw AdminError(

@@ -91,6 +91,7 @@ struct NodeSnapshot {
             case .suspect: counts.suspect += 1
             case .dead: counts.dead += 1
             case .left: counts.left += 1
+            case .banned where rules.isRevoked(member.id): counts.left += 1
             case .banned: counts.banned = (counts.banned ?? 0) + 1
             }
         }

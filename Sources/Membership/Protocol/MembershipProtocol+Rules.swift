@@ -3,7 +3,9 @@ internal import Primitives
 /// The statements about the network, and the members that this node excludes because of them.
 extension MembershipProtocol {
     /// The ban that makes other members exclude this node; nil if there is none.
-    public var ownBan: BannedNode? { rules.ownBan { certificate(of: $0) } }
+    public var ownBan: BannedNode? {
+        rules.ownRevocation { certificate(of: $0) } ?? rules.ownBan { certificate(of: $0) }
+    }
 
     /// Loads persisted statements, which the other members already have.
     mutating func restore(_ statements: [Verified<NetworkStatement>]) {
@@ -16,6 +18,7 @@ extension MembershipProtocol {
     mutating func take(_ statements: [Verified<NetworkStatement>], at now: Instant, _ effects: inout Effects) {
         var learned: [NetworkStatement] = []
         for statement in rules.charterFirst(statements) where rules.isNews(statement.value) {
+            guard hasRoom(for: statement.value) else { continue }
             guard
                 rules.isBinding(statement.value) || statement.value.key.issuer == own.id
                     || statementBudget.spend(settings.statementsWithoutEffect, at: now)
@@ -69,10 +72,11 @@ extension MembershipProtocol {
     }
 
     private var bannedNodes: [BannedNode] {
-        guard !rules.bans.isEmpty else { return [] }
+        guard !rules.bans.isEmpty || !rules.revokedKeys.isEmpty else { return [] }
         let members = table.members.indices.map { table.members.id($0) }
         let formerMembers = formerCertificates.keys.filter { $0 != own.id && table.index(of: $0) == nil }
-        return rules.bannedNodes(among: members + formerMembers) { certificate(of: $0) }
+        let banned = rules.bannedNodes(among: members + formerMembers) { certificate(of: $0) }
+        return rules.addingRevoked(to: banned, among: members + formerMembers) { certificate(of: $0) }
     }
 
     // MARK: Certificates

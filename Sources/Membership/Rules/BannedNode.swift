@@ -42,9 +42,13 @@ extension NetworkRules {
         if let ban = bans[node].first { return BannedNode(node: node, ban: ban) }
         // The node, its inviter, and so on. A node's exemption from a ban also covers the nodes it invited.
         var descent = [node]
+        // When the node, or one of its inviters, was last admitted by another operator. A successor is the same member
+        // as its predecessor, and has its bans, whatever time its certificate states.
+        var admittedAt = WallTime.latest
         while let invited = descent.last, descent.count <= limits.inviters, let admission = certificate(invited) {
+            admittedAt = isSuccession(admission) ? max(admittedAt, admission.issuedAt) : admission.issuedAt
             let ban = bans[admission.issuer].first { ban in
-                (ban.includesInvited || admission.issuedAt > ban.at)
+                (ban.includesInvited || admittedAt > ban.at)
                     && !descent.contains { isExempt($0, from: ban) }
             }
             if let ban { return BannedNode(node: node, ban: ban) }

@@ -5,7 +5,7 @@ extension NetworkRules {
     /// The statements that all members keep. This node may keep more of its own bans than the others do.
     public var shared: [Verified<NetworkStatement>] {
         let influential = [founder] + appointed
-        let others = statements.filter { !influential.contains($0.value.key.issuer) }
+        let others = statements.filter { $0.value.ban != nil && !influential.contains($0.value.key.issuer) }
         let isTrimmed =
             others.count { $0.value.key.issuer == own } > limits.bansWithoutEffect
             || others.count > limits.allBansWithoutEffect

@@ -30,6 +30,8 @@ public struct NetworkRules: Equatable, Sendable {
     let followsBans: Bool
     /// In ascending order of their keys.
     public private(set) var statements: [Verified<NetworkStatement>] = []
+    /// The keys that have signed a revocation among `statements`.
+    private(set) var revokedKeys: Set<NodeID> = []
 
     public init(own: NodeID, founder: NodeID, followsBans: Bool = true, limits: Limits = Limits()) {
         self.own = own
@@ -51,12 +53,14 @@ public struct NetworkRules: Equatable, Sendable {
 
     /// The members that may ban others from the whole network, and open or close it.
     public var deputies: [NodeID] {
-        appointed.filter { deputy in !bans(against: deputy).contains { $0.issuer == founder && !$0.isLifted } }
+        appointed.filter { deputy in
+            !isRevoked(deputy) && !bans(against: deputy).contains { $0.issuer == founder && !$0.isLifted }
+        }
     }
 
-    /// Whether the statement is by the founder or a deputy, and so concerns all members.
+    /// Whether the statement is a revocation, or by the founder or a deputy, and so concerns all members.
     public func isBinding(_ statement: NetworkStatement) -> Bool {
-        statement.key.issuer == founder || deputies.contains(statement.key.issuer)
+        statement.revocation != nil || statement.key.issuer == founder || deputies.contains(statement.key.issuer)
     }
 
     /// The last charter that the founder has signed; nil if there is none.
@@ -101,6 +105,7 @@ public struct NetworkRules: Equatable, Sendable {
     var seenByOthers: NetworkRules {
         var rules = NetworkRules(own: founder, founder: founder, limits: limits)
         rules.statements = statements
+        rules.revokedKeys = revokedKeys
         return rules
     }
 
@@ -135,6 +140,7 @@ public struct NetworkRules: Equatable, Sendable {
         let known = self[key]
         let place = statements.partitioningIndex { $0.value.key >= key }
         if known == nil { statements.insert(statement, at: place) } else { statements[place] = statement }
+        if let revocation = statement.value.revocation { revokedKeys.insert(revocation.node) }
         let removed = trim(after: statement.value)
         return Change(isKept: !removed.contains(key), forgotten: removed.filter { $0 != key || known != nil })
     }
@@ -150,6 +156,7 @@ public struct NetworkRules: Equatable, Sendable {
         return switch statement {
         case .ban(let ban): ban.subject != founder && ban.subject != ban.issuer
         case .charter(let charter): charter.issuer == founder || appointed.contains(charter.issuer)
+        case .revocation(let revocation): accepts(revocation)
         }
     }
 
@@ -159,6 +166,7 @@ public struct NetworkRules: Equatable, Sendable {
         let influential = Set([own, founder] + appointed)
         var removed: [NetworkStatement.Key] = []
         switch new {
+        case .revocation: break
         case .charter:
             removed = statements(about: founder).map(\.value.key).filter { key in
                 key.issuer != founder && !appointed.contains(key.issuer)

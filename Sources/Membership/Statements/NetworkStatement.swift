@@ -5,10 +5,11 @@ public import Primitives
 public enum NetworkStatement: Hashable, Sendable {
     case ban(Ban)
     case charter(Charter)
+    case revocation(KeyRevocation)
 
     /// Identifies a statement. A newer statement replaces an older one with the same key.
     public struct Key: Hashable, Comparable, Sendable {
-        /// The banned node. For a charter, the founder, who cannot be banned.
+        /// The banned node. For a charter, the founder, who cannot be banned. For a revocation, the successor.
         public let subject: NodeID
         public let issuer: NodeID
 
@@ -26,6 +27,7 @@ public enum NetworkStatement: Hashable, Sendable {
         switch self {
         case .ban(let ban): Key(subject: ban.subject, issuer: ban.issuer)
         case .charter(let charter): Key(subject: charter.network, issuer: charter.issuer)
+        case .revocation(let revocation): Key(subject: revocation.successor, issuer: revocation.node)
         }
     }
 
@@ -38,11 +40,13 @@ public enum NetworkStatement: Hashable, Sendable {
 extension NetworkStatement {
     var ban: Ban? { if case .ban(let ban) = self { ban } else { nil } }
     var charter: Charter? { if case .charter(let charter) = self { charter } else { nil } }
+    var revocation: KeyRevocation? { if case .revocation(let revocation) = self { revocation } else { nil } }
 
     var network: NodeID {
         switch self {
         case .ban(let ban): ban.network
         case .charter(let charter): charter.network
+        case .revocation(let revocation): revocation.network
         }
     }
 
@@ -50,6 +54,8 @@ extension NetworkStatement {
         switch self {
         case .ban(let ban): ban.sequence
         case .charter(let charter): charter.version
+        // No ban with the same key can replace it.
+        case .revocation: .max
         }
     }
 
@@ -57,6 +63,7 @@ extension NetworkStatement {
         switch self {
         case .ban(let ban): ban.signature
         case .charter(let charter): charter.signature
+        case .revocation(let revocation): revocation.signature
         }
     }
 
@@ -74,6 +81,7 @@ extension NetworkStatement: StatementContainer {
         switch self {
         case .ban(let ban): [ban]
         case .charter(let charter): [charter]
+        case .revocation(let revocation): [revocation]
         }
     }
 }
@@ -83,6 +91,7 @@ extension NetworkStatement: WireCodable {
         switch self {
         case .ban(let ban): writer.write(kind: 1, ban)
         case .charter(let charter): writer.write(kind: 2, charter)
+        case .revocation(let revocation): writer.write(kind: 3, revocation)
         }
     }
 
@@ -90,6 +99,7 @@ extension NetworkStatement: WireCodable {
         switch try reader.uint8() {
         case 1: self = .ban(try reader.value())
         case 2: self = .charter(try reader.value())
+        case 3: self = .revocation(try reader.value())
         default: throw .malformed("a statement about the network of an unknown kind")
         }
     }

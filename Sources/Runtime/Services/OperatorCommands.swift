@@ -32,6 +32,7 @@ struct OperatorCommands: NodeAdministration {
     let card: OwnContactCard
     let limits: SendingLimits
     let replacement: ProcessReplacement
+    let pendingRenewal: PendingIdentityRenewal
     let limitChanges: LimitChanges
     let clock: SystemClock
     let startedAt: WallTime
@@ -274,6 +275,7 @@ struct OperatorCommands: NodeAdministration {
             switch draft {
             case .ban(let ban): identity.sign(ban).part(NetworkStatement.ban)
             case .charter(let charter): identity.sign(charter).part(NetworkStatement.charter)
+            case .revocation(let revocation): identity.sign(revocation).part(NetworkStatement.revocation)
             }
         inbox.post(.rules([statement]))
         try await confirm("noted") { $0.membership.rules.contains(statement.value) }

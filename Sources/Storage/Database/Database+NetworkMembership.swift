@@ -97,7 +97,7 @@ extension Database {
 }
 
 extension GRDB::Database {
-    fileprivate func write(_ membership: NetworkMembership) throws {
+    func write(_ membership: NetworkMembership) throws {
         try upsert(
             .network,
             [

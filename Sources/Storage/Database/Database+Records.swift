@@ -106,7 +106,7 @@ extension GRDB::Database {
         }
     }
 
-    fileprivate func write(_ record: StoredCatalogueChange) throws {
+    func write(_ record: StoredCatalogueChange) throws {
         switch record {
         case .holding(let holding):
             let file = holding.file.bytes.data

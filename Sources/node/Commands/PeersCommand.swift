@@ -10,9 +10,9 @@ struct PeersCommand: AsyncParsableCommand {
             NAME, URL and ID say what a member is called and how to reach it. To name it in other commands, use its name or \
             the first letters of its ID.
 
-            STATE is alive, no HTTP (answers messages, but not HTTP requests), slow (to answer), not answering, left, or \
-            banned. Members that have left or do not answer are forgotten after 30 days. `\(program) ban` excludes a \
-            member at once.
+            STATE is alive, no HTTP (answers messages, but not HTTP requests), slow (to answer), not answering, left, \
+            revoked (the old key of a member), or banned. Members that have left or do not answer are forgotten after \
+            30 days. `\(program) ban` excludes a member at once.
 
             PLACE is a latitude and longitude. TO SPARE is how much the member can still send to readers for now, and SHARE \
             how much it may send in a whole period. ROOM is how much disk space it has left for copies of other members' \
@@ -72,6 +72,7 @@ struct PeersCommand: AsyncParsableCommand {
     /// Uses the same words as `node status`.
     static func state(_ peer: PeerView) -> String {
         if peer.isThisNode { return "this node" }
+        if let ban = peer.ban, ban.isRevocation == true, ban.node.id == peer.id { return "revoked" }
         if peer.ban != nil { return "banned" }
         return switch peer.condition {
         case .alive: peer.answersHTTP == false ? "no HTTP" : "alive"

@@ -67,7 +67,7 @@ struct StatusCommand: AsyncParsableCommand {
         var lines = status.troubles.map {
             "Since \(HumanReadable.time($0.since)): " + DataOption.adding(option, to: $0.sentence)
         }
-        lines += [status.ban.map(exclusion)].compactMap(\.self)
+        lines += [status.ban.map { revocation($0, of: status.id, option) ?? exclusion(because: $0) }].compactMap(\.self)
         lines += SilentMemberAdvice(status: status, option: option).sentences
         if let count = status.files.unconfirmed {
             lines.append(
@@ -87,6 +87,18 @@ struct StatusCommand: AsyncParsableCommand {
             ).sentence
         }
         return lines + (advice.map { [$0] } ?? [])
+    }
+
+    /// Says what to do if other members exclude this node because of a revoked key; nil for other bans.
+    static func revocation(_ ban: BanView, of own: NodeID, _ option: String) -> String? {
+        guard ban.isRevocation == true else { return nil }
+        let since = "Since \(HumanReadable.time(ban.since)): "
+        guard ban.node.id == own else {
+            return since + "Other members exclude this node, because \(ban.reason ?? "a key was revoked"); ask the "
+                + "operator of the founder or of a deputy to confirm it with `\(program) ban --undo \(own)`."
+        }
+        return since + "A copy of this node has revoked its key, so other members exclude it. If that was you, stop "
+            + "this node; otherwise use `\(program) renew-identity\(option)` here, which excludes the copy too."
     }
 
     /// Says why other members exclude this node.

@@ -64,7 +64,12 @@ enum Samples {
                 issuer: founder.nodeID, network: founder.nodeID, version: 4, isOpen: true,
                 deputies: [member.nodeID, stranger.nodeID])
         else { preconditionFailure("statements within their limits") }
-        return [.ban(founder.sign(ban).value), .charter(founder.sign(charter).value)]
+        let revocation = KeyRevocation(
+            node: member.nodeID, successor: stranger.nodeID, network: founder.nodeID, at: now)
+        return [
+            .ban(founder.sign(ban).value), .charter(founder.sign(charter).value),
+            .revocation(member.sign(revocation).value),
+        ]
     }()
 
     static let pulse = Pulse(

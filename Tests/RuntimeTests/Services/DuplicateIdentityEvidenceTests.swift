@@ -101,7 +101,7 @@ import Testing
             DuplicateIdentityDetector.sentence(about: DuplicateIdentity(url: "http://192.0.2.1:80", heardAt: .zero))
                 == "Another process runs with this node's identity at http://192.0.2.1:80, so neither serves files; "
                 + "stop one of them (this one is process \(getpid())). A second node needs a new data directory, not a "
-                + "copy."
+                + "copy. If the other process is not yours, the key was stolen: `node renew-identity` excludes it."
         )
     }
 }

@@ -1,0 +1,36 @@
+import Membership
+import Overlay
+import Primitives
+
+// Keys that were revoked, and their successors.
+
+extension NodeSnapshot {
+    /// The unsigned statement with which the founder or a deputy confirms the successor of a revoked key, or another node
+    /// that is excluded with such a key. A successor can be confirmed before a thief disputes it.
+    /// - Returns: nil if there is nothing to confirm, so that only an ordinary ban can be meant.
+    func confirmation(of node: NodeID) throws(AdminError) -> Ban? {
+        let shown = name(of: node).shown
+        let isExcluded = ban(of: node)?.isRevocation == true
+        if rules.isRevoked(node), isExcluded {
+            throw AdminError(
+                .conflict,
+                "This key of “\(shown)” was revoked, which cannot be undone; `node peers` shows the ID of its successor."
+            )
+        }
+        guard isExcluded || !rules.revocations(naming: node).isEmpty else { return nil }
+        if facts.id == facts.network || rules.deputies.contains(facts.id) {
+            return rules.draftPardon(of: node, at: facts.wallClock)
+        }
+        guard isExcluded else { return nil }
+        throw AdminError(
+            .conflict,
+            "“\(shown)” is excluded because of a revoked key; only the operator of the node that founded the network, "
+                + "or of a deputy, can end that.")
+    }
+
+    /// Leaves out revoked keys if there are other nodes, since a successor has the name of its predecessor.
+    func preferringValidKeys(_ nodes: [NodeID]) -> [NodeID] {
+        let valid = nodes.filter { !rules.isRevoked($0) }
+        return valid.isEmpty ? nodes : valid
+    }
+}

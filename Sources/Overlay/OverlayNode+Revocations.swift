@@ -1,0 +1,26 @@
+import Membership
+import Primitives
+
+/// Tells members of revoked keys.
+extension OverlayNode {
+    /// Passes the revocation of this node's previous key on to the neighbours. This is done after each start, because
+    /// the node does not know whether it has reached a member before. It waits for the first comparison of statements:
+    /// by then, the holders of this node's files have the postings of the new key, and keep their copies.
+    mutating func spreadOwnRevocation(at now: Instant, into actions: inout [Action]) {
+        let revocations = membership.rules.revocations(naming: membership.own.id)
+        spread(revocations.map(NetworkStatement.revocation), at: now, into: &actions)
+    }
+
+    /// Tells a revoked key and its disputed successors that they are excluded, since they have no neighbours that would
+    /// tell them. The successor does this, and so does the founder, because the successor may be a thief.
+    mutating func tellRevoked(_ statements: [NetworkStatement], at now: Instant, into actions: inout [Action]) {
+        let (own, rules) = (membership.own.id, membership.rules)
+        for case .revocation(let new) in statements where own == new.successor || own == rules.founder {
+            let all = rules.revocations(of: new.node)
+            let excluded = [new.node] + (all.count > 1 ? all.map(\.successor) : [])
+            for node in excluded where node != own && membership[node] != nil {
+                request(.exchange(all.map(NetworkStatement.revocation)), from: node, at: now, into: &actions)
+            }
+        }
+    }
+}

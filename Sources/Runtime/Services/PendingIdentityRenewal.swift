@@ -1,0 +1,69 @@
+import Console
+import Logging
+import Membership
+import Overlay
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// Stops a running node, so that its identity can be renewed. All services know the identity, so the process then builds
+/// them anew.
+final class PendingIdentityRenewal: Sendable {
+    private let state = Mutex<(renewal: IdentityRenewal?, stop: @Sendable () -> Void)>((nil, {}))
+
+    private static let diskPatience = Duration.seconds(15)
+
+    /// From now on, `request` calls `stop`.
+    func begin(stop: @escaping @Sendable () -> Void) { state.withLock { $0.stop = stop } }
+
+    func request(_ renewal: IdentityRenewal) throws(AdminError) {
+        let stop: (@Sendable () -> Void)? = state.withLock { state in
+            guard state.renewal == nil else { return nil }
+            state.renewal = renewal
+            return state.stop
+        }
+        guard let stop else {
+            throw AdminError(.conflict, "This node is renewing its identity already; `node status` shows the new one.")
+        }
+        stop()
+    }
+
+    /// Performs the renewal, if one was requested. Call this once all services have stopped.
+    /// - Returns: whether the node has to start again. It does so after a failure too, with the identity that its
+    ///   database has.
+    /// - Throws: a sentence for the operator if earlier records are still not written. The process then has to end, since
+    ///   they could overwrite those of the node's next run.
+    func perform(in directory: DataDirectory, _ writeQueue: DurableWriteQueue, logger: Logger) async throws -> Bool {
+        guard let renewal = state.withLock({ $0.renewal }) else { return false }
+        guard await writeQueue.settled(within: Self.diskPatience) else {
+            throw SettingsError(
+                sentence: "The identity was not renewed, because the database cannot be written; check the disk, and "
+                    + "try again.")
+        }
+        do {
+            try await writeQueue.perform { try renewal.perform(in: directory, $0, at: SystemClock.wallTime) }
+            logger.notice(
+                "Renewed the identity.",
+                metadata: ["node": "\(renewal.new.nodeID)", "revoked": "\(renewal.old.nodeID)"])
+        } catch {
+            logger.error("Renewing the identity failed: \(error)")
+        }
+        return true
+    }
+}
+
+extension OperatorCommands {
+    func renewIdentity() async throws -> IdentityRenewalView {
+        let renewal = IdentityRenewal(old: identity)
+        let view = try await writeQueue.perform { try renewal.preview(in: $0) }
+        guard await snapshot().membership.hasRoom(toRevoke: identity.nodeID) else {
+            throw AdminError(
+                .conflict,
+                "The members have no room for another revoked key; ask the founder's operator to ban this node, and "
+                    + "join with a new data directory.")
+        }
+        try pendingRenewal.request(renewal)
+        return view
+    }
+}
