@@ -43,16 +43,16 @@ struct StrangerTests {
         while world.account.admitAnswerToStranger(.megabytes(1)) {}
     }
 
-    /// Ten thousand new connections would take 2.06 MB, more than this share, even if none of them got an answer.
-    @Test(arguments: [(requests: 5_000, onEach: 1), (requests: 10_000, onEach: 1_000)])
-    func `thousands of their requests, on new connections or many on each, keep no member waiting`(
-        requests count: Int, onEach: Int
-    ) async throws {
+    /// Ten thousand connections take 1.4 MB. If the kernel acknowledged each request, they would take 2.06 MB.
+    @Test(arguments: [1, 1_000])
+    func `ten thousand of their requests, on new connections or many on each, keep no member waiting`(onEach: Int)
+        async throws
+    {
         let share = ByteCount.megabytes(2)
         let world = try await EdgeWorld(length: 10, share: share, settings: { $0.countsPacketOverhead = true })
         closeNetwork(of: world)
         let (path, body) = (PeerProtocol.path(of: lookUp), lookUp.wireBytes)
-        let connections = count / onEach
+        let connections = 10_000 / onEach
         // Signing takes longer than answering, so a hundred requests are sent again and again.
         let signed = (0..<100).map { onEach == 1 ? request($0, to: world) : join(world) }
         var (received, packets): (Int, Int64) = (0, 0)
@@ -75,6 +75,29 @@ struct StrangerTests {
         #expect(spent.sum <= share && spent.sum.bytes >= packets * PacketOverhead.usual.frame)
         #expect(world.account.strangerShortage?.part == ByteCount(7500))
         #expect(received > 0 && received <= 7500)
+        await world.stop()
+    }
+
+    @Test
+    func `without answers left, their requests are not acknowledged, but those of readers are`() async throws {
+        let world = try await EdgeWorld(length: 10)
+        closeNetwork(of: world)
+        // On a busy machine, the kernel may acknowledge a request before the server has read it.
+        func fewestPackets(for request: () -> [UInt8], isAnswered: Bool) async throws -> Int64 {
+            var fewest = Int64.max
+            for _ in 0..<20 {
+                let client = try world.client()
+                try await client.send(request())
+                if isAnswered { _ = try await client.response() } else { #expect(try await client.rest() == []) }
+                fewest = min(fewest, client.packets)
+            }
+            return fewest
+        }
+        let frontPage = Array(world.get("/").utf8)
+        #expect(try await fewestPackets(for: { frontPage }, isAnswered: true) == 3)
+        useUpAnswers(of: world)
+        #expect(try await fewestPackets(for: { join(world) }, isAnswered: false) == 2, "the SYN-ACK and the reset")
+        #expect(try await fewestPackets(for: { frontPage }, isAnswered: true) == 3)
         await world.stop()
     }
 

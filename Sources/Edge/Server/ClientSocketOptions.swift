@@ -60,6 +60,11 @@ struct ClientSocketOptions {
         options.unsafeSetSocketOption(level: .tcp, name: unsentLowWater, value: size).whenComplete { _ in }
     }
 
+    /// Undoes the effect of `DelayedAcknowledgementHandler` on this connection.
+    func acknowledgeAtOnce() {
+        try? channel.syncOptions?.setOption(.tcpOption(.quickAcknowledgements), value: 1)
+    }
+
     /// Ends the output directly on the socket. If the channel ended it, the channel would close as soon as the other
     /// side ends its output too. The real cost of the connection could then no longer be read from the kernel.
     func endOutput() {

@@ -64,6 +64,8 @@ final class Connection: ChannelDuplexHandler {
     private var isStopping = false
     private var isAdvancing = false
     private var lingered = 0
+    /// See `DelayedAcknowledgementHandler`.
+    private var mayDelayAcknowledgements = false
 
     init(shared: SharedServerState, channel: any Channel) {
         self.shared = shared
@@ -87,6 +89,7 @@ final class Connection: ChannelDuplexHandler {
     func channelActive(context: ChannelHandlerContext) {
         guard let address = context.remoteAddress?.ipAddress.flatMap({ IPAddress($0) }) else { return close() }
         peer = address
+        mayDelayAcknowledgements = services.account.strangerShortage != nil
         if settings.countsPacketOverhead { usage = ConnectionUsage(with: peer, services.account) }
         slot = ConnectionSlot(for: channel, from: peer, shared)
         guard slot != nil else { return close() }
@@ -211,6 +214,10 @@ final class Connection: ChannelDuplexHandler {
             skipsLingering = false
             usage?.measure(socket)
             try reader.takeHead(length, into: &head)
+            if mayDelayAcknowledgements, head.method != .post {
+                mayDelayAcknowledgements = false
+                socket.acknowledgeAtOnce()
+            }
             if shared.proxies.hasUnnamed, head.namesClient { shared.proxies.tell(named: peer) }
             skipsLingering = !head.keepsAlive && head.contentLength == 0
             return true

@@ -76,6 +76,8 @@ public final class PublicServer: Sendable {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler(shared: shared))
+                    try channel.pipeline.syncOperations.addHandler(
+                        DelayedAcknowledgementHandler(account: shared.services.account))
                 }
             }
             .childChannelInitializer { channel in

@@ -1,0 +1,33 @@
+import NIOCore
+import Transport
+
+/// Makes the kernel delay its acknowledgements on new connections while strangers get no answers (`StrangerBudget`).
+/// The node then resets a stranger's connection before the request is acknowledged, which saves one of three packets.
+///
+/// Connections take the option over from the listening socket. It would be too late to set it on each connection,
+/// because the request usually arrives before the connection is accepted. Downloads by slow readers take more packets
+/// with delayed acknowledgements, so `Connection` switches them off at the first request that is not a POST.
+final class DelayedAcknowledgementHandler: ChannelInboundHandler {
+    typealias InboundIn = any Channel
+
+    private let account: LockedAllowance
+    private var isDelaying = false
+
+    init(account: LockedAllowance) {
+        self.account = account
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        if isDelaying != (account.strangerShortage != nil) {
+            isDelaying.toggle()
+            try? context.channel.syncOptions?.setOption(.tcpOption(.quickAcknowledgements), value: isDelaying ? 0 : 1)
+        }
+        context.fireChannelReadComplete()
+    }
+}
+
+extension NIOBSDSocket.Option {
+    /// `TCP_QUICKACK`: whether the kernel acknowledges a request at once, in a packet of its own. Otherwise, it waits
+    /// for 40 ms whether a response follows.
+    static let quickAcknowledgements = NIOBSDSocket.Option(rawValue: 12)
+}
