@@ -215,7 +215,9 @@ struct AdminRoutes: Sendable {
         let draft = try question.isUndone ? before.pardon(question) : before.ban(question)
         try await node.publish(.ban(draft))
         let after = await reading()
-        var view = after.view(draft)
+        // The rules recognise a ban only with its signature, which the draft lacks.
+        let signed = after.rules.bans.first { $0.subject == draft.subject && $0.issuer == draft.issuer }
+        var view = after.view(signed ?? draft)
         if question.isUndone { view.stillBannedBy = after.ban(of: draft.subject)?.by }
         return view
     }
