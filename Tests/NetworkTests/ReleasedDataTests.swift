@@ -4,8 +4,7 @@ import Testing
 extension NetworkTests {
     @Suite("The data of a released node") struct ReleasedData {
         /// Data directories of released versions that were killed, one for each data format: `Tests/Released`.
-        private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-            .deletingLastPathComponent().appending(path: "Released")
+        private static let folder = Repository.root.appending(path: "Tests/Released")
 
         @Test
         func `opens whole: its identity, its files under their links, and what was withdrawn`() async throws {

@@ -1,6 +1,7 @@
 import Foundation
 import Geography
 import Primitives
+import Synchronization
 
 /// Readers that send requests in parallel, with curl.
 struct Readers: Sendable {
@@ -70,6 +71,21 @@ struct Readers: Sendable {
             throw NeverHappened(description: "curl answered \(answers.count) of \(questions.count): \(outcome.errors)")
         }
         return questions.indices.compactMap { answers[$0] }
+    }
+
+    /// Addresses in the United States.
+    private static let american: ClosedRange<UInt32> = 18_935_040...19_000_575
+    private static let opened = Atomic<UInt32>(0)
+
+    /// Writes a country table that has only the addresses which `open` uses.
+    static func writeCountryTable(into folder: URL) throws {
+        try Data("\(american.lowerBound),\(american.upperBound),US\n".utf8).write(to: folder.appending(path: "geoip"))
+    }
+
+    /// Opens one link as a new reader in the United States. A reader that asks again would be sent to another holder.
+    func open(_ link: String) async throws -> Answer {
+        let number = Self.opened.wrappingAdd(1, ordering: .relaxed).newValue % UInt32(Self.american.count)
+        return try await ask([Question(link: link, address: .v4(Self.american.lowerBound + number))])[0]
     }
 
     private func section(_ index: Int, _ question: Question, body: URL, bytesPerSecond: Int64?) -> String {

@@ -1,10 +1,24 @@
 import Foundation
 import Primitives
+import Synchronization
 
 /// A network of nodes on loopback. The first one is the founder.
 struct TestNetwork: Sendable {
     let directory: TemporaryDirectory
     let nodes: [TestNode]
+    private let added = AddedNodes()
+
+    /// The nodes that were started later, and end with the network.
+    private final class AddedNodes: Sendable {
+        let nodes = Mutex<[TestNode]>([])
+    }
+
+    private var allNodes: [TestNode] { nodes + added.nodes.withLock(\.self) }
+
+    init(directory: TemporaryDirectory, nodes: [TestNode]) {
+        self.directory = directory
+        self.nodes = nodes
+    }
 
     /// Nodes in five countries on five continents, all with a large allowance.
     static let world = [
@@ -36,6 +50,7 @@ extension TestNetwork {
     /// Runs a network while the body runs, and always ends its processes.
     static func with(_ plans: [NodePlan], _ body: (TestNetwork) async throws -> Void) async throws {
         let directory = try TemporaryDirectory("net")
+        try Readers.writeCountryTable(into: directory.url)
         let ports = try FreePorts.take(plans.count)
         let network = TestNetwork(
             directory: directory, nodes: zip(plans, ports).map { TestNode($0, in: directory.url, port: $1) })
@@ -89,9 +104,32 @@ extension TestNetwork {
         await guest.stop()
     }
 
+    /// Starts one more node, which runs until the network ends.
+    /// - Parameter peer: the invite or address with which it joins. Nil: it founds a network of its own.
+    func add(_ plan: NodePlan, joining peer: String?) async throws -> TestNode {
+        let node = TestNode(plan, in: directory.url, port: try FreePorts.take(1)[0])
+        added.nodes.withLock { $0.append(node) }
+        if let peer {
+            try node.start(["join", peer] + node.settings)
+        } else {
+            _ = try await node.succeed(["init"] + node.settings)
+            try node.start()
+        }
+        try await node.isUp()
+        if peer != nil {
+            try await eventually("\(node.name) joins", within: .seconds(20)) { try await node.members().count > 1 }
+        }
+        return node
+    }
+
+    /// Starts one more node, which joins with an invite of this member.
+    func add(_ name: String, invitedBy inviter: TestNode) async throws -> TestNode {
+        try await add(.quick(name), joining: try await inviter.succeed(["invite"]))
+    }
+
     private func end() async {
         await withTaskGroup { group in
-            for node in nodes {
+            for node in allNodes {
                 group.addTask {
                     if let status = await node.stop(), status != 0 { figure("\(node.name) ended with", status) }
                 }
@@ -102,9 +140,20 @@ extension TestNetwork {
 
     /// Prints the end of each log, to help find the cause of a failure.
     private func printLogs() {
-        for node in nodes {
+        for node in allNodes {
             let lines = (try? String(contentsOf: node.log, encoding: .utf8))?.split(separator: "\n") ?? []
             print("--- \(node.name)", lines.suffix(30).joined(separator: "\n"), separator: "\n")
+        }
+    }
+}
+
+extension [TestNode] {
+    /// Waits until the condition is true for each of these nodes.
+    func waitUntilEach(
+        _ what: String, within limit: Duration = .seconds(30), _ condition: (TestNode) async throws -> Bool
+    ) async throws {
+        for node in self {
+            try await eventually("\(node.name) \(what)", within: limit) { try await condition(node) }
         }
     }
 }

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Synchronization
+import Transport
 
 /// The program under test.
 enum Program {
@@ -24,6 +25,17 @@ struct NodePlan: Sendable {
     var allowance = "100TB/month"
     /// Further settings.
     var flags: [String] = []
+    /// The program that runs the node and its commands.
+    var program = Program.path
+    /// Whether the node reads the whole country tables. Otherwise it knows only the addresses of `Readers.open`.
+    var knowsAllPlaces = true
+
+    /// A node that starts quickly: reading the country tables takes a debug build three seconds.
+    static func quick(_ name: String, _ country: String = "KE", flags: [String] = [], program: String = Program.path)
+        -> NodePlan
+    {
+        NodePlan(name: name, country: country, flags: flags, program: program, knowsAllPlaces: false)
+    }
 }
 
 /// A node as its operator uses it: a data directory, commands, and a process that may be running.
@@ -53,7 +65,8 @@ final class TestNode: Sendable {
         [
             "--name", plan.name, "--listen", "\(host):\(port)", "--location", plan.country, "--allowance",
             plan.allowance, "--disk", "2GB", "--pulse", "1s", "--geo",
-            CountryAddresses.folder, "--trusted-proxies", "127.0.0.0/8",
+            plan.knowsAllPlaces ? CountryAddresses.folder : directory.deletingLastPathComponent().path(),
+            "--trusted-proxies", "127.0.0.0/8",
         ] + plan.flags
     }
 
@@ -66,7 +79,7 @@ final class TestNode: Sendable {
 
     /// Starts `node run` or `node join` in the background.
     func start(_ arguments: [String] = ["run"], environment: [String: String] = [:]) throws {
-        let command = (house?.command ?? []) + [Program.path] + arguments + ["--data", path]
+        let command = (house?.command ?? []) + [plan.program] + arguments + ["--data", path]
         let child = try Child(
             command[0], Array(command.dropFirst()),
             environment: Program.environment.merging(environment) { _, new in new }, output: log, errors: log)
@@ -89,6 +102,23 @@ final class TestNode: Sendable {
     @discardableResult
     func stop() async -> Int32? {
         await end(with: SIGTERM)
+    }
+
+    /// Stops the node, and starts it again with these further settings.
+    func restart(_ flags: [String] = []) async throws {
+        await stop()
+        try start(["run"] + flags)
+        try await isUp()
+    }
+
+    /// Writes the setting `open` into `node.yaml`, and starts the node again.
+    func setOpen(_ isOpen: Bool) async throws {
+        let file = directory.appending(path: "node.yaml")
+        let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter {
+            !$0.hasPrefix("open:")
+        }
+        try Data((lines.joined(separator: "\n") + "\nopen: \(isOpen)\n").utf8).write(to: file)
+        try await restart()
     }
 
     /// Waits for a process that stops by itself, kills it after the time limit, and returns its exit status.
@@ -122,7 +152,7 @@ final class TestNode: Sendable {
 
     /// Runs a command to its end.
     func run(_ arguments: [String]) async throws -> Outcome {
-        try await Outcome.of(Program.path, arguments + ["--data", path], environment: Program.environment)
+        try await Outcome.of(plan.program, arguments + ["--data", path], environment: Program.environment)
     }
 
     /// Runs a command that has to succeed.
@@ -144,6 +174,30 @@ final class TestNode: Sendable {
     func peers() async throws -> [View.Peer] { try await ask(["peers"]) }
     func account() async throws -> View.Account { try await ask(["allowance"]) }
     func detail(of link: String) async throws -> View.Detail { try await ask(["show", link]) }
+
+    private static let client = Result { try HTTPClient() }
+
+    /// Sends a command's request to the node's socket. This is much faster than starting the command.
+    func query<Value: Decodable>(_ path: String, as _: Value.Type = Value.self) async throws -> Value {
+        var request = HTTPClientRequest("GET", "http://node/v1/" + path)
+        request.unixSocket = directory.appending(path: "node.sock").path(percentEncoded: false)
+        let answer = try await Self.client.get().send(request)
+        return try JSONDecoder().decode(View.Answer<Value>.self, from: Data(answer.body)).value
+    }
+
+    func members() async throws -> [View.Peer] { try await query("peers") }
+    func peer(_ node: TestNode) async throws -> View.Peer? { try await members().first { $0.name == node.name } }
+    func files() async throws -> [View.File] { try await query("files") }
+    func bans() async throws -> [View.Ban] { try await query("bans") }
+    func charter() async throws -> View.Charter { try await query("charter") }
+
+    /// Whether the node has a complete copy of the file with this name.
+    func holds(_ name: String) async throws -> Bool {
+        try await files().contains { $0.name == name && $0.copy.state == "complete" }
+    }
+
+    /// The same link at this node.
+    func link(like link: String) -> String { url + link[(link.firstRange(of: "/f/")?.lowerBound ?? link.endIndex)...] }
 
     /// Posts a file and waits for its copies.
     ///

@@ -1,5 +1,10 @@
 /// The parts of the `--json` output that these tests read.
 enum View {
+    /// An answer at a node's socket.
+    struct Answer<Value: Decodable>: Decodable {
+        var value: Value
+    }
+
     struct Status: Decodable, Sendable {
         struct Members: Decodable, Equatable, Sendable {
             var alive: Int
@@ -19,6 +24,7 @@ enum View {
         var members: Members
         var troubles: [Trouble]
         var reportedFiles: [Name]?
+        var ban: Ban?
 
         func trouble(_ kind: String) -> String? { troubles.first { $0.kind == kind }?.sentence }
     }
@@ -33,6 +39,20 @@ enum View {
         var name: String
         var condition: String
         var invitedBy: Name?
+        var ban: Ban?
+    }
+
+    struct Ban: Decodable, Sendable {
+        var node: Name
+        var by: Name
+        var reason: String?
+        var isInEffect: Bool
+        var isForAll: Bool
+    }
+
+    struct Charter: Decodable, Sendable {
+        var isOpen: Bool
+        var deputies: [Name]
     }
 
     struct Invite: Decodable, Sendable {
@@ -50,6 +70,7 @@ enum View {
         var id: String
         var name: String
         var length: Int64
+        var link: String
         var copy: Copy
         var replicas: Int
         var standing: String
@@ -110,6 +131,11 @@ enum View {
             var reason: String
         }
 
+        struct Candidate: Decodable, Sendable {
+            var node: Name
+        }
+
+        var candidates: [Candidate]
         var exclusions: [Exclusion]
     }
 
