@@ -2,6 +2,7 @@ import Foundation
 import Geography
 import Primitives
 import Testing
+import Transport
 
 extension NetworkTests {
     @Suite("A posted file") struct Sharing {
@@ -55,31 +56,43 @@ extension NetworkTests {
         private static func choicesAreTheNearest(
             _ publisher: TestNode, _ link: String, _ places: [(node: String, place: Place)]
         ) async throws {
-            let readers = try Readers()
-            defer { readers.leave() }
+            let client = try HTTPClient()
+            defer { client.stop() }
             let own = try await publisher.status().id
+            let file = try await publisher.detail(of: link).file.id
             let drawn = try CountryAddresses().draw(1_000, seed: 42)
             #expect(drawn.count == 1_000)
             var open = drawn
-            // This many requests at once may delay a holder's answers, and it is then skipped for a moment.
+            // On a busy machine, a holder's answers may be late, and it is then skipped for a moment.
             for _ in 0..<10 where !open.isEmpty {
-                let answers = try await readers.ask(
-                    open.map { .init(link: link + "?why", address: $0.address, followsRedirects: false) })
                 var late: [(address: IPAddress, place: Place)] = []
-                for (reader, answer) in zip(open, answers) {
-                    let why = try JSONDecoder().decode(View.Why.self, from: Data(contentsOf: answer.body))
-                    #expect(why.client == "\(reader.address)")
-                    let nearest = places.min {
-                        $0.place.distance(to: reader.place) < $1.place.distance(to: reader.place)
+                for reader in open {
+                    let nearest = try #require(
+                        places.min { $0.place.distance(to: reader.place) < $1.place.distance(to: reader.place) })
+                    func isSkipped() async throws -> Bool {
+                        let why: View.Decision = try await publisher.query("why?file=\(file)&from=\(reader.address)")
+                        return why.exclusions.contains {
+                            $0.node.id == nearest.node && $0.reason.hasSuffix("until it does")
+                        }
                     }
-                    let expected = nearest?.node == own ? "here" : "redirect to \(nearest?.node ?? "nobody")"
-                    if why.choice != expected { late.append(reader) }
+                    // Only `node why` shows a skip, which may begin or end between two requests.
+                    let wasSkipped = try await isSkipped()
+                    var request = HTTPClientRequest("GET", link + "?why")
+                    request.fields = [HeaderField(name: "X-Forwarded-For", value: "\(reader.address)")]
+                    let answer = try await client.send(request)
+                    let why = try JSONDecoder().decode(View.Why.self, from: Data(answer.body))
+                    #expect(why.client == "\(reader.address)")
+                    let expected = nearest.node == own ? "here" : "redirect to \(nearest.node)"
+                    if why.choice != expected, try await isSkipped() || wasSkipped {
+                        late.append(reader)
+                    } else {
+                        #expect(why.choice == expected, "\(reader.address) at \(reader.place)")
+                    }
                 }
                 open = late
                 if !open.isEmpty { try await Task.sleep(for: .seconds(1)) }
             }
-            let wrong = open.map { "\($0.address) at \($0.place)" }
-            #expect(wrong.isEmpty, "every reader is sent to the nearest holder, once that answers again")
+            #expect(open.isEmpty, "the nearest holder answers again")
         }
 
         private static func sha256(of file: URL) async throws -> String {
