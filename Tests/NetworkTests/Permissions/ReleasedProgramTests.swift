@@ -59,13 +59,7 @@ extension NetworkTests {
                 for node in updated { #expect(try await node.peer(alias)?.ban?.node.name == banned.name) }
                 var spamLinks: [String] = []
                 for node in [banned, alias] {
-                    // A file gets no copy if its first tracker is an updated member, which is so for about half of them.
-                    let paths = try (0..<20).map { number in
-                        let file = network.directory.url.appending(path: "\(node.name)-\(number).txt")
-                        try Data(file.lastPathComponent.utf8).write(to: file)
-                        return file.path()
-                    }
-                    _ = try await node.succeed(["post", "--replicas", "4"] + paths)
+                    try await Self.postMany(at: node, in: network)
                     try await [old].waitUntilEach("takes a file of \(node.name)") { old in
                         let copies = try await old.files().filter {
                             $0.name.hasPrefix(node.name) && $0.copy.state == "complete"
@@ -80,23 +74,41 @@ extension NetworkTests {
                     _ = try await node.succeed(["join", try await old.succeed(["invite"])])
                 }
 
-                let news = try network.makeFile("news.bin", .kibibytes(64), seed: 4)
-                let newsLink = try await old.succeed(["post", "--replicas", "4", news.path()])
-                try await updated.waitUntilEach("takes the old node's file") { try await $0.holds("news.bin") }
+                try await Self.postMany(at: old, in: network)
                 for node in updated {
-                    #expect(try await readers.open(node.link(like: newsLink)).isRight(news))
+                    var copy: View.File?
+                    try await [node].waitUntilEach("takes a file of the old node") { node in
+                        copy = try await node.files().first {
+                            $0.name.hasPrefix(old.name) && $0.copy.state == "complete"
+                        }
+                        return copy != nil
+                    }
+                    let news = try #require(copy)
+                    let answer = try await readers.open(news.link)
+                    #expect(answer.isRight(network.directory.url.appending(path: news.name)))
                     for link in spamLinks {
                         let answer = try await readers.open(node.link(like: link))
                         #expect([404, 410].contains(answer.status) && answer.redirects == 0, "\(answer)")
                     }
                     let copies = try await node.files().filter { $0.copy.state != "none" }
-                    #expect(copies.map(\.name).sorted() == ["film.bin", "news.bin"])
+                    #expect(copies.map(\.name).filter { !$0.hasPrefix(old.name) } == ["film.bin"])
                     #expect(try await server(for: node) === old)
                     #expect(try await node.members().filter { $0.ban != nil }.map(\.name) == [alias.name, banned.name])
                     #expect(try await node.peer(old)?.condition == "alive")
                     #expect(try await old.peer(node)?.condition == "alive")
                 }
             }
+        }
+
+        /// Posts small files whose names begin with the node's. About half of them get no copies, because their first
+        /// tracker and the publisher or the other members are on different sides of the ban.
+        private static func postMany(at node: TestNode, in network: TestNetwork) async throws {
+            let paths = try (0..<20).map { number in
+                let file = network.directory.url.appending(path: "\(node.name)-\(number).txt")
+                try Data(file.lastPathComponent.utf8).write(to: file)
+                return file.path()
+            }
+            _ = try await node.succeed(["post", "--replicas", "4"] + paths)
         }
 
         @Test
