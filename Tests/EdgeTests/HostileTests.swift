@@ -54,7 +54,12 @@ struct HostileTests {
         let client = try world.client(receiveBuffer: Int32(Self.receiveBuffer))
         let flood = Task { try await client.send(String(repeating: world.get("/"), count: 200_000)) }
         #expect(try await world.settled { $0.server.counts.responses > 100 })
-        #expect(try await world.settled { $0.server.counts.connections == 0 })
+        // A slow machine needs many seconds to fill the kernel's buffers with responses.
+        var responses = world.server.counts.responses
+        while try await !world.settled({ $0.server.counts.connections == 0 }) {
+            try #require(world.server.counts.responses > responses, "the server neither answers nor closes")
+            responses = world.server.counts.responses
+        }
         // The kernel's buffers on both sides; the bytes that the channel takes until it is full; and the responses
         // written before this was noticed.
         let kernel = try Self.largestBuffer(of: "wmem") + 2 * Self.receiveBuffer + 1 << 16
