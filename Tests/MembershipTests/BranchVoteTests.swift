@@ -37,6 +37,13 @@ import Testing
         #expect(vote(ids[3...3]) == .dead)
     }
 
+    @Test func `many deaths at once are noticed although each node has to check each of them itself`() {
+        var world = Self.world(36, seed: 1) { $0 > 12 ? 12 : 0 }
+        let dead = world.ids[..<12]
+        for id in dead { world.crash(id) }
+        #expect(world.run(for: .seconds(90)) { world in dead.allSatisfy { world.everyoneSees($0, as: .dead) } })
+    }
+
     @Test func `a death is noticed everywhere although all other members are of one branch`() {
         for seed in 1...3 as ClosedRange<UInt64> {
             var world = Self.world(20, seed: seed) { $0 > 1 ? 1 : 0 }

@@ -185,6 +185,10 @@ extension MembershipProtocol {
         let accused = table.accused.compactMap { table.index(of: $0.member) }.filter { index in
             table.members.isPresent(index) && !table.members.votes(index).contains { $0.value.issuer == own.id.short }
         }
+        // The new neighbour would replace the oldest random one. If that one is still being checked, it stays: a check
+        // takes several pulses, and would never end if more members were accused than there are such slots.
+        let oldest = view.slots.first { $0.role == .random }.flatMap { table.index(of: $0.id) }
+        if let oldest, accused.contains(oldest), !isFresh(oldest, at: now) { return }
         if let index = accused.randomElement(using: &generator) { watch(index, at: now) }
     }
 
