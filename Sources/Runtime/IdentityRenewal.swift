@@ -11,7 +11,7 @@ struct IdentityRenewal: Sendable {
     let old: Identity
     let new = Identity.generate()
 
-    /// What the renewal will do.
+    /// A description of the planned renewal.
     /// - Throws: a sentence for the operator if the node cannot renew its identity.
     func preview(in database: Database) throws -> IdentityRenewalView {
         let founder = try renewableMembership(in: database).founder

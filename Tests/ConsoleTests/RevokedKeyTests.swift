@@ -5,7 +5,7 @@ import Testing
 
 @testable import Console
 
-/// What an operator sees and does after “cellar” has renewed its identity.
+/// The views and commands of an operator after “cellar” has renewed its identity.
 @Suite struct RevokedKeyTests {
     private let new = NodeID(Bytes32(4, 4, 4, 4))
     private let thief = NodeID(Bytes32(5, 5, 5, 5))

@@ -18,7 +18,7 @@ struct RenewIdentityCommand: AsyncParsableCommand {
             A running node stops for a moment, and gives its downloads ten seconds to end. If the node is not running, the \
             members learn of the new key when it starts.
 
-            Whoever has the old key can use this command too. If one key is renewed twice, both new nodes are excluded, \
+            Anybody with the old key can use this command too. If one key is renewed twice, both new nodes are excluded, \
             until the operator of the founder or of a deputy confirms one with `\(program) ban --undo <ID>`. They can also do \
             that in advance.
 
@@ -55,7 +55,7 @@ struct RenewIdentityCommand: AsyncParsableCommand {
         }
     }
 
-    /// What the operator has to know or do.
+    /// Advice for the operator.
     static func remarks(on view: IdentityRenewalView, isRunning: Bool, option: String = "") -> [String] {
         var remarks = [
             isRunning

@@ -30,7 +30,7 @@ struct Person: Sendable {
         return outcome
     }
 
-    /// What a command shows that only reads; nil if it fails.
+    /// The output of a read-only command; nil if it fails.
     /// - Parameter path: the request that the command sends to the node.
     private func read<Value: Decodable>(_ arguments: [String], _ path: String) async throws -> Value? {
         guard role == .otherUser else { return try await node.query(path) }
