@@ -87,6 +87,7 @@ public struct OverlayNode: Sendable {
             if !membership.banned.isEmpty { ban(membership.banned, at: now, into: &actions) }
             noteOwnBan(at: now)
             exchange?.begin(at: now)
+            paceGossip(at: time, now)
             membership.handle(.start(time), at: now, into: &membershipActions)
             catalogue.handle(.start(time, isConfirmed: isConfirmed), at: now, into: &catalogueActions)
         case .wake:
@@ -97,6 +98,7 @@ public struct OverlayNode: Sendable {
             compareStatementsIfDue(at: now, into: &actions)
         case .wallClock(let time, let isConfirmed):
             membership.handle(.wallClock(time), at: now, into: &membershipActions)
+            paceGossip(at: time, now)
             catalogue.handle(.wallClock(time, isConfirmed: isConfirmed), at: now, into: &catalogueActions)
         case .period(let period):
             ledger.handle(.period(period), at: now, into: &ledgerActions)

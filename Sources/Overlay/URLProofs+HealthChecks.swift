@@ -16,9 +16,11 @@ extension URLProofs {
     /// An answer is late after this time. The limit is longer than a second, because a lost first packet is sent again
     /// after a second.
     static let answerPatience = Duration.seconds(2)
-    /// Limits the rate of checks. A check costs about 3 kB, so all checks together cost at most 26 MB a month. With a
-    /// share of 8 GB, this is a third of the part for messages between nodes.
-    static let rate = TokenRate(burst: 30, every: .seconds(300))
+    /// The approximate cost of a check in bytes.
+    private static let checkBytes: Int64 = 3_000
+    /// The highest rate of checks. They then cost 26 MB a month: a third of the allowance for gossip of a node with a
+    /// share of 8 GB.
+    static let highestRate = TokenRate(burst: 30, every: .seconds(300))
     /// Whenever redirected clients have requested this many bytes, one more check is allowed. It costs less than a
     /// thousandth of these bytes.
     static let bytesPerCheck = ByteCount.mebibytes(8)
@@ -44,22 +46,27 @@ extension URLProofs {
         return entry.trustedUntil
     }
 
+    /// Limits the checks to a third of this monthly allowance for gossip.
+    mutating func budget(for gossip: ByteCount) {
+        rate.every = max(Self.highestRate.every, .month / Int(max(1, gossip.bytes / 3 / Self.checkBytes)))
+    }
+
     /// The monthly budget for the extra checks that redirected clients earn: a quarter of the allowance for messages
     /// between nodes. At most half of it can be spent at once. The budget limits the cost for a small node that
     /// redirects very many clients.
     private static func earnings(of share: ByteCount) -> TokenRate {
-        TokenRate(monthly: max(share.bytes / 100, AllowanceLimits.smallestOverlay.bytes) / 4 / 3_000)
+        TokenRate(monthly: max(share.bytes / 100, AllowanceLimits.smallestOverlay.bytes) / 4 / checkBytes)
     }
 
     /// Counts the bytes that redirected clients request. They allow additional checks.
     /// - Parameter share: this node's monthly share.
     mutating func countRedirected(_ size: ByteCount, of share: ByteCount, at now: Instant) {
         // Counts no more bytes than would refill an empty budget for checks.
-        let most = ByteCount(Self.bytesPerCheck.bytes * Int64(Self.rate.burst))
+        let most = ByteCount(Self.bytesPerCheck.bytes * Int64(rate.burst))
         earned = min(most, earned + min(most, max(.zero, size)))
         while earned >= Self.bytesPerCheck {
             earned -= Self.bytesPerCheck
-            if !checks.isFull(at: now), earnings.spend(Self.earnings(of: share), at: now) { checks.giveBack(Self.rate) }
+            if !checks.isFull(at: now), earnings.spend(Self.earnings(of: share), at: now) { checks.giveBack(rate) }
         }
     }
 
@@ -69,7 +76,7 @@ extension URLProofs {
     mutating func check(_ id: NodeID, unlessHeardSince moment: Instant, isDoubted: Bool, at now: Instant) {
         guard let entry = entries[id], entry.proven != nil, !entry.isUnderWay, !entry.isQueued else { return }
         if let heard = entry.heard, heard >= moment { return }
-        guard entry.notBefore <= now, isDoubted || !checks.isLow(Self.rate, at: now), checks.spend(Self.rate, at: now)
+        guard entry.notBefore <= now, isDoubted || !checks.isLow(rate, at: now), checks.spend(rate, at: now)
         else {
             // No check is possible now, so clients are still sent to the member unless its URL is known to be silent.
             if entry.silentSince == nil, entry.trustedUntil <= now { entries[id]?.trustedUntil = now + Self.trust }

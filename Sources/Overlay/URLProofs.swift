@@ -148,8 +148,9 @@ struct URLProofs: Sendable {
     private var asked: [NodeID] = []
     /// The unanswered questions that are not overdue yet, oldest first. A question becomes overdue at `lateAt`.
     var pending: [(id: NodeID, lateAt: Instant)] = []
-    /// The budget for checks.
+    /// The budget for checks, and the rate at which it refills.
     var checks = TokenBucket()
+    var rate = highestRate
     /// Bytes requested by redirected clients, counted towards the next extra check. A check costs `bytesPerCheck`.
     var earned = ByteCount.zero
     /// The monthly budget for these extra checks.

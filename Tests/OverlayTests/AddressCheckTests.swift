@@ -91,4 +91,19 @@ import Testing
             #expect((280...320).contains(asked), "\(asked)")
         }
     }
+
+    @Test func `checks take a third of a small allowance for gossip`() {
+        var proofs = proven()
+        proofs.budget(for: .megabytes(9))
+        var asked = 0
+        for minute in 1...30 * 1_440 {
+            let now = start + .seconds(minute * 60)
+            proofs.check(id, unlessHeardSince: now - URLProofs.spacing, isDoubted: true, at: now)
+            for id in proofs.takeAsked() {
+                asked += 1
+                _ = proofs.ended(id, .answered, at: now)
+            }
+        }
+        #expect(asked == 1_000 + URLProofs.highestRate.burst - 1)
+    }
 }

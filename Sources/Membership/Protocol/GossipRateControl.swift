@@ -10,11 +10,16 @@ internal import Primitives
 /// Pulses cost their sender one datagram for each neighbour in each interval. Each status costs every member about 240
 /// bytes: a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
 /// therefore follows from the budget of the smaller members, not from the signer's budget.
+///
+/// Pulses are usually at most ten minutes apart, even if they then take more than their quarter. They are further apart
+/// only if the budget might otherwise not last until the period ends.
 struct GossipRateControl: Equatable, Sendable {
     /// This node's share for a month.
     var monthly: ByteCount
     /// The lower quartile of the members' shares for a month.
     var quartile: ByteCount
+    /// The bytes a month at which the rest of the gossip budget lasts until the period ends.
+    var pace = ByteCount.max
 
     /// The gossip budget is `max(share / part, least)`.
     private static let part: Int64 = 100
@@ -24,6 +29,8 @@ struct GossipRateControl: Equatable, Sendable {
     /// The average cost of a status for each member: some ninety bytes, sent about two and a half times.
     private static let statusBytes: Int64 = 240
     private static let intervals: ClosedRange<Duration> = .seconds(1) ... .seconds(600)
+    /// Slowed pulses take `pace / pacePart`. The rest is for traffic that this node cannot slow down.
+    private static let pacePart: Int64 = 4
     /// Bounds for the number of statuses signed in a burst, which is otherwise a sixteenth of a month's statuses.
     private static let bursts = 2...8
 
@@ -32,9 +39,11 @@ struct GossipRateControl: Equatable, Sendable {
 
     /// The pulse interval of a node with this many neighbours.
     func interval(links: Int) -> Duration {
-        let monthly = Self.pulseBytes * Int64(max(links, 1))
-        let interval = Duration.month / Int(max(1, Self.budget(self.monthly) / monthly))
-        return min(max(interval, Self.intervals.lowerBound), Self.intervals.upperBound)
+        let round = Self.pulseBytes * Int64(max(links, 1))
+        func interval(for budget: Int64) -> Duration { .month / Int(max(1, budget / round)) }
+        let lasting = interval(for: pace.bytes / Self.pacePart)
+        guard lasting <= Self.intervals.upperBound else { return min(lasting, Pulse.longestInterval) }
+        return min(max(interval(for: Self.budget(monthly)), Self.intervals.lowerBound), Self.intervals.upperBound)
     }
 
     /// The probes that this node may send to members to which it redirects clients. Half of the month's probes may be

@@ -266,8 +266,10 @@ extension MembershipProtocol {
     /// Drops older changes that all neighbours have. Also drops links (the state of the exchanges with a member) whose
     /// last exchange was long ago.
     mutating func dropOldChanges(at now: Instant) {
-        let acknowledged = view.members.compactMap { table.index(of: $0) }.map { table[link: $0].acknowledged }.min()
-        let age = max(settings.quietAge, pulse * 4)
+        let links = view.members.compactMap { table.index(of: $0) }
+        let acknowledged = links.map { table[link: $0].acknowledged }.min()
+        // A neighbour asks for mentioned news only with its next pulse, which can be much later than this node's.
+        let age = links.reduce(max(settings.quietAge, pulse * 4)) { max($0, interval(of: $1) * 2) }
         table.log.drop(acknowledged: acknowledged ?? table.log.head, olderThan: age, at: now)
         let neighbours = Set(view.members.map(\.short))
         table.dropLinks { id, link in

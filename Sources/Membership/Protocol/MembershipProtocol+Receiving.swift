@@ -129,7 +129,8 @@ extension MembershipProtocol {
         // A member that this node considers dead or departed gets no other answers, so this node signs a new status at
         // once.
         guard table.members.isPresent(index) else { return refute(version, at: now, &effects) }
-        let earlier = table[link: index].suspicion.flatMap { now - $0.last < settings.suspicionPause ? $0 : nil }
+        let pause = max(settings.suspicionPause, interval(of: index) * 2)
+        let earlier = table[link: index].suspicion.flatMap { now - $0.last < pause ? $0 : nil }
         let since = earlier?.since ?? now
         table[link: index].suspicion = ReceivedSuspicions(since: since, last: now)
         if now - since >= interval(of: index) / settings.answerDivisor {

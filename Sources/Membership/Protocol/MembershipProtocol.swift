@@ -40,6 +40,8 @@ public struct MembershipProtocol: Sendable {
         case renewed(Verified<ContactCard>)
         /// Measured values of this node. The node signs a new status when the quantised values change.
         case measured(remaining: ByteCount, load: UInt8, freeDisk: ByteCount)
+        /// The bytes a month at which the rest of the allowance for gossip lasts until the period ends.
+        case gossipPace(monthly: ByteCount)
         /// Clients request a file of this length, but this node has less allowance left. Must come before the
         /// `.measured` event that reports the remaining allowance. The other nodes are told at once, because they would
         /// otherwise continue to redirect clients here.
@@ -160,6 +162,9 @@ public struct MembershipProtocol: Sendable {
             ownStatements.facts = OwnStatements.Facts(
                 remaining: QuantisedByteCount(remaining), load: min(load, ResourceStatus.heaviestLoad),
                 freeDisk: QuantisedByteCount(freeDisk))
+        case .gossipPace(let pace):
+            rateControl.pace = pace
+            adaptPulseInterval()
         case .fallingShort(let length): ownStatements.unaffordableLength = length
         case .redirected(let member, let size, let rate): watch(member, size, perSecond: rate, at: now)
         case .leave: leave(at: now, &effects)

@@ -48,7 +48,7 @@ extension MembershipProtocol {
         /// status. About four suspicions arrive in this time, and one answer usually gets through. Before a member
         /// votes, it sends about a dozen suspicions, or three if the interval is hardly longer than a round trip.
         public var answerDivisor = 2
-        /// After a pause of this length, suspicions count as new ones. The pause is twice the longest pulse interval.
+        /// After a pause of this length, suspicions count as new ones. The pause is at least two pulse intervals.
         public var suspicionPause: Duration = .seconds(1_200)
         /// If the round trip is unknown, the wait for a reply is `interval / defaultWaitDivisor`, but at most
         /// `longestDefaultWait`.

@@ -56,7 +56,7 @@ public struct Pulse: Hashable, Sendable {
     /// The sender's coordinate, unless the coordinate in the sender's status is about the same.
     public var coordinate: NetworkCoordinate?
 
-    /// The longest interval that can be sent. The rate control sets at most ten minutes.
+    /// The longest interval that can be sent.
     public static let longestInterval = Duration.seconds(3600)
     /// The most digests in `mentions`, and the most in `wants`.
     public static let digestLimit = 128
