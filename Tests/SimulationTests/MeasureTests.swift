@@ -82,6 +82,21 @@ struct MeasureTests {
         #expect(bytes(0).sent > sent && bytes(1).received == before)
     }
 
+    /// A node sends 1 kB in every hour of ten days, and 100 kB more in every hour of a crowd.
+    @Test(arguments: [(crowdHours: 10, monthly: 720 + 1_000), (crowdHours: 180, monthly: 720 + 54_000)])
+    func `a flash crowd counts once in a month, unless it takes most of the run`(crowdHours: Int, monthly: Int64) {
+        func time(_ hour: Int) -> Instant { .zero + .seconds(hour * 3_600) }
+        let crowd = time(20)..<time(20 + crowdHours)
+        var traffic = OverlayTraffic(settled: .zero, crowds: [crowd, time(22)..<time(24)])
+        traffic.began(0, at: .zero)
+        traffic.settle()
+        for hour in 0..<240 {
+            if let due = traffic.nextCrowdChange, due <= time(hour) { traffic.followCrowds(at: time(hour)) }
+            traffic.sent(crowd.contains(time(hour)) ? 101_000 : 1_000, .http, by: 0)
+        }
+        #expect(traffic.monthly(of: 0, at: time(240))?.sent.sum == ByteCount(monthly * 1_000))
+    }
+
     @Test(arguments: 1...8)
     func `quantiles are those of what was observed, within 0.8 %`(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)

@@ -37,14 +37,15 @@ struct Measures: Sendable {
 
     /// Creates the measurements for a run of this length. The network counts as settled after six hours, or after a
     /// quarter of the run if that is earlier.
-    init(length: Duration = .seconds(86_400)) {
-        self.init(settled: min(.seconds(6 * 3600), length / 4), patience: .seconds(3600))
+    /// - Parameter crowds: the times of the flash crowds.
+    init(length: Duration = .seconds(86_400), crowds: [Range<Instant>] = []) {
+        self.init(settled: min(.seconds(6 * 3600), length / 4), patience: .seconds(3600), crowds: crowds)
     }
 
     /// - Parameter patience: how long a piece of news is followed.
-    init(settled: Duration, patience: Duration) {
+    init(settled: Duration, patience: Duration, crowds: [Range<Instant>] = []) {
         self.settled = .zero + settled
-        traffic = OverlayTraffic(settled: self.settled)
+        traffic = OverlayTraffic(settled: self.settled, crowds: crowds)
         spreading = Propagation(patience: patience)
     }
 
@@ -153,7 +154,7 @@ struct Measures: Sendable {
     /// When `look` is due.
     var due: Instant {
         let regular = min(history.due, coordinates.due)
-        return isSettled ? regular : min(regular, settled)
+        return min(regular, isSettled ? traffic.nextCrowdChange ?? regular : settled)
     }
 
     /// - Parameter spent: the fraction of its share that each node has spent in its allowance period; nil if the node
@@ -163,6 +164,7 @@ struct Measures: Sendable {
             isSettled = true
             traffic.settle()
         }
+        traffic.followCrowds(at: now)
         agreement.confirm(at: now)
         spreading.close(at: now)
         guard history.due <= now else { return }

@@ -33,6 +33,12 @@ struct OverlayBytes: Sendable {
 
     var sum: Int64 { OverlayUse.allCases.reduce(0) { $0 + self[$1] } }
 
+    static func + (left: Self, right: Self) -> Self {
+        var sum = left
+        for use in OverlayUse.allCases { sum[use] += right[use] }
+        return sum
+    }
+
     static func - (left: Self, right: Self) -> Self {
         var difference = left
         for use in OverlayUse.allCases { difference[use] -= right[use] }
@@ -42,17 +48,39 @@ struct OverlayBytes: Sendable {
 
 /// The bytes that each node sent and received for the overlay, including encryption and the headers of IP and UDP.
 ///
-/// The network counts as settled some hours after its start. The start of a network is not typical of a month. So the
-/// bytes sent before the network settled are not extrapolated. Only later bytes are extrapolated to the rest of 30
-/// days.
+/// The start of a network and its flash crowds would not recur in a longer run. So the bytes of these times count once,
+/// and only the other bytes are extrapolated to the rest of 30 days. The network counts as settled some hours after its
+/// start.
 struct OverlayTraffic: Sendable {
+    /// A node's traffic in some part of the run, and how long it was up in that part after the network had settled.
+    fileprivate struct Totals: Sendable {
+        var sent = OverlayBytes()
+        var received = OverlayBytes()
+        var upTime = Duration.zero
+
+        static func + (left: Self, right: Self) -> Self {
+            Totals(
+                sent: left.sent + right.sent, received: left.received + right.received,
+                upTime: left.upTime + right.upTime)
+        }
+
+        static func - (left: Self, right: Self) -> Self {
+            Totals(
+                sent: left.sent - right.sent, received: left.received - right.received,
+                upTime: left.upTime - right.upTime)
+        }
+    }
+
     struct Node: Sendable {
         var sent = OverlayBytes()
         var received = OverlayBytes()
-        /// The bytes sent and received until the network had settled.
-        fileprivate(set) var early: (sent: OverlayBytes, received: OverlayBytes) = (OverlayBytes(), OverlayBytes())
-        fileprivate(set) var upTime = Duration.zero
-        fileprivate(set) var upSince: Instant?
+        /// The traffic until the network had settled.
+        fileprivate var early = Totals()
+        /// The traffic during the flash crowds that have ended, and all traffic before the present one.
+        fileprivate var inCrowds = Totals()
+        fileprivate var beforeCrowd = Totals()
+        fileprivate var upTime = Duration.zero
+        fileprivate var upSince: Instant?
     }
 
     /// Nodes that were up for less than this since the network had settled are left out of the monthly figures.
@@ -60,8 +88,16 @@ struct OverlayTraffic: Sendable {
 
     private(set) var nodes: [Node] = []
     private let settled: Instant
+    /// The future times at which a flash crowd begins or ends, the earliest last.
+    private var crowdChanges: [Instant]
+    private let crowds: [Range<Instant>]
+    private var isInCrowd = false
 
-    init(settled: Instant) { self.settled = settled }
+    init(settled: Instant, crowds: [Range<Instant>]) {
+        self.settled = settled
+        self.crowds = crowds
+        crowdChanges = crowds.flatMap { [$0.lowerBound, $0.upperBound] }.map { max($0, settled) }.sorted(by: >)
+    }
 
     mutating func sent(_ size: Int, _ use: OverlayUse, by sender: Int) { nodes[sender].sent[use] += Int64(size) }
 
@@ -75,13 +111,26 @@ struct OverlayTraffic: Sendable {
     }
 
     mutating func ended(_ node: Int, at now: Instant) {
-        if let since = nodes[node].upSince { nodes[node].upTime += max(.zero, now - max(since, settled)) }
+        nodes[node].upTime = upTime(of: node, at: now)
         nodes[node].upSince = nil
     }
 
     /// The network has settled. This is called once, at the moment given to the initialiser.
     mutating func settle() {
-        for node in nodes.indices { nodes[node].early = (nodes[node].sent, nodes[node].received) }
+        for node in nodes.indices { nodes[node].early = totals(of: node, at: settled) }
+    }
+
+    /// When `followCrowds` is due.
+    var nextCrowdChange: Instant? { crowdChanges.last }
+
+    mutating func followCrowds(at now: Instant) {
+        while let change = crowdChanges.last, change <= now { crowdChanges.removeLast() }
+        guard now >= settled, crowds.contains(where: { $0.contains(now) }) != isInCrowd else { return }
+        for node in nodes.indices {
+            nodes[node].inCrowds = totalsInCrowds(of: node, at: now)
+            nodes[node].beforeCrowd = totals(of: node, at: now)
+        }
+        isInCrowd.toggle()
     }
 
     /// How long the node was up since the network had settled.
@@ -93,23 +142,34 @@ struct OverlayTraffic: Sendable {
     /// A node's bytes in a month; nil if the node was up for less than `leastUpTime`.
     func monthly(of node: Int, at now: Instant) -> (sent: Monthly, received: Monthly)? {
         guard nodes.indices.contains(node) else { return nil }
-        let upTime = upTime(of: node, at: now)
-        let node = nodes[node]
-        guard upTime >= Self.leastUpTime else { return nil }
-        let factor = (Duration.month - (settled - .zero)) / upTime
+        let (all, inCrowds) = (totals(of: node, at: now), totalsInCrowds(of: node, at: now))
+        guard all.upTime >= Self.leastUpTime else { return nil }
+        // Flash crowds that take most of the run are typical of it.
+        let isRare = inCrowds.upTime * 2 <= min(all.upTime, .month)
+        let once = nodes[node].early + (isRare ? inCrowds : Totals())
+        let typical = all - once
+        let factor = (Duration.month - (settled - .zero) - once.upTime) / typical.upTime
         return (
-            Monthly(early: node.early.sent, later: node.sent - node.early.sent, factor: factor),
-            Monthly(early: node.early.received, later: node.received - node.early.received, factor: factor)
+            Monthly(once: once.sent, typical: typical.sent, factor: factor),
+            Monthly(once: once.received, typical: typical.received, factor: factor)
         )
     }
 
+    private func totals(of node: Int, at now: Instant) -> Totals {
+        Totals(sent: nodes[node].sent, received: nodes[node].received, upTime: upTime(of: node, at: now))
+    }
+
+    private func totalsInCrowds(of node: Int, at now: Instant) -> Totals {
+        nodes[node].inCrowds + (isInCrowd ? totals(of: node, at: now) - nodes[node].beforeCrowd : Totals())
+    }
+
     struct Monthly {
-        let early: OverlayBytes
-        let later: OverlayBytes
+        let once: OverlayBytes
+        let typical: OverlayBytes
         let factor: Double
 
         subscript(use: OverlayUse) -> ByteCount {
-            ByteCount(early[use] + Int64((Double(later[use]) * factor).rounded()))
+            ByteCount(once[use] + Int64((Double(typical[use]) * factor).rounded()))
         }
 
         var sum: ByteCount { OverlayUse.allCases.reduce(.zero) { $0 + self[$1] } }

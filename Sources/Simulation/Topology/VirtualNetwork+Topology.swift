@@ -16,7 +16,8 @@ extension VirtualNetwork {
         conditions.links = topology.links
         if topology.length > Self.longRun { conditions.tick = VirtualNetworkSettings.slowestTick }
         self.init(seed: seed, conditions: conditions)
-        measures = Measures(length: topology.length)
+        let crowds = topology.demand.flashCrowds.map { (Instant.zero + $0.at)..<(Instant.zero + $0.at + $0.duration) }
+        measures = Measures(length: topology.length, crowds: crowds)
         for node in topology.nodes { create(node) }
         introduceEarlier(topology.nodes.map(\.startsAt))
         for (index, node) in topology.nodes.enumerated() { schedule(.restart(index), at: .zero + node.startsAt) }
