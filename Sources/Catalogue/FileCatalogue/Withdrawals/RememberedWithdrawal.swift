@@ -29,9 +29,7 @@ public struct RememberedWithdrawal: Equatable, Sendable {
 
     /// For each withdrawn posting, the members that could know of it.
     var informed: [PermittedHolders] {
-        audiences.map { audience in
-            if case .named(let nodes) = audience { .named(nodes + [publisher]) } else { .network }
-        }
+        audiences.map { $0.union(.named([publisher])) }
     }
 
     /// This withdrawal, extended to the postings that an earlier one by the same publisher voided.
