@@ -6,7 +6,8 @@ import Primitives
 extension OverlayNode {
     mutating func ban(_ nodes: [BannedNode], at now: Instant, into actions: inout [Action]) {
         actions.append(.ban(nodes))
-        catalogue.handle(.ban(nodes.map(\.node)), at: now, into: &catalogueActions)
+        let revoked = nodes.filter { $0.ban.isRevocation && !$0.isBannedByDescent }
+        catalogue.handle(.ban(nodes.map(\.node), revoked: revoked.map(\.node)), at: now, into: &catalogueActions)
     }
 
     /// While this node was banned, the trackers refused its announcements, so it repeats them after the ban.

@@ -105,7 +105,7 @@ extension NetworkTests {
                     // The readers are in the copy's country, so it would be the nearest holder.
                     for (link, file) in [(link, film), (secret, contract)] {
                         let answers = try await Self.download(link, at: network.nodes, readers)
-                        #expect(answers.map { $0.isRight(file) } == [true, true, true, true, true])
+                        #expect(answers.map { $0.isRight(file) } == [true, true, true, true, true], "\(answers)")
                         #expect(!answers.contains { $0.url.hasPrefix(copy.url + "/") })
                     }
                     for node in others { #expect(try await node.detail(of: link).file.copy.state == "complete") }

@@ -165,6 +165,11 @@ extension FileCatalogue {
         /// confirmation. The time is long enough for a tracker to restart or recover. The value is a guess.
         public static let confirmationPatience = Duration.seconds(600)
         public static let confirmationTries = 3
+        /// How long a copy is kept after its publisher has renewed its identity, until the successor's posting is known.
+        /// The posting usually reaches the trackers within a second.
+        public static let successionPatience = Duration.seconds(60)
+        /// When the trackers are asked for that posting, counted from the beginning of the wait.
+        public static let successionLookUps: [Duration] = [.zero, .seconds(5), .seconds(45)]
         /// How often a leaving node checks whether other members hold its files.
         public static let leavingPause = Duration.milliseconds(200)
         /// How many files a leaving node checks each time. It does not check all at once, because with ten thousand

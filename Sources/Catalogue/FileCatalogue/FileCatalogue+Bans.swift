@@ -3,14 +3,18 @@ internal import Primitives
 /// Nodes that are banned from the network. Their postings are not in force, and they count as absent members.
 extension FileCatalogue {
     /// Replaces the list of banned nodes.
-    mutating func ban(_ nodes: [NodeID]) {
+    mutating func ban(_ nodes: [NodeID], revoked: [NodeID]) {
         let changed = rules.banned.symmetricDifference(nodes)
         rules.banned = Set(nodes)
+        rules.revoked = Set(revoked)
         // `start` reviews all files anyway.
         guard !changed.isEmpty, clock.isRunning else { return }
         for file in files.ids {
             let postings = files[file]?.postings ?? []
-            if postings.contains(where: { changed.contains($0.value.publisher) }) { review(file) }
+            guard postings.contains(where: { changed.contains($0.value.publisher) }) else { continue }
+            review(file)
+            // The trackers may know another publisher, such as the successor of a revoked key.
+            if files[file].map(isBanned) ?? false { files[file]?.awaitsTrackers = true }
         }
     }
 

@@ -18,8 +18,8 @@ extension FileCatalogue {
         /// The membership protocol has forgotten a member.
         case memberGone(NodeID)
         /// All nodes that are banned from the network. Replaces the earlier list. Banned members must also be reported
-        /// as not alive.
-        case ban([NodeID])
+        /// as not alive. `revoked` lists those of them that have named a successor.
+        case ban([NodeID], revoked: [NodeID] = [])
         /// Which member invited which. Replaces the earlier tree, and comes before the facts of new members.
         case invitations(InviteTree)
         /// The ban against this node itself was lifted.

@@ -61,7 +61,11 @@ extension FileCatalogue {
         if var holding = entry.holding {
             let known = holding.manifest.value.posting
             let postingToHold = postingToHold(entry, preferring: known.publisher)
-            guard postingToHold != nil || mayKeepCopy(entry) else { return giveUp(file) }
+            guard postingToHold != nil || mayKeepCopy(entry) else {
+                if !awaitSuccessor(of: file) { giveUp(file) }
+                return
+            }
+            if entry.awaitsSuccessorUntil != nil { files[file]?.awaitsSuccessorUntil = nil }
             if let postingToHold, postingToHold.value != known {
                 let pieces = holding.manifest.value.pieces
                 holding = Holding(

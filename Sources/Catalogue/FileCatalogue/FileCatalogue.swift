@@ -96,7 +96,7 @@ public struct FileCatalogue: Sendable {
         case .wallClock(let wall, let isConfirmed): read(wall, isConfirmed: isConfirmed)
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
-        case .ban(let nodes): ban(nodes)
+        case .ban(let nodes, let revoked): ban(nodes, revoked: revoked)
         case .invitations(let tree): members.invitations = tree
         case .readmitted: readmitted()
         case .capacity(let replication, let freeDisk): measured(replication: replication, freeDisk: freeDisk)
@@ -156,6 +156,7 @@ public struct FileCatalogue: Sendable {
             case .confirm(let file): confirmAgain(file)
             case .hedgeInquiry(let call): hedgeInquiry(call)
             case .relay(let file): if files[file]?.isRelayDue == true { relayPosting(of: file) }
+            case .succession(let file): lookForSuccessor(of: file)
             case .expire:
                 expire()
                 arrangeExpiry()

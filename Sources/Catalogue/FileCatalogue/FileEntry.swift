@@ -52,8 +52,11 @@ struct FileEntry: Sendable {
     /// Until when the result of a look-up is cached; `nil` for files that are held or tracked.
     var freshUntil: Instant?
     /// Whether this node has yet to ask the trackers about the file. This is necessary if this node is not a tracker
-    /// and another member reported the file without being asked, or if no known holder can serve it any more.
+    /// and another member reported the file without being asked, if no known holder can serve it any more, or if its
+    /// publisher was banned.
     var awaitsTrackers = false
+    /// Set while this node keeps its copy only because the successor of its publisher may have posted the file.
+    var awaitsSuccessorUntil: Instant?
     /// How often the complete file turned out to be damaged.
     var damages = 0
     /// How often pieces on this disk that had been intact were found damaged.
@@ -74,8 +77,8 @@ struct FileEntry: Sendable {
     }
 
     /// Whether clients are not told of the file yet, because its trackers have yet to be asked. A file that this node
-    /// holds is never unconfirmed, because the file's first tracker keeps all holders informed.
-    var isUnconfirmed: Bool { awaitsTrackers && holding == nil }
+    /// holds under a valid posting is never unconfirmed, because the file's first tracker keeps all holders informed.
+    var isUnconfirmed: Bool { awaitsTrackers && (holding == nil || awaitsSuccessorUntil != nil) }
 
     /// The holders that have not announced that they gave the file up, in ascending order.
     var holders: [ReceivedAnnouncement] { heard.filter { $0.state != .gone } }

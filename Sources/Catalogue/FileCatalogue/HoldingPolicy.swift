@@ -48,6 +48,8 @@ struct PolicyAndDenials: Sendable {
     let policy: HoldingPolicy
     var denials: [DenyRule: DenialReason]
     var banned: Set<NodeID> = []
+    /// The banned nodes that have revoked their keys, and named a successor.
+    var revoked: Set<NodeID> = []
 
     func isDenied(_ file: FileID) -> Bool { denials[.file(file)] != nil }
 

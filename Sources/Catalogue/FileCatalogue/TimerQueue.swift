@@ -25,6 +25,8 @@ struct TimerQueue: Sendable {
         case hedgeInquiry(CallID)
         /// Pass a changed posting on to the holders.
         case relay(FileID)
+        /// Look for a posting by the successor of a held file's publisher.
+        case succession(FileID)
         /// Check which postings and withdrawals have ended.
         case expire
         /// Check how far the handover has come.

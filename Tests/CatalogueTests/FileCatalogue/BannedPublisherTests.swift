@@ -13,6 +13,7 @@ struct BannedPublisherTests {
         var bench = CatalogueHarness(own: own, members: [], holdings: [manifest.holding()])
         #expect(bench.catalogue.route(of: manifest.file)?.own == .complete)
         #expect(bench.tell(.ban([banned])).records.contains(.removed(manifest.file)))
+        #expect(bench.want(manifest.file).outcomes == [.settled])
         #expect(bench.catalogue.ending(of: manifest.file) == .banned)
         #expect(!bench.catalogue.holds(manifest.file) && bench.catalogue.ended.isEmpty)
         bench.tell(.ban([]))
@@ -28,6 +29,20 @@ struct BannedPublisherTests {
         bench.announce(manifest.posting.altered(by: other), by: other)
         bench.tell(.ban([banned]))
         #expect(bench.catalogue.route(of: manifest.file)?.posting.publisher == other)
+    }
+
+    @Test(arguments: [false, true])
+    func `are looked up before clients are refused, because the trackers may know another publisher`(isPosted: Bool) {
+        let manifest = Sample.manifest(length: .mebibytes(1), publisher: banned)
+        var bench = CatalogueHarness(own: own, members: [Sample.facts(banned), Sample.facts(other)])
+        bench.announce(manifest.posting, by: banned)
+        bench.tell(.ban([banned]))
+        #expect(bench.catalogue.ending(of: manifest.file) == nil)
+        let announcement = HolderAnnouncement(file: manifest.file, holder: other)
+        let found = CatalogueAnswer.found([manifest.posting.altered(by: other)], [announcement], [])
+        #expect(bench.want(manifest.file, isPosted ? found : .unknown).outcomes == [.settled])
+        #expect(bench.catalogue.route(of: manifest.file)?.posting.publisher == (isPosted ? other : nil))
+        #expect(bench.catalogue.ending(of: manifest.file) == (isPosted ? nil : .banned))
     }
 
     @Test func `are not taken from members that do not follow the ban, which need not ask again`() {

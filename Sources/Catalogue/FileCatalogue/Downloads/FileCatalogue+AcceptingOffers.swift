@@ -227,6 +227,7 @@ extension FileCatalogue {
         let isWanted = files[file]?.revalidation?.isWanted == true
         files[file]?.revalidation = nil
         files[file]?.holding = nil
+        files[file]?.awaitsSuccessorUntil = nil
         markRouteChanged(file)
         turn.actions.append(.persist([.removed(file)], then: [.discard(file)]))
         announce(file)
