@@ -31,6 +31,10 @@ extension FileCatalogue {
         /// trackers, this costs 1.5 MB a month. A tracker that has restarted is told at once, so the repetition only
         /// repairs other failures.
         public static let refresh = Duration.seconds(24 * 3600)
+        /// After a tracker has died, announcements are repeated during this many pauses. Together they are longer than
+        /// ten pulse intervals of ten minutes, within which each member begins to check a death.
+        public static let repetitions = 16
+        public static let repetitionPause = Duration.seconds(600)
         /// The pause before a failed request is repeated. It doubles with each further failure, up to `longestPause`.
         public static let firstPause = Duration.milliseconds(500)
         public static let longestPause = Duration.seconds(60)

@@ -109,6 +109,18 @@ extension FileCatalogue {
         for tracker in outboxes.keys.sorted() { deliver(to: tracker) }
     }
 
+    /// Repeats the announcements of files whose trackers have died lately: after 1, 2, 4, 8 and 16 pauses.
+    mutating func repeatAnnouncements() {
+        for file in files.ids {
+            guard let left = files[file]?.repetitionsLeft, left > 0 else { continue }
+            files[file]?.repetitionsLeft = left - 1
+            let pauses = Constants.repetitions - left + 1
+            if pauses.nonzeroBitCount == 1 { tellTrackers(of: file, onlyNew: false, isAlone: false) }
+            if left > 1 { timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause) }
+        }
+        for tracker in outboxes.keys.sorted() { deliver(to: tracker) }
+    }
+
     /// Called when a holder has announced its state. If this node is the first tracker of the file, it sends that
     /// holder everything known of the file. If that holder's state has changed, this node also tells the other holders.
     /// So every holder knows the others and can send clients to them. If this node itself has renewed its announcement,

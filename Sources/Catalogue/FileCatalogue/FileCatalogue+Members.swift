@@ -84,7 +84,7 @@ extension FileCatalogue {
                 stopAwaitingTrackers(of: file)
             }
             if isAlive { relayMissed(file, to: id) }
-            if entry.holding != nil { followTrackers(of: file, id) }
+            if entry.holding != nil { followTrackers(of: file, id, isAlive: isAlive) }
             if downloads[file] != nil, isAlive {
                 _ = downloads[file]?.swarm.retry(id, at: now)
                 continueDownload(file)
@@ -93,11 +93,16 @@ extension FileCatalogue {
     }
 
     /// Announces the file to members that have become its trackers because this member appeared or disappeared.
-    private mutating func followTrackers(of file: FileID, _ id: NodeID) {
-        guard let known = files[file]?.trackers else { return }
-        if members.mayChange(known, of: file, by: id), audience(of: file).permits(id) {
-            tellTrackers(of: file, onlyNew: true)
-        }
+    private mutating func followTrackers(of file: FileID, _ id: NodeID, isAlive: Bool) {
+        guard let known = files[file]?.trackers, members.mayChange(known, of: file, by: id),
+            audience(of: file).permits(id)
+        else { return }
+        tellTrackers(of: file, onlyNew: true)
+        // Unless the founder has invited all members, each may have to check a death by itself. A new tracker that has
+        // not done so yet forgets the file again.
+        guard !isAlive, members.invitations?.isFlat == false, files[file]?.trackers != known else { return }
+        files[file]?.repetitionsLeft = Constants.repetitions
+        timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
     }
 
     /// If the last known holder of a looked-up file is gone, the trackers are asked again, because they may know other

@@ -161,6 +161,7 @@ public struct FileCatalogue: Sendable {
                 expire()
                 arrangeExpiry()
             case .leave: goOnLeaving()
+            case .repeatAnnouncements: repeatAnnouncements()
             case .refresh: announceEverything()
             }
         }

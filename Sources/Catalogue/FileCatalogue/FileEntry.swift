@@ -36,6 +36,8 @@ struct FileEntry: Sendable {
     var ownVersion: UInt64 = 0
     /// The trackers to which this node sends its announcements of the file.
     var trackers: [NodeID] = []
+    /// Counts down the pauses during which this node repeats its announcement, after a tracker has died.
+    var repetitionsLeft = 0
     /// The earliest time for passing on the next changed posting to the holders.
     var relaysAt = Instant.zero
     /// Whether a changed posting waits for `relaysAt`.

@@ -31,6 +31,8 @@ struct TimerQueue: Sendable {
         case expire
         /// Check how far the handover has come.
         case leave
+        /// Announce the files again whose trackers have changed lately.
+        case repeatAnnouncements
         /// Announce everything again.
         case refresh
     }

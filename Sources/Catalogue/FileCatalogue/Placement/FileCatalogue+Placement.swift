@@ -47,6 +47,17 @@ extension FileCatalogue {
         } else if short.isEmpty, placement.notBefore <= now, trackers.contains(own) {
             followDemand(for: file, holders)
         }
+        if trackers.contains(own) { seekHoldersIfUnserved(file) }
+    }
+
+    /// A new tracker may have heard only from holders that cannot serve the file. It then asks the other trackers once,
+    /// because it would otherwise refuse clients.
+    private mutating func seekHoldersIfUnserved(_ file: FileID) {
+        guard let entry = files[file], let placement = entry.placement, placement.needsOtherTrackers,
+            !placement.hasSoughtHolders, entry.holding == nil, !isServed(entry), !lookUps.isFull
+        else { return }
+        files[file]?.placement?.hasSoughtHolders = true
+        lookUp(file, isWanted: false)
     }
 
     /// Asks the other trackers for holders before more copies are made. This node may have restarted so quickly that

@@ -11,6 +11,8 @@ struct PlacementState: Sendable {
     /// Whether the file may have holders that this node does not know, because the file was not new when this node
     /// began to track it. If so, the other trackers are asked for holders before another copy is made.
     var needsOtherTrackers: Bool
+    /// Whether the other trackers were asked because no known holder could serve the file.
+    var hasSoughtHolders = false
     /// When the number of copies is checked next. `nil` if no check is scheduled.
     var nextCheckAt: Instant?
     /// Whether there were fewer copies than wanted at the last check.
