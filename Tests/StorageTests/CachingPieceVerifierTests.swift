@@ -109,7 +109,7 @@ import Testing
             name: "zeros", mediaType: "a/b", sha256: .zero, audience: .network, replicas: 0,
             postedAt: WallTime(milliseconds: 1), expires: nil, sequence: 1)
         let manifest = Manifest(posting: try #require(posting), pieces: pieces)
-        var verifier = CachingPieceVerifier { $0 == manifest.file ? manifest : nil }
+        let verifier = CachingPieceVerifier { $0 == manifest.file ? manifest : nil }
         let file = try OpenFile(scratch.path + "/zeros", O_RDWR | O_CREAT)
         try file.truncate(to: geometry.length)
         func verify(_ start: Int64) throws {
@@ -119,14 +119,8 @@ import Testing
         func isVerified(_ bytes: Range<Int64>) -> Bool {
             verifier.isVerified(bytes, after: 0, of: manifest.file, isFilling: false, on: file.descriptor)
         }
-        // The system may drop pages from memory at any time, and they then count as unverified.
-        var isWholePieceVerified = false
-        for _ in 1...3 where !isWholePieceVerified {
-            verifier = CachingPieceVerifier { $0 == manifest.file ? manifest : nil }
-            try verify(0)
-            isWholePieceVerified = isVerified(0..<16 << 20)
-        }
-        #expect(isWholePieceVerified)
+        try verify(0)
+        #expect(isVerified(0..<16 << 20))
         posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED)
         // The system may keep some of the pages.
         guard (0..<16).allSatisfy({ !isVerified($0 << 20..<($0 + 1) << 20) }) else { return }
