@@ -52,8 +52,12 @@ struct ChangingTrackersTests {
         for case .persist(_, let then) in posted {
             for case .sign(let draft) in then { #expect(announces(in: bench.tell(.signed(.believed(draft))))) }
         }
-        let dead = try #require(bench.catalogue.trackers(of: manifest.file).first)
-        _ = announces(in: bench.tell(.member(Sample.facts(dead, isAlive: false))))
+        let before = bench.catalogue.trackers(of: manifest.file)
+        let dead = try #require(before.first { $0 != own })
+        let actions = bench.tell(.member(Sample.facts(dead, isAlive: false)))
+        let new = bench.catalogue.trackers(of: manifest.file).filter { !before.contains($0) }
+        #expect(new.count == 1 && actions.calls.map(\.to) == new.filter { $0 != own })
+        _ = announces(in: actions)
         let repeated = (1...40).filter { _ in announces(in: bench.wait(FileCatalogue.Constants.repetitionPause)) }
         #expect(repeated == (isFlat ? [] : [1, 2, 4, 8, 16]))
     }
