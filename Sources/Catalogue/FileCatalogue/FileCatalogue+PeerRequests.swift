@@ -13,6 +13,7 @@ extension FileCatalogue {
             answer(id, consider(request.part { _ in offer }, from: asker))
         case .manifest(let file):
             answer(id, manifest(of: file, for: asker).map { .manifest($0) } ?? .unknown)
+            if isUnsaved(file) { awaitDisk() }
         case .pieces(let file):
             if !audience(of: file).permits(asker) {
                 answer(id, .unknown)

@@ -20,6 +20,8 @@ extension VirtualNetwork {
             for announcement in announcements { checkTelling(announcement, at: run) }
             for posting in postings { checkTelling(posting, at: run) }
             for withdrawal in withdrawals { checkTelling(withdrawal, at: run) }
+        case .call(_, .catalogue(.offer(let offer)), _): checkSaved(offer.posting, at: run)
+        case .answer(_, .catalogue(.manifest(let manifest))): checkSaved(manifest.posting, at: run)
         case .call(let call, .catalogue(.confirm(let files)), _):
             checkers.returning.asks(run.node, about: files, call)
         case .answer(_, .catalogue(.found(let postings, let announcements, _))):
@@ -96,6 +98,11 @@ extension VirtualNetwork {
 
     private mutating func checkTelling(_ posting: Posting, at run: Run) {
         checkOffer(posting, at: run)
+        checkSaved(posting, at: run)
+    }
+
+    /// A publisher must not send its own posting to another node before the posting is durable.
+    private mutating func checkSaved(_ posting: Posting, at run: Run) {
         // An expired posting need not be on disk any more.
         let isOver = posting.expires.map { $0 <= wallTime(of: run.node) + Self.clockTolerance } ?? false
         guard posting.publisher == nodes[run.node].id, !isOver else { return }

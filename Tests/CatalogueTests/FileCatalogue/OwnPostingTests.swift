@@ -32,6 +32,12 @@ struct OwnPostingTests {
                 Issue.record("it is told at once")
                 return
             }
+            guard case .persist([], then: let later)? = bench.ask(.manifest(file), from: other).last,
+                case .answer(_, .manifest)? = later.first
+            else {
+                Issue.record("its manifest is sent at once")
+                return
+            }
             let waiting = actions.flatMap { action -> [FileCatalogue.Action] in
                 if case .persist(_, let then) = action { then } else { [] }
             }

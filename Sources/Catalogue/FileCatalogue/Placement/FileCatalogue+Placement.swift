@@ -208,6 +208,7 @@ extension FileCatalogue {
         let offer = FileOffer(posting: posting.value, holders: told, group: group)
         for member in chosen where member != own {
             call(.offer(offer), .offer(posting.value.file, by: publisher), to: member)
+            if isUnsaved(posting.value.file) { awaitDisk() }
         }
         if chosen.contains(own) {
             offerAnswered(posting.value.file, publisher, by: own, consider(posting.part { _ in offer }, from: own))
