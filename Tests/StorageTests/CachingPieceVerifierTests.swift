@@ -119,8 +119,13 @@ import Testing
         func isVerified(_ bytes: Range<Int64>) -> Bool {
             verifier.isVerified(bytes, after: 0, of: manifest.file, isFilling: false, on: file.descriptor)
         }
+        // Bytes that leave memory no longer count as verified, so the system must not drop them during this check.
+        let pages = try #require(mmap(nil, 16 << 20, PROT_READ, MAP_SHARED, file.descriptor, 0))
+        mlock(pages, 16 << 20)
+        #expect(!isVerified(0..<10))
         try verify(0)
         #expect(isVerified(0..<16 << 20))
+        munmap(pages, 16 << 20)
         posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED)
         // The system may keep some of the pages.
         guard (0..<16).allSatisfy({ !isVerified($0 << 20..<($0 + 1) << 20) }) else { return }
