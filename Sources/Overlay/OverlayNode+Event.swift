@@ -13,7 +13,8 @@ extension OverlayNode {
         case wake
         /// The runtime has read the wall clock, which it does at least once a minute. While `isConfirmed` is false, the
         /// clock may be ahead of the true time, so nothing is deleted as expired.
-        case wallClock(WallTime, isConfirmed: Bool = true)
+        /// `lead` is how far even a confirmed clock can be ahead of the true time.
+        case wallClock(WallTime, isConfirmed: Bool = true, lead: Duration = .zero)
         /// The current period of the allowance by this node's calendar. The runtime must report it at start, and when a
         /// period ends.
         case period(Period)

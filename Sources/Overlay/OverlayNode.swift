@@ -96,10 +96,10 @@ public struct OverlayNode: Sendable {
             wakeProofs(at: now, into: &actions)
             wakeHeld(at: now, into: &actions)
             compareStatementsIfDue(at: now, into: &actions)
-        case .wallClock(let time, let isConfirmed):
+        case .wallClock(let time, let isConfirmed, let lead):
             membership.handle(.wallClock(time), at: now, into: &membershipActions)
             paceGossip(at: time, now)
-            catalogue.handle(.wallClock(time, isConfirmed: isConfirmed), at: now, into: &catalogueActions)
+            catalogue.handle(.wallClock(time, isConfirmed: isConfirmed, lead: lead), at: now, into: &catalogueActions)
         case .period(let period):
             ledger.handle(.period(period), at: now, into: &ledgerActions)
         case .day(let day, let usage):

@@ -27,7 +27,7 @@ extension VirtualNetwork {
             wallTime(of: run.node), peerClocks, at: now, isSynchronised: nodes[run.node].clockError == .zero)
         let status = status(of: process.overlay.ledger.state, at: reading, run.node)
         suspend(status == .uncertain, at: run)
-        deliver(.wallClock(reading.time, isConfirmed: reading.isConfirmed), to: run)
+        deliver(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead), to: run)
         apply(status, to: run)
         if status != .uncertain, let certain = reading.certain {
             deliver(.period(period(at: certain, of: run.node)), to: run)

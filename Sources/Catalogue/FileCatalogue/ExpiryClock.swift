@@ -6,6 +6,8 @@ struct ExpiryClock: Sendable {
     private var reading: (wall: WallTime, at: Instant)?
     /// Whether another member confirmed the wall clock. Also true if there is no other member to ask.
     private(set) var isConfirmed = false
+    /// How far the wall clock can be ahead of the true time even if it is confirmed.
+    private(set) var lead = Duration.zero
     /// When this node was started.
     private(set) var began = WallTime(milliseconds: .max)
     private var nextEnd: WallTime?
@@ -18,10 +20,11 @@ struct ExpiryClock: Sendable {
     /// The current time, computed from the last reading. `nil` before the first reading.
     func wall(at now: Instant) -> WallTime? { reading.map { $0.wall + (now - $0.at) } }
 
-    mutating func read(_ wall: WallTime, isConfirmed: Bool, at now: Instant) {
+    mutating func read(_ wall: WallTime, isConfirmed: Bool, lead: Duration, at now: Instant) {
         if !isRunning { began = wall }
         reading = (wall, now)
         self.isConfirmed = isConfirmed
+        self.lead = lead
     }
 
     // MARK: Expiry

@@ -12,7 +12,8 @@ extension FileCatalogue {
         case wake
         /// A reading of the wall clock. A clock that no other member has confirmed may be ahead, so the catalogue
         /// deletes no files that have expired by this clock.
-        case wallClock(WallTime, isConfirmed: Bool = true)
+        /// `lead` is how far even a confirmed clock can be ahead of the true time.
+        case wallClock(WallTime, isConfirmed: Bool = true, lead: Duration = .zero)
         /// A member is new, or its facts have changed. Also sent for this node itself.
         case member(MemberFacts)
         /// The membership protocol has forgotten a member.

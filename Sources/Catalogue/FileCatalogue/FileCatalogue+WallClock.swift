@@ -2,13 +2,15 @@ internal import Primitives
 
 /// Decisions that depend on the wall clock. If no other member has confirmed this node's clock since the start, the
 /// clock may be ahead. This node then stops offering and serving the files that have expired by its clock, but deletes
-/// nothing, because the clock may be corrected within the hour.
+/// nothing, because the clock may be corrected within the hour. A confirmed clock without NTP may still be a few minutes
+/// ahead, so files are then deleted that much later.
 extension FileCatalogue {
     /// The current time by the last reading of the wall clock.
     var wall: WallTime? { clock.wall(at: now) }
 
-    /// The current time if the clock is confirmed, otherwise `nil`. Used for decisions that cannot be undone.
-    var confirmedWall: WallTime? { clock.isConfirmed ? wall : nil }
+    /// The earliest possible true time if the clock is confirmed, otherwise `nil`. Used for decisions that cannot be
+    /// undone.
+    var confirmedWall: WallTime? { clock.isConfirmed ? wall.map { $0 + (.zero - clock.lead) } : nil }
 
     /// Whether the posting has expired by a confirmed clock.
     func isOver(_ posting: Posting) -> Bool {
@@ -19,9 +21,9 @@ extension FileCatalogue {
     /// Whether any posting allows this node to hold the file and has not expired by a confirmed clock.
     func mayKeepCopy(_ entry: FileEntry) -> Bool { entry.postings.contains { mayHold($0.value) && !isOver($0.value) } }
 
-    mutating func read(_ wall: WallTime, isConfirmed: Bool) {
-        let isNew = isConfirmed && !clock.isConfirmed
-        clock.read(wall, isConfirmed: isConfirmed, at: now)
+    mutating func read(_ wall: WallTime, isConfirmed: Bool, lead: Duration) {
+        let isNew = isConfirmed && (!clock.isConfirmed || lead < clock.lead)
+        clock.read(wall, isConfirmed: isConfirmed, lead: lead, at: now)
         if isNew {
             // Deletes the files that have expired by the confirmed clock. Files that only seemed to have expired are
             // offered again.
@@ -57,14 +59,15 @@ extension FileCatalogue {
         for file in files.ids {
             guard let entry = files[file] else { continue }
             let ends = entry.postings.compactMap(\.value.expires)
-            if let next = ends.filter({ $0 > wall }).min() { clock.noteEnd(next) }
+            let deletions = ends.map { $0 + clock.lead }
+            if let next = (ends + deletions).filter({ $0 > wall }).min() { clock.noteEnd(next) }
             if ends.contains(where: { $0 <= wall }) { review(file) }
         }
         guard let confirmedWall else { return }
         let forgotten = withdrawals.purge(at: confirmedWall)
         if !forgotten.isEmpty { turn.actions.append(.persist(forgotten.map { $0.forgetting }, then: [])) }
         for withdrawal in forgotten { markRouteChanged(withdrawal.value.file) }
-        if let end = withdrawals.soonestEnd { clock.noteEnd(end) }
+        if let end = withdrawals.soonestEnd { clock.noteEnd(end + clock.lead) }
     }
 }
 

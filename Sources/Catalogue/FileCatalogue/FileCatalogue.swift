@@ -93,7 +93,7 @@ public struct FileCatalogue: Sendable {
         switch event {
         case .start(let wall, let isConfirmed): start(wall, isConfirmed: isConfirmed)
         case .wake: break
-        case .wallClock(let wall, let isConfirmed): read(wall, isConfirmed: isConfirmed)
+        case .wallClock(let wall, let isConfirmed, let lead): read(wall, isConfirmed: isConfirmed, lead: lead)
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
         case .ban(let nodes, let revoked): ban(nodes, revoked: revoked)
@@ -177,7 +177,7 @@ public struct FileCatalogue: Sendable {
     }
 
     private mutating func start(_ wall: WallTime, isConfirmed: Bool) {
-        clock.read(wall, isConfirmed: isConfirmed, at: now)
+        clock.read(wall, isConfirmed: isConfirmed, lead: .zero, at: now)
         restoreWithdrawals()
         signRemaining()
         for denial in denials { if case .file(let file) = denial { markRouteChanged(file) } }

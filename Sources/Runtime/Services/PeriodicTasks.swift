@@ -118,7 +118,7 @@ struct PeriodicTasks: Service {
         let status = status(of: state, at: reading)
         warn(of: reading, state, status)
         account.suspend(.clock, status == .uncertain)
-        inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed))
+        inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead))
         account.end(by: status)
         account.settle(&bytesInBoth, status)
         guard status != .uncertain, let certain = reading.certain else { return }

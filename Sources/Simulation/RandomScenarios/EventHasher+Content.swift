@@ -203,7 +203,8 @@ extension WireWriter {
         switch event {
         case .start(let time, let isConfirmed): tag(1, isConfirmed ? 1 : 0) { $0.write(time) }
         case .wake: tag(2)
-        case .wallClock(let time, let isConfirmed): tag(3, isConfirmed ? 1 : 0) { $0.write(time) }
+        case .wallClock(let time, let isConfirmed, let lead):
+            tag(3, isConfirmed ? (lead == .zero ? 1 : 2) : 0) { $0.write(time) }
         case .period(let period): tag(4) { $0.write(period) }
         // These two events do not happen in a simulation.
         case .day, .limitsChanged: break

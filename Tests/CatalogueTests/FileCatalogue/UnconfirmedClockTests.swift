@@ -75,6 +75,17 @@ struct UnconfirmedClockTests {
     }
 
     @Test
+    func `an expired file is kept while a confirmed clock may still be ahead`() {
+        var (bench, _) = started()
+        var told = bench.tell(.wallClock(end + .seconds(-1), lead: .seconds(150)))
+        told += bench.wait(.seconds(149))
+        #expect(isKept(bench) && !told.records.contains { gone.contains($0) })
+        #expect(bench.catalogue.route(of: posted.file) == nil && bench.catalogue.ending(of: posted.file) == .expired)
+        told = bench.wait(.seconds(3))
+        #expect(told.records.contains(.removed(posted.file)) && told.records.contains(.removed(held.file)))
+    }
+
+    @Test
     func `what is taken back, or denied, is deleted all the same`() {
         var (bench, _) = started()
         let told = bench.ask(.announce([], [], [held.manifest.value.posting.withdrawal]), from: publisher)
