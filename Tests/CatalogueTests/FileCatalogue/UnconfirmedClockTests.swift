@@ -77,8 +77,11 @@ struct UnconfirmedClockTests {
     @Test
     func `an expired file is kept while a confirmed clock may still be ahead`() {
         var (bench, _) = started()
-        var told = bench.tell(.wallClock(end + .seconds(-1), lead: .seconds(150)))
-        told += bench.wait(.seconds(149))
+        var told: [FileCatalogue.Action] = []
+        for second in [-2, 48, 98] {
+            told += bench.tell(.wallClock(end + .seconds(second), lead: .seconds(150)))
+            told += bench.wait(.seconds(50))
+        }
         #expect(isKept(bench) && !told.records.contains { gone.contains($0) })
         #expect(bench.catalogue.route(of: posted.file) == nil && bench.catalogue.ending(of: posted.file) == .expired)
         told = bench.wait(.seconds(3))
