@@ -110,6 +110,15 @@ public struct PieceFolder: LocalFileOpener {
         return (flat.finish(), damaged)
     }
 
+    /// Reads the piece that contains the block. Returns nil if the piece is damaged.
+    public func proof(ofBlock block: Int, of manifest: Manifest) throws(StorageError) -> BlockProof? {
+        guard let opened = try existing(manifest.file, O_RDONLY) else { throw .noSuchFile(manifest.file) }
+        defer { withExtendedLifetime(opened) {} }
+        let reader = PieceChecker(manifest, on: opened.descriptor, path: path(of: manifest.file))
+        var builder = BlockProof.Builder(block: block, of: manifest)
+        return try reader.isSound(builder.piece) { builder.update($0) } ? builder.finish() : nil
+    }
+
     /// Disk space that is kept free for the database and the log.
     public static let reserve = ByteCount.mebibytes(16)
 
