@@ -33,6 +33,10 @@ extension OverlayNode {
         case complete(FileID)
         /// Remove the file's bytes.
         case discard(FileID)
+        /// Make the proof of a block from this node's copy. The event `.blockProved` follows.
+        case proveBlock(Int, of: FileID)
+        /// Download the block from the holder, and verify it. The event `.audited` follows.
+        case audit(AuditRequest)
 
         /// These totals are recorded on disk as spent, so the public server may now send that many bytes.
         case extend(ClassTotals)
@@ -66,6 +70,8 @@ public enum Notice: Equatable, Sendable {
     /// A member made a false statement about a file. Reported the first time, and whenever the number of its false
     /// statements has doubled.
     case memberLied(NodeID, name: String, Misbehaviour, FileID, times: Int)
+    /// Several nodes that this member has invited sent wrong bytes, so it and all its invitees are excluded.
+    case memberInvitedLiars(NodeID, name: String)
     /// A publisher's files fill the part of this disk that one publisher may use, which is this many bytes. Further
     /// files of the publisher were therefore declined. Reported again only after another of its files was accepted.
     case shareTaken(NodeID, name: String, ByteCount)

@@ -71,5 +71,9 @@ extension OverlayNode {
         case sent([ReaderTraffic], remaining: ByteCount)
         /// This fetch delivers no more pieces.
         case fetchEnded(PieceFetchID, PieceFetchOutcome)
+        /// The result of the action `.proveBlock`; nil if the block could not be read, or is damaged.
+        case blockProved(BlockProof?)
+        /// The result of the action `.audit`.
+        case audited(AuditOutcome)
     }
 }

@@ -9,9 +9,10 @@ extension OverlayNode {
         switch action {
         case .call(let call, _, let member): called[call] = member
         case .fetch(let fetch, _, _, let member): fetched[fetch] = member
-        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .extend, .endPeriod,
-            .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
-            preconditionFailure("only calls and fetches go to members over HTTP")
+        case .audit: break
+        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,
+            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
+            preconditionFailure("only calls, fetches and audits go to members over HTTP")
         }
         actions.append(action)
     }

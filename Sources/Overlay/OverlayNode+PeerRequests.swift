@@ -18,6 +18,9 @@ extension OverlayNode {
             actions.append(.answer(id, .table(wantsTable ? membership.news : [])))
         case .rules(let question):
             answer(request.part { _ in question }, from: asker, id, at: now, into: &actions)
+        case .audit(let audit):
+            actions.append(.answer(id, .catalogue(.noted)))
+            enqueue(audit, from: asker, at: now)
         case .prove, .callBack:
             // The runtime answers these questions about this machine.
             break
@@ -44,19 +47,23 @@ extension OverlayNode {
 
     mutating func failed(_ call: CallID, _ failure: CallFailure, at now: Instant) {
         if failure == .refused(status: 403) { exchange?.noteRefusal(at: now) }
-        guard !call.isExchange else { return exchangeFailed(call, failure) }
+        guard !call.isExchange else {
+            endDelegation(call, isAccepted: false, at: now)
+            return exchangeFailed(call, failure)
+        }
         guard !call.isIntroduction else { return }
         catalogue.handle(.failed(call, failure), at: now, into: &catalogueActions)
     }
 
-    /// Reports that a call or fetch was not tried, since the member has not proven its URL.
+    /// Reports that a call, fetch or audit was not tried, since the member has not proven its URL.
     mutating func fail(_ action: Action, at now: Instant) {
         switch action {
         case .call(let call, _, _): failed(call, .untried, at: now)
         case .fetch(let fetch, _, _, _): catalogue.handle(.fetchEnded(fetch, .failed), at: now, into: &catalogueActions)
-        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .extend, .endPeriod,
-            .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
-            preconditionFailure("only calls and fetches wait for a proof")
+        case .audit: _ = endAudit(.inconclusive, at: now)
+        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,
+            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
+            preconditionFailure("only requests to members wait for a proof")
         }
     }
 }

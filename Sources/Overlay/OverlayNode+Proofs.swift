@@ -81,7 +81,7 @@ extension OverlayNode {
 
     /// Whether clients may be sent to the member. A member without allowance gets no clients, so its URL matters only
     /// when it has allowance again. Asking the member earlier would only use up allowance of both nodes.
-    private static func mayServe(_ member: Member) -> Bool {
+    static func mayServe(_ member: Member) -> Bool {
         member.condition == .alive && !(member.status?.value.isExhausted ?? false)
     }
 

@@ -29,6 +29,8 @@ public struct OverlayNode: Sendable {
     var isBanned = false
     /// Nil if this node takes no part in exchanging statements about the network.
     var exchange: StatementExchange?
+    /// Nil if `exchange` is.
+    var audits: Audits?
     var proofs = URLProofs()
     /// The tree of invites, as the catalogue and the router know it.
     private var publishedInvitations: InviteTree?
@@ -45,8 +47,8 @@ public struct OverlayNode: Sendable {
 
     /// - Parameters:
     ///   - limits: the limits that the ledger was created with.
-    ///   - exchange: a source of random numbers for exchanging the statements about the network with other members. If
-    ///     it is nil, this node starts no such exchanges, like nodes of older versions.
+    ///   - exchange: a source of random numbers for exchanging the statements about the network with other members, and
+    ///     for audits. If it is nil, this node does neither, like nodes of older versions.
     public init(
         membership: MembershipProtocol, catalogue: FileCatalogue, ledger: Ledger, limits: AllowanceLimits,
         exchange: SeededGenerator? = nil
@@ -54,7 +56,10 @@ public struct OverlayNode: Sendable {
         self.membership = membership
         self.catalogue = catalogue
         self.ledger = ledger
-        self.exchange = exchange.map { StatementExchange(generator: $0) }
+        if var generator = exchange {
+            self.exchange = StatementExchange(generator: generator)
+            audits = Audits(schedule: AuditSchedule(generator: generator.split()))
+        }
         remaining = limits.room(for: .serving, beside: ledger.state.leased)
         // Members absent before the restart are not reported again.
         for member in membership.absentees { _ = conditions.notice(of: member, isNew: false) }
@@ -72,6 +77,7 @@ public struct OverlayNode: Sendable {
         nextDeadline.bringForward(to: catalogue.nextDeadline)
         nextDeadline.bringForward(to: proofs.nextDeadline)
         nextDeadline.bringForward(to: exchange?.due)
+        nextDeadline.bringForward(to: audits?.schedule.due)
         for held in awaitedFiles { nextDeadline.bringForward(to: held.until) }
     }
 
@@ -96,6 +102,7 @@ public struct OverlayNode: Sendable {
             wakeProofs(at: now, into: &actions)
             wakeHeld(at: now, into: &actions)
             compareStatementsIfDue(at: now, into: &actions)
+            auditIfDue(at: now, into: &actions)
         case .wallClock(let time, let isConfirmed, let lead):
             membership.handle(.wallClock(time), at: now, into: &membershipActions)
             paceGossip(at: time, now)
@@ -137,6 +144,7 @@ public struct OverlayNode: Sendable {
         case .answered(let call, let answer):
             noteEnd(of: call, nil, at: now, into: &actions)
             if call.isExchange {
+                endDelegation(call, isAccepted: true, at: now)
                 exchanged(answer, by: call, at: now, into: &actions)
             } else {
                 handle(answer, to: call, at: now)
@@ -180,7 +188,12 @@ public struct OverlayNode: Sendable {
         case .fetchEnded(let fetch, let outcome):
             noteEnd(of: fetch, outcome, at: now, into: &actions)
             catalogue.handle(.fetchEnded(fetch, outcome), at: now, into: &catalogueActions)
+        case .blockProved(let proof):
+            blockProved(proof, at: now, into: &actions)
+        case .audited(let outcome):
+            audited(outcome, at: now, into: &actions)
         }
+        continueAudits(at: now, into: &actions)
         settle(at: now, into: &actions)
         exchange?.origin = .here
         actions += farewell
@@ -240,6 +253,7 @@ public struct OverlayNode: Sendable {
                 catalogue.handle(.memberGone(id), at: now, into: &catalogueActions)
                 forgetProof(of: id, at: now, into: &actions)
                 exchange?.forget(id)
+                audits?.schedule.forget(id)
             }
         case .ban(let nodes): ban(nodes, at: now, into: &actions)
         case .learned(let statements):
@@ -301,6 +315,7 @@ public struct OverlayNode: Sendable {
         case .route(let route):
             actions.append(.route(RoutingChange(route)))
             proveHolders(of: route, at: now, into: &actions)
+            audits?.schedule.note(route, at: now)
             resolveHeld(route.posting.file, at: now, into: &actions)
         case .routeEnding(let file, let ending):
             actions.append(.route(.fileEnded(file, GoneReason(ending))))
@@ -313,6 +328,8 @@ public struct OverlayNode: Sendable {
         case .caught(let member, let misdeed, let file, let times):
             let name = membership[member]?.card.value.name ?? ""
             actions.append(.notice(.memberLied(member, name: name, misdeed, file, times: times)))
+        case .invitedLiars(let member):
+            actions.append(.notice(.memberInvitedLiars(member, name: membership[member]?.card.value.name ?? "")))
         case .shareTaken(let publisher, let size):
             let name = membership[publisher]?.card.value.name ?? ""
             actions.append(.notice(.shareTaken(publisher, name: name, size)))

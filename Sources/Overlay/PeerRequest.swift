@@ -16,12 +16,16 @@ public enum PeerRequest: Hashable, Sendable {
     case callBack(ContactCard)
     /// Compares the statements about the network. Nodes of older versions refuse this request.
     case rules(RulesRequest)
+    /// Asks a member to audit a holder. The answer only confirms the receipt. Nodes of older versions refuse this
+    /// request.
+    case audit(AuditRequest)
 
     /// The names of the requests in their paths, except those of the catalogue.
     public static let introduction = "introduce"
     public static let proof = "prove"
     public static let callBack = "call-back"
     public static let rules = "rules"
+    public static let audit = "audit"
 
     /// Whether the request only tells the other node which files this node has.
     public var isAnnouncement: Bool {
@@ -36,6 +40,7 @@ public enum PeerRequest: Hashable, Sendable {
         case .prove: Self.proof
         case .callBack: Self.callBack
         case .rules: Self.rules
+        case .audit: Self.audit
         }
     }
 }
@@ -62,6 +67,7 @@ extension PeerRequest: StatementContainer {
         case .introduce(let news, _): news.flatMap(\.statements)
         case .prove(_, let card), .callBack(let card): [card]
         case .rules(let request): request.statements
+        case .audit(let request): request.statements
         }
     }
 }
@@ -101,6 +107,7 @@ extension PeerRequest: WireCodable {
             writer.write(card)
         case .callBack(let card): writer.write(kind: 4, card)
         case .rules(let request): writer.write(kind: 6, request)
+        case .audit(let request): writer.write(kind: 7, request)
         }
     }
 
@@ -113,6 +120,7 @@ extension PeerRequest: WireCodable {
         case 4: self = .callBack(try reader.value())
         case 5: self = .introduce(try reader.list(limit: introductionLimit, what: "news"), wantsTable: false)
         case 6: self = .rules(try reader.value())
+        case 7: self = .audit(try reader.value())
         default: throw .malformed("a request of unknown kind")
         }
     }
@@ -150,7 +158,7 @@ extension PeerRequest: PartiallyVerifiable {
         switch self {
         case .catalogue(let request): .catalogue(request.keeping(holds))
         case .rules(let request): .rules(request.keeping(holds))
-        case .introduce, .prove, .callBack: self
+        case .introduce, .prove, .callBack, .audit: self
         }
     }
 }

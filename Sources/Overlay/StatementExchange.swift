@@ -119,7 +119,8 @@ struct StatementExchange: Sendable {
 }
 
 extension CallID {
-    /// Distinguishes exchanges of statements about the network from the catalogue's calls.
+    /// Distinguishes the calls that older nodes refuse, which are exchanges of statements and audits, from the
+    /// catalogue's calls.
     private static let exchangeMark: UInt64 = 1 << 62
 
     static func exchange(_ number: UInt64) -> CallID { CallID(exchangeMark | number) }

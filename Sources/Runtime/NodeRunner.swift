@@ -168,6 +168,9 @@ struct NodeRunner {
             client: client, fileStore: fileStore,
             fetcher: Fetcher(
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
+            auditor: Auditor(
+                inbox: inbox, client: client, folder: folder, fileStore: fileStore, currentNetwork: currentNetwork,
+                own: identity.nodeID),
             routing: routing, peerRequests: peerRequests, writeQueue: writeQueue, leaving: leaving,
             secureURLs: MemberSecureURLs(client: client), logger: logger)
         let advertised = { @Sendable [card, settings] in

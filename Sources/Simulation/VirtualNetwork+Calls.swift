@@ -63,8 +63,7 @@ extension VirtualNetwork {
         guard let request = read(request, by: caller.node) else {
             return schedule(.callFailed(call, .refused(status: 400), caller), after: back)
         }
-        if case .rules = request, !nodes[index].exchangesStatements {
-            // Nodes of older versions do not know this request.
+        if request.isUnknownToOlderNodes, !nodes[index].exchangesStatements {
             return schedule(.callFailed(call, .refused(status: 400), caller), after: back)
         }
         let asker = nodes[caller.node].id
@@ -146,7 +145,7 @@ extension PeerRequest {
     fileprivate var introducesAsker: Bool {
         switch self {
         case .introduce, .prove: true
-        case .catalogue, .callBack, .rules: false
+        case .catalogue, .callBack, .rules, .audit: false
         }
     }
 
@@ -154,7 +153,14 @@ extension PeerRequest {
     fileprivate var isForBannedMembers: Bool {
         switch self {
         case .prove, .rules: true
-        case .introduce, .catalogue, .callBack: false
+        case .introduce, .catalogue, .callBack, .audit: false
+        }
+    }
+
+    fileprivate var isUnknownToOlderNodes: Bool {
+        switch self {
+        case .rules, .audit: true
+        case .introduce, .catalogue, .prove, .callBack: false
         }
     }
 }

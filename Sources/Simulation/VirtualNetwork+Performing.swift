@@ -35,6 +35,10 @@ extension VirtualNetwork {
             fetch(id, file, pieces, by: run, from: holder)
         case .complete(let file): complete(file, at: run)
         case .discard(let file): nodes[run.node].disk.discard(file)
+        case .proveBlock(let block, let file): prove(block: block, of: file, at: run)
+        case .audit(let request):
+            checkHonest(request.holder, by: run.node)
+            audit(request, by: run)
         case .extend(let durable):
             nodes[run.node].process?.publicServer.meter.extend(to: durable)
             payWaiting(run)

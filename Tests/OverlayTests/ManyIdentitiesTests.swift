@@ -10,7 +10,8 @@ import Testing
 
 /// One member runs a quarter of all nodes. They send wrong bytes, vote against others, and download all they can.
 ///
-/// The variable `MANY_IDENTITIES_NODES` sets the size of the network.
+/// The variable `MANY_IDENTITIES_NODES` sets the size of the network, and `MANY_IDENTITIES_DAYS` the length of the
+/// longest attack.
 @Suite struct ManyIdentitiesTests {
     private struct Attack {
         var network: VirtualNetwork
@@ -25,21 +26,26 @@ import Testing
         static let pulse = Duration.seconds(30)
 
         /// - Parameter isOneBranch: false if the founder has invited each of the identities.
-        init(isOneBranch: Bool) {
+        /// - Parameter isLong: whether the nodes choose their pulse intervals and audit each other, as real ones do.
+        init(isOneBranch: Bool, isLong: Bool = false) {
             let count = getenv("MANY_IDENTITIES_NODES").flatMap { Int(String(cString: $0)) } ?? 40
             (honest, hostile) = (0..<count * 3 / 4, count * 3 / 4..<count)
             var conditions = VirtualNetworkSettings()
-            conditions.pulse = Self.pulse
+            conditions.pulse = isLong ? nil : Self.pulse
+            if isLong { (conditions.tick, conditions.period) = (VirtualNetworkSettings.slowestTick, .month) }
             network = VirtualNetwork(seed: 1, conditions: conditions)
             for index in 0..<count {
                 let inviter = isOneBranch && index > hostile.lowerBound ? hostile.lowerBound : 0
-                network.create(share: .gigabytes(1), invitedBy: inviter)
+                network.create(share: .gigabytes(isLong ? 8 : 1), invitedBy: inviter)
+                network.nodes[index].exchangesStatements = isLong
                 if hostile.contains(index) { network.nodes[index].honesty = .sendsBadPieces }
             }
             network.introduceAll()
             for index in 0..<count { network.start(index) }
             network.run(for: Self.pulse * 4)
-            for publisher in 1...4 { files.append(network.post(Self.length, on: publisher, replicas: 3)) }
+            for publisher in 1...(isLong ? 12 : 4) {
+                files.append(network.post(Self.length, on: publisher, replicas: 3))
+            }
             network.run(for: Self.pulse * 4)
         }
 
@@ -60,6 +66,26 @@ import Testing
             }
             network.run(for: end - network.now)
             hasKilled = hasKilled || isDead
+        }
+
+        /// Whether every honest node sends no readers to any of the identities, and to all other nodes.
+        var areOnlyLiarsExcluded: Bool {
+            honest.allSatisfy { observer in
+                let catalogue = network.nodes[observer].process?.overlay.catalogue
+                return network.nodes.indices.allSatisfy {
+                    catalogue?.isExcluded(network.nodes[$0].id) == hostile.contains($0)
+                }
+            }
+        }
+
+        /// Ten readers ask honest nodes for the newest file and for others.
+        mutating func read(in hour: Int) -> [VirtualClient.Outcome?] {
+            let clients = (hour * 10..<hour * 10 + 10).map { reader in
+                let file = files[reader % 2 == 0 ? files.count - 1 : reader / 2 % files.count]
+                return network.ask(file, at: reader * 7 % honest.count, near: nil)
+            }
+            network.run(for: .seconds(60))
+            return clients.map { network.clients[$0]?.outcome }
         }
 
         /// How many copies of its file the publisher has sent.
@@ -85,6 +111,32 @@ import Testing
                 #expect(outcome.isServed, "\(String(describing: outcome))")
             }
         }
+        #expect(attack.network.violations.isEmpty, "\(attack.network.violations)")
+    }
+
+    @Test func `they are excluded within a day, and then no reader gets wrong bytes`() {
+        var attack = Attack(isOneBranch: true, isLong: true)
+        let days = getenv("MANY_IDENTITIES_DAYS").flatMap { Int(String(cString: $0)) } ?? 2
+        var (excludedAfter, spoilt, failed) = (Int?.none, [Int](), [String]())
+        for hour in 0..<days * 24 {
+            let end = attack.network.now + .seconds(3_600)
+            if hour % 24 == 23 { attack.files.append(attack.network.post(Attack.length, on: 13, replicas: 3)) }
+            attack.round(against: hour % 12 + 1)
+            for outcome in attack.read(in: hour) where !outcome.isServed {
+                if case .spoilt? = outcome {
+                    spoilt.append(hour)
+                } else {
+                    failed.append("\(hour): \(String(describing: outcome))")
+                }
+            }
+            attack.network.run(for: end - attack.network.now)
+            if excludedAfter == nil, attack.areOnlyLiarsExcluded { excludedAfter = hour + 1 }
+            if hour % 24 == 23 { #expect(attack.areOnlyLiarsExcluded, "after \(hour + 1) hours") }
+        }
+        print("excluded after \(excludedAfter ?? -1) h; of \(days * 240) readers, wrong bytes in the hours \(spoilt)")
+        #expect(!attack.hasKilled && failed.isEmpty, "\(failed)")
+        #expect(spoilt.allSatisfy { $0 < 24 })
+        for file in attack.files { #expect(attack.network.holders(of: file).count(where: attack.honest.contains) >= 4) }
         #expect(attack.network.violations.isEmpty, "\(attack.network.violations)")
     }
 

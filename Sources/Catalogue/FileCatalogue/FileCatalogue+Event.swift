@@ -23,6 +23,8 @@ extension FileCatalogue {
         case ban([NodeID], revoked: [NodeID] = [])
         /// Which member invited which. Replaces the earlier tree, and comes before the facts of new members.
         case invitations(InviteTree)
+        /// In an audit, this node has received wrong bytes of the file from this holder.
+        case wrongBytes(from: NodeID, FileID)
         /// The ban against this node itself was lifted.
         case readmitted
         /// How much more this node can take on: the allowance left for copying files between nodes, and the free disk
@@ -106,6 +108,8 @@ extension FileCatalogue {
         /// For the operator: a member was caught misbehaving. Includes how often the member was caught at this kind so
         /// far.
         case caught(NodeID, Misbehaviour, FileID, times: Int)
+        /// For the operator: this member and its invitees are excluded, since several of them sent wrong bytes.
+        case invitedLiars(NodeID)
         /// For the operator: a file was declined because its publisher has used up its share of the disk. Includes the
         /// size of that publisher's files. Reported once, and again only after a file of this publisher was accepted.
         case shareTaken(NodeID, ByteCount)

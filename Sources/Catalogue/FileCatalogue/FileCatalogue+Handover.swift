@@ -123,7 +123,7 @@ extension FileCatalogue {
             member.id != own && member.remaining >= posting.length && member.freeDisk >= posting.length
                 && members.isAlive(member.id) && !entry.isPublisher(member.id)
                 && posting.audience.permits(member.id) && !named.contains(member.id)
-                && !misbehaviourLog.isDistrusted(member.id)
+                && !misbehaviourLog.isDistrusted(member.id) && !isExcluded(member.id)
         }
     }
 

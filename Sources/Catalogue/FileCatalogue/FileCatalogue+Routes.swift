@@ -47,7 +47,7 @@ extension FileCatalogue {
     private func route(_ entry: FileEntry, _ posting: Posting, audience: PermittedHolders) -> FileRoute {
         var holders: [FileRoute.Holder] = []
         for heard in entry.holders where heard.holder != own && !entry.liars.contains(heard.holder) {
-            guard !misbehaviourLog.hasSentWrongBytes(heard.holder) else { continue }
+            guard !isExcluded(heard.holder) else { continue }
             let holder = FileRoute.Holder(id: heard.holder, isComplete: heard.isWhole)
             if holder.id == posting.publisher { holders.insert(holder, at: 0) } else { holders.append(holder) }
         }

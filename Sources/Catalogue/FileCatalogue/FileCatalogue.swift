@@ -18,6 +18,8 @@ public struct FileCatalogue: Sendable {
     var rules: PolicyAndDenials
     var withdrawals: WithdrawalTable
     var misbehaviourLog: MisbehaviourLog
+    /// The members whose whole branches are excluded, because several of their invitees have sent wrong bytes.
+    var invitersOfLiars: Set<NodeID> = []
     var publisherShares: DiskQuotaRefusals
     var capacity = RemainingAllowanceAndDisk()
     var lookUps: TrackerLookUps
@@ -97,7 +99,10 @@ public struct FileCatalogue: Sendable {
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
         case .ban(let nodes, let revoked): ban(nodes, revoked: revoked)
-        case .invitations(let tree): members.invitations = tree
+        case .invitations(let tree):
+            members.invitations = tree
+            findInvitersOfLiars()
+        case .wrongBytes(let holder, let file): exclude(holder, from: file)
         case .readmitted: readmitted()
         case .capacity(let replication, let freeDisk): measured(replication: replication, freeDisk: freeDisk)
         case .request(let request, let asker, let id): answer(request, from: asker, id)

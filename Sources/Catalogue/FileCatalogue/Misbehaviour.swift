@@ -99,7 +99,7 @@ struct MisbehaviourLog: Sendable {
 
     mutating func forget(_ member: NodeID) { caught[member] = nil }
 
-    /// Whether the member has sent a wrong piece of any file. It gets no readers, because browsers verify nothing.
+    /// Whether the member has sent a wrong piece of any file.
     func hasSentWrongBytes(_ id: NodeID) -> Bool { caught[id].map { $0.wrongPieces > 0 } ?? false }
 
     /// Whether the member was caught so often that it is offered no files any more.
@@ -129,7 +129,7 @@ extension FileCatalogue {
         if counts.total == limits.misdeeds { recount(member) }
         if misbehaviour == .wrongPiece {
             turn.actions.append(.persist([.misbehaviour(member, counts)], then: []))
-            if times == 1 { markRoutesChanged(heldBy: member) }
+            if times == 1 { exclusionChanged(of: member) }
         }
         if let excess = misbehaviourLog.excess { forgive(excess) }
     }
@@ -146,11 +146,7 @@ extension FileCatalogue {
         misbehaviourLog.forget(member)
         guard wasExcluded else { return }
         turn.actions.append(.persist([.misbehaviour(member, nil)], then: []))
-        markRoutesChanged(heldBy: member)
-    }
-
-    private mutating func markRoutesChanged(heldBy member: NodeID) {
-        for file in files.ids where files[file]?.heard(from: member) != nil { markRouteChanged(file) }
+        exclusionChanged(of: member)
     }
 
     /// Whether a copy that this member claims to have counts as a copy. It does not if the member sent a wrong piece of

@@ -19,6 +19,7 @@ struct ActionExecutor: Sendable {
     let client: PeerClient
     let fileStore: FileStore
     let fetcher: Fetcher
+    let auditor: Auditor
     let routing: RoutingTable
     let peerRequests: PeerRequestService
     let writeQueue: DurableWriteQueue
@@ -62,6 +63,10 @@ struct ActionExecutor: Sendable {
             fileStore.complete(file)
         case .discard(let file):
             fileStore.discard(file)
+        case .proveBlock(let block, let file):
+            auditor.prove(block: block, of: file)
+        case .audit(let request):
+            auditor.audit(request, at: statementVerifier.card(of: request.holder))
         case .extend(let durable):
             account.extend(to: durable)
         case .endPeriod:
@@ -145,6 +150,11 @@ extension Logger {
         case .memberBanned(let id, let name): log(.notice, "A node is banned from the network.", id, name)
         case .memberLied(let id, let name, let misdeed, let file, let times):
             log(.warning, misdeed.sentence, id, name, ["file": "\(file)", "times": "\(times)"])
+        case .memberInvitedLiars(let id, let name):
+            log(
+                .warning,
+                "A member and all its invitees get no more readers, because several of them sent wrong bytes.", id,
+                name)
         case .shareTaken(let id, let name, let size):
             log(
                 .info,

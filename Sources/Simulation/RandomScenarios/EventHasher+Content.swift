@@ -43,6 +43,8 @@ extension WireWriter {
             write(holder)
         case .complete(let file): tag(10) { $0.write(file) }
         case .discard(let file): tag(11) { $0.write(file) }
+        case .proveBlock(let block, let file): tag(38, UInt64(block)) { $0.write(file) }
+        case .audit(let request): tag(39) { $0.write(request) }
         case .extend(let totals): tag(12) { $0.write(totals) }
         case .endPeriod: tag(13)
         case .beginPeriod(let limits, let totals):
@@ -246,6 +248,8 @@ extension WireWriter {
             }
             write(remaining)
         case .fetchEnded(let fetch, let outcome): tag(28, fetch.number) { $0.write(told: outcome) }
+        case .blockProved(let proof): tag(38, proof.map { UInt64($0.block) + 1 } ?? 0)
+        case .audited(let outcome): tag(39) { $0.write(told: outcome) }
         case .redirecting(let holders, let size):
             tag(32)
             for holder in holders { write(holder) }

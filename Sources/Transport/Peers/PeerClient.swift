@@ -228,14 +228,18 @@ public struct PeerClient: Sendable {
         guard !bytes.isEmpty else { return .success(()) }
         let expectation = RangeExpectation(bytes: bytes, length: length)
         return await signingAgain(for: card.nodeID) { run in
-            await fetch(PeerProtocol.path(of: file), expectation, from: card, run: run, into: sink)
+            let path = PeerProtocol.path(of: file)
+            let fields = RequestSigner(identity: identity).fields(
+                method: "GET", target: path, body: nil, receiver: card.nodeID, run: run, at: now())
+            return await download(path, expectation, from: card, fields: fields, into: sink)
         }
     }
 
     /// If the holder answers with something other than the requested range, also returns the head of its answer. The
     /// head may show that the holder was restarted.
-    private func fetch(
-        _ path: String, _ expectation: RangeExpectation, from card: ContactCard, run: String?,
+    func download(
+        _ path: String, _ expectation: RangeExpectation, from card: ContactCard, fields: [HeaderField],
+        within limit: Duration? = nil,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> (Result<Void, FetchFailure>, AnswerHead?) {
         let metering = await RequestMetering.paying(
@@ -243,10 +247,8 @@ public struct PeerClient: Sendable {
             from: .replication, of: allowance)
         guard let metering else { return (.failure(.unaffordable), nil) }
         defer { metering.settle() }
-        let signer = RequestSigner(identity: identity)
-        var request = HTTPClientRequest(
-            "GET", card.url + path,
-            fields: signer.fields(method: "GET", target: path, body: nil, receiver: card.nodeID, run: run, at: now()))
+        var request = HTTPClientRequest("GET", card.url + path, fields: fields)
+        if let limit { request.timeLimit = limit }
         request.metering = metering
         request.range = expectation.bytes
         request.slowest = Self.slowestFetch

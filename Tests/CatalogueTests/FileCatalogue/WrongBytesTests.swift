@@ -53,6 +53,25 @@ import Testing
         #expect(forgiven.records == [.misbehaviour(liar, nil)])
     }
 
+    @Test func `three liars exclude their inviter and all its invitees, unless it has also invited this node`() {
+        let (inviter, liars) = (Sample.node(9), [liar, Sample.node(4), Sample.node(5)])
+        for isOwnInviter in [false, true] {
+            var bench = bench()
+            var tree = InviteTree(founder: Sample.node(10))
+            for node in liars + [honest] + (isOwnInviter ? [own] : []) { tree.note(inviter: inviter, of: node) }
+            bench.tell(.invitations(tree))
+            for node in liars.prefix(2) {
+                bench.tell(.wrongBytes(from: node, Sample.manifest(length: .zero, publisher: own).file))
+            }
+            #expect(!bench.catalogue.isExcluded(honest) && !bench.catalogue.isExcluded(inviter))
+            let third = bench.tell(.wrongBytes(from: liars[2], posted.file))
+            #expect(third.contains(.invitedLiars(inviter)) == !isOwnInviter)
+            #expect(bench.catalogue.isExcluded(inviter) == !isOwnInviter)
+            #expect(bench.catalogue.route(of: posted.file)?.holders.map(\.id) == (isOwnInviter ? [honest] : []))
+            #expect(routed(bench.tell(.wallClock(Sample.wall + .seconds(7 * 86_400)))) == [liar, honest])
+        }
+    }
+
     @Test func `false postings under many identities do not end an exclusion`() {
         var bench = bench([liar: MisbehaviourCounts(wrongPieces: 1, last: Sample.wall)])
         for identity in (100..<400).map(Sample.node) {

@@ -191,7 +191,8 @@ struct World: EventLoop {
                     for record in records { world.write(record, at: index) }
                     world.perform(then, at: index)
                 }
-            case .discard, .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken:
+            case .discard, .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken,
+                .invitedLiars:
                 continue
             }
         }

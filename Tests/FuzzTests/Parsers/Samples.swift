@@ -130,7 +130,12 @@ enum Samples {
             .introduce(news), .introduce(news, wantsTable: false),
             .prove(nonce: .zero, by: memberCard), .callBack(memberCard), .rules(.compare(digest: 7)),
             .rules(.exchange(networkStatements, wanted: [8])),
-        ]
+        ] + (audit.map { [.audit($0)] } ?? [])
+    static let audit = AuditRequest(
+        posting: postings[0],
+        announcement: member.sign(HolderAnnouncement(file: file, holder: member.nodeID, version: 3, state: .complete))
+            .value,
+        proof: BlockProof(block: 7, leaf: .zero, path: Array(repeating: .zero, count: 6)))
     static let answers: [PeerAnswer] =
         catalogueAnswers.map(PeerAnswer.catalogue) + [
             .table(news), .proof(member.sign(URLProof(node: member.nodeID, nonce: .zero, url: "http://a")).value),

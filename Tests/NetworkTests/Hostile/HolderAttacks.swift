@@ -85,7 +85,7 @@ enum HolderAttacks {
         return NodeID(String(input[key.upperBound...].prefix { $0 != "\"" }))
     }
 
-    private static func range(_ text: String?, _ count: Int) -> Range<Int> {
+    static func range(_ text: String?, _ count: Int) -> Range<Int> {
         let ends = (text ?? "").dropFirst("bytes=".count).split(separator: "-").compactMap { Int($0) }
         guard ends.count == 2, ends[0] <= ends[1], ends[1] < count else { return 0..<count }
         return ends[0]..<ends[1] + 1

@@ -67,7 +67,7 @@ extension NetworkTests {
             [
                 DatagramAttacks.all, RequestAttacks.all, AdmissionAttacks.all, MembershipAttacks.all,
                 AddressAttacks.all, HolderAttacks.quick, isThorough ? HolderAttacks.slow : [], CatalogueAttacks.all,
-                isThorough ? CatalogueAttacks.slow : [],
+                isThorough ? CatalogueAttacks.slow : [], [AuditAttacks.falseAccusations, AuditAttacks.lyingToReaders],
             ].flatMap(\.self)
         }
 

@@ -245,7 +245,7 @@ final class Mallory: Sendable {
         case .introduce: answer = .table(statementVerifier.card(of: identity.nodeID).map { [.card($0)] } ?? [])
         case .callBack: return .whole(status: 503, body: [])
         case .rules: answer = .rules(.same)
-        case .catalogue(.announce): answer = .catalogue(.noted)
+        case .catalogue(.announce), .audit: answer = .catalogue(.noted)
         case .catalogue(.offer): answer = .catalogue(.declined(.busy))
         case .catalogue(.confirm): answer = .catalogue(.confirmed([], [], unknown: []))
         case .catalogue: answer = .catalogue(.unknown)

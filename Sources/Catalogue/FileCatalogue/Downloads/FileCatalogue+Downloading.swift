@@ -118,7 +118,7 @@ extension FileCatalogue {
         for other in downloads.order where other != file && !downloads.areFetchesFull { continueDownload(other) }
     }
 
-    private mutating func exclude(_ source: NodeID, from file: FileID) {
+    mutating func exclude(_ source: NodeID, from file: FileID) {
         note(.wrongPiece, by: source, of: file)
         guard var liars = files[file]?.liars, !liars.contains(source) else { return }
         liars.insert(source, at: liars.firstPosition { $0 > source })

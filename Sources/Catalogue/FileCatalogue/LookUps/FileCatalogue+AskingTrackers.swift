@@ -190,7 +190,7 @@ extension FileCatalogue {
     func isServed(_ entry: FileEntry) -> Bool {
         entry.holders.contains { heard in
             heard.isWhole && members.isAlive(heard.holder) && isPermitted(heard.holder, entry)
-                && isBelieved(heard.holder, of: entry) && !misbehaviourLog.hasSentWrongBytes(heard.holder)
+                && isUsable(heard.holder, of: entry)
         }
     }
 

@@ -30,7 +30,7 @@ extension FileCatalogue {
         let areReadersWaiting = demand.areReadersWaiting(at: now)
         // If the posting asks for no copies, the publisher may not want any, so none are made for readers.
         guard posting.replicas > 0, areReadersWaiting || isWanted(posting, placement) else { return [] }
-        let usable = holders.filter { isBelieved($0.holder, of: entry) && posting.audience.permits($0.holder) }
+        let usable = holders.filter { isUsable($0.holder, of: entry) && posting.audience.permits($0.holder) }
         let whole = usable.filter(\.isWhole).map(\.holder)
         let coming =
             usable.filter { $0.state == .filling }.map(\.holder)
@@ -101,7 +101,7 @@ extension FileCatalogue {
     func isOpen(_ member: MemberFacts, to posting: Posting) -> Bool {
         members.isAlive(member.id) && posting.audience.permits(member.id) && member.id != posting.publisher
             && member.remaining >= posting.length && member.freeDisk >= posting.length
-            && !misbehaviourLog.isDistrusted(member.id)
+            && !misbehaviourLog.isDistrusted(member.id) && !isExcluded(member.id)
             && !member.isUnproven && !member.isSilent && !hasDeclined(member.id, with: posting)
             && !members.refuses(posting.file, member.id)
     }

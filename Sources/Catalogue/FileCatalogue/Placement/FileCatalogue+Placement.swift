@@ -140,7 +140,7 @@ extension FileCatalogue {
     ) -> Int {
         let copies = holders.filter { heard in
             !entry.isPublisher(heard.holder) && posting.audience.permits(heard.holder)
-                && isBelieved(heard.holder, of: entry)
+                && isUsable(heard.holder, of: entry)
         }
         let stuck = copies.count { $0.state == .filling && now >= due($0, posting) }
         let present = copies.count { $0.state == .complete || $0.state == .filling } - stuck
@@ -156,7 +156,7 @@ extension FileCatalogue {
         }
         return entry.heard.count { heard in
             isExpected(heard, at: now) && !entry.isPublisher(heard.holder)
-                && posting.audience.permits(heard.holder) && isBelieved(heard.holder, of: entry)
+                && posting.audience.permits(heard.holder) && isUsable(heard.holder, of: entry)
         }
     }
 

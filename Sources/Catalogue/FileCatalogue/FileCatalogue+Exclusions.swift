@@ -1,0 +1,71 @@
+internal import OrderedCollections
+public import Primitives
+
+/// Members that have sent wrong bytes get no readers and no files, because browsers verify nothing.
+extension FileCatalogue {
+    /// If this many nodes among a member and its invitees have sent wrong bytes, its whole branch is excluded. One or
+    /// two can have faulty machines.
+    public static let liarsPerInviter = 3
+
+    /// Whether the member gets no readers and no files: it has sent wrong bytes, or it or one of its inviters has
+    /// invited too many nodes that did.
+    public func isExcluded(_ id: NodeID) -> Bool {
+        if misbehaviourLog.hasSentWrongBytes(id) { return true }
+        guard !invitersOfLiars.isEmpty, let lineage = members.invitations?.lineage(of: id) else { return false }
+        return lineage.contains(where: invitersOfLiars.contains)
+    }
+
+    /// How much longer the member is excluded for wrong bytes that it has sent itself; nil if it has sent none.
+    public func remainingExclusion(of id: NodeID, at now: Instant) -> Duration? {
+        guard let end = misbehaviourLog.caught[id]?.excludedUntil, let wall = clock.wall(at: now) else { return nil }
+        return end - wall
+    }
+
+    /// Whether clients can be sent to this member's copy, so that it counts as one of the wanted copies.
+    func isUsable(_ id: NodeID, of entry: FileEntry) -> Bool { isBelieved(id, of: entry) && !isExcluded(id) }
+
+    /// Applies the beginning or the end of a member's own exclusion.
+    mutating func exclusionChanged(of member: NodeID) {
+        for file in files.ids where files[file]?.heard(from: member) != nil { markRouteChanged(file) }
+        recount(member)
+        findInvitersOfLiars()
+    }
+
+    /// Must be called when the caught members or the tree of invites have changed. As in a branch, this node and its
+    /// own inviters do not answer for their invitees.
+    mutating func findInvitersOfLiars() {
+        guard let tree = members.invitations, !(misbehaviourLog.caught.isEmpty && invitersOfLiars.isEmpty) else {
+            return
+        }
+        var counts: [NodeID: Int] = [:]
+        for member in misbehaviourLog.caught.keys where misbehaviourLog.hasSentWrongBytes(member) {
+            for node in tree.lineage(of: member)?.prefix(2) ?? [] { counts[node, default: 0] += 1 }
+        }
+        let inviters = Set(counts.filter { $0.value >= Self.liarsPerInviter }.keys)
+            .subtracting(tree.lineage(of: own) ?? [own])
+        guard inviters != invitersOfLiars else { return }
+        for inviter in inviters.subtracting(invitersOfLiars).sorted() { turn.actions.append(.invitedLiars(inviter)) }
+        invitersOfLiars = inviters
+        for file in files.ids {
+            markRouteChanged(file)
+            if files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }
+        }
+    }
+
+    /// Other members' complete copies of the files that this node has too. Only files for the whole network are
+    /// included, because any member may be asked to audit a copy.
+    public var auditableCopies: [(posting: Posting, announcement: HolderAnnouncement)] {
+        files.ids.flatMap { file -> [(posting: Posting, announcement: HolderAnnouncement)] in
+            guard let route = route(of: file), route.isAuditable, let entry = files[file] else { return [] }
+            return entry.heard.filter { $0.state == .complete && $0.holder != own }
+                .map { (route.posting, $0.announcement.value) }
+        }
+    }
+}
+
+extension FileRoute {
+    /// Whether this node can have the other holders of the file audited.
+    public var isAuditable: Bool {
+        own == .complete && posting.audience == .network && !posting.file.isPrivate && posting.length > .zero
+    }
+}

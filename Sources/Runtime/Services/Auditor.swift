@@ -1,0 +1,33 @@
+import Catalogue
+import Dispatch
+import Membership
+import Overlay
+import Primitives
+import Storage
+import Transport
+
+/// Does the disk and network work of audits: makes proofs of blocks, and downloads blocks from other holders.
+struct Auditor: Sendable {
+    let inbox: Inbox
+    let client: PeerClient
+    let folder: PieceFolder
+    let fileStore: FileStore
+    let currentNetwork: CurrentNetwork
+    let own: NodeID
+    private let queue = DispatchQueue(label: "potluck.audits", qos: .utility)
+
+    /// Posts `.blockProved` to the inbox.
+    func prove(block: Int, of file: FileID) {
+        guard let manifest = fileStore.manifest(of: file) else { return inbox.post(.blockProved(nil)) }
+        // Damage is not reported here, since it is found and repaired before the piece is sent.
+        queue.async { inbox.post(.blockProved(try? folder.proof(ofBlock: block, of: manifest))) }
+    }
+
+    /// Posts `.audited` to the inbox.
+    func audit(_ request: AuditRequest, at card: ContactCard?) {
+        guard let card else { return inbox.post(.audited(.inconclusive)) }
+        // Most readers were redirected, and so have this parameter.
+        let via = currentNetwork.via.token(for: request.posting.file, tried: [own.short], at: SystemClock.wallTime)
+        Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
+    }
+}

@@ -1,0 +1,45 @@
+internal import Allowance
+internal import Catalogue
+internal import Overlay
+internal import Primitives
+internal import Routing
+
+/// Audits of holders. Virtual files have no bytes, so the result depends only on the holder's honesty.
+extension VirtualNetwork {
+    mutating func prove(block: Int, of file: FileID, at run: Run) {
+        let geometry = nodes[run.node].disk.holdings[file]?.manifest.value.geometry
+        let proof = geometry.map {
+            BlockProof(block: block, leaf: .zero, path: Array(repeating: .zero, count: $0.treeHeight))
+        }
+        schedule(.event(.blockProved(proof), run))
+    }
+
+    mutating func audit(_ request: AuditRequest, by run: Run) {
+        let holder = index(of: request.holder)
+        let roundTrip = delay(from: run.node, to: holder) + delay(from: holder, to: run.node)
+        let head = ByteCount(WireCost.fileHead)
+        let inconclusive = SimulationEvent.event(.audited(.inconclusive), run)
+        // Liars do not give each other away.
+        guard nodes[run.node].honesty != .sendsBadPieces, reserve(head, for: .replication, at: run) else {
+            return schedule(inconclusive)
+        }
+        let size = ByteCount(request.posting.geometry.bytes(ofBlock: request.proof.block).count) + AuditRequest.margin
+        var then = inconclusive
+        if isServing(request.posting.file, at: holder, to: run.node),
+            reserve(size + head, for: .serving, at: currentRun(of: holder))
+        {
+            let outcome: AuditOutcome = nodes[holder].honesty == .sendsBadPieces ? .wrongBytes : .passed
+            then = .event(.audited(outcome), run)
+            // The result does not wait for this payment, so that it arrives even if the holder crashes.
+            let source = currentRun(of: holder)
+            note(ReaderTraffic(file: request.posting.file, region: nil, size: size), at: source)
+            pay(.init(size: size + head, kind: .serving, then: .tellTraffic(source), delay: .zero), at: source)
+        }
+        pay(.init(size: head, kind: .replication, then: then, delay: roundTrip * 2), at: run)
+    }
+
+    private mutating func isServing(_ file: FileID, at holder: Int, to reader: Int) -> Bool {
+        nodes[holder].isUp && !nodes[holder].troubles.isHTTPClosed && !nodes[holder].troubles.isPaused
+            && canReach(holder, from: reader) && nodes[holder].process?.publicServer.router[file]?.own == .complete
+    }
+}

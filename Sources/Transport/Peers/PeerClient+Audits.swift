@@ -1,0 +1,33 @@
+internal import Catalogue
+public import Membership
+public import Overlay
+internal import Primitives
+internal import Synchronization
+
+extension PeerClient {
+    /// The time limit for an audit. Other audits wait meanwhile.
+    private static let auditLimit = Duration.seconds(15)
+
+    /// Downloads a block from a holder with an unsigned request for the file's link, and verifies it. Sends nothing if
+    /// the proof of the block is false.
+    /// - Parameter via: the value of the link's `via` parameter.
+    public func audit(_ audit: AuditRequest, at card: ContactCard, via: String) async -> AuditOutcome {
+        let (posting, proof) = (audit.posting, audit.proof)
+        guard proof.belongs(to: posting.file, posting.geometry) else { return .inconclusive }
+        let block = posting.geometry.bytes(ofBlock: proof.block)
+        let margin = 0...AuditRequest.margin.bytes
+        let range = (block.lowerBound - .random(in: margin)..<block.upperBound + .random(in: margin))
+            .clamped(to: 0..<posting.length.bytes)
+        let received = Mutex<[UInt8]>([])
+        let (result, _) = await download(
+            PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via,
+            RangeExpectation(bytes: range, length: posting.length), from: card, fields: [], within: Self.auditLimit
+        ) { bytes in
+            received.withLock { $0 += bytes }
+            return true
+        }
+        guard case .success = result else { return .inconclusive }
+        let bytes = received.withLock { $0.dropFirst(Int(block.lowerBound - range.lowerBound)).prefix(block.count) }
+        return proof.matches(bytes) ? .passed : .wrongBytes
+    }
+}
