@@ -244,8 +244,13 @@ struct NodeRunner {
         }
         let proxySetupCheck = ProxySetupCheck(
             httpClient: httpClient, advertised: advertised, mark: ownRequestToken, alerts: alerts, timer: proxyTimer)
+        let certificateExpiry = CertificateExpiry(
+            inbox: inbox, identity: identity, currentNetwork: currentNetwork, writeQueue: writeQueue,
+            saved: CertificateTerms(try database.setting(CertificateTerms.key)),
+            interval: settings.pulse ?? CertificateExpiry.usualInterval, logger: logger)
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
+            certificateExpiry,
         ]
         try await serve(
             admin, executor, server, routing, checks + (networkNameCheck.map { [$0] } ?? []), signals)

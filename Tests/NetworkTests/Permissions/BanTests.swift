@@ -1,5 +1,6 @@
 import Foundation
 import Primitives
+import Storage
 import Testing
 
 extension NetworkTests {
@@ -62,6 +63,42 @@ extension NetworkTests {
                 try await followers.waitUntilEach("offers its file again") {
                     try await readers.open($0.link(like: spamLink)).isRight(spam)
                 }
+            }
+        }
+
+        @Test
+        func `is one that comes back after a year, until the founder renews its certificate`() async throws {
+            let plans: [NodePlan] = [.quick("durban", "ZA"), .quick("boston", "US"), .quick("berlin", "DE")]
+            try await TestNetwork.with(plans) { network in
+                let (founder, away, member) = (network.nodes[0], network.nodes[1], network.nodes[2])
+                let id = try #require(try await founder.peer(away)).id
+                let key = "network.certificate-terms"
+                let path = try DataDirectory(existing: founder.directory.path(percentEncoded: false)).databasePath
+                try await Task.sleep(for: .seconds(3))
+                _ = await founder.stop()
+                do {
+                    // The founder has recorded the member as present today. This makes it a year ago.
+                    let database = try Database(at: path)
+                    let text = try #require(try database.setting(key))
+                    var record = try #require(try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
+                    var terms = try #require(record["terms"] as? [String: [String: Int]])
+                    let today = try #require(terms[id]?["renewedOn"])
+                    terms[id] = ["renewedOn": today - 365, "daysAway": 365]
+                    record["terms"] = terms
+                    let changed = try JSONSerialization.data(withJSONObject: record)
+                    try database.set(String(decoding: changed, as: UTF8.self), for: key)
+                }
+                try founder.start()
+                try await founder.isUp()
+                try await [founder, member].waitUntilEach("bans it") { try await $0.peer(away)?.ban != nil }
+                try await [away].waitUntilEach("is told") { try await $0.status().ban != nil }
+                #expect(try await away.succeed(["status"]).contains("Its certificate has expired"))
+                #expect(try await founder.bans().count == 1)
+
+                _ = try await founder.succeed(["ban", "--undo", away.name])
+                try await [away].waitUntilEach("is told of the end") { try await $0.status().ban == nil }
+                try await Task.sleep(for: .seconds(3))
+                #expect(try await founder.bans().isEmpty)
             }
         }
     }

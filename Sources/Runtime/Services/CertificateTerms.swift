@@ -1,0 +1,81 @@
+import Foundation
+import Primitives
+
+/// The founder's record of how long each member has been away. Each day on which a member is present renews its
+/// certificate, and the certificate expires after `term` days without that.
+///
+/// Only the days count on which this node runs and reaches another member. So neither a wrong clock nor this node's own
+/// absence makes certificates expire.
+struct CertificateTerms: Codable, Equatable, Sendable {
+    /// What this node knows about a member that is present, or has left.
+    struct Sighting: Sendable {
+        let node: NodeID
+        var hasLeft = false
+        /// Whether a message has come from the member itself. Another node can pass on a very old card.
+        var isHeard = false
+        /// When the member signed its card.
+        var signedAt: WallTime
+        /// The member's inviter, and when it signed the certificate.
+        var invitation: (inviter: NodeID, at: WallTime)?
+    }
+
+    private struct Term: Codable, Equatable {
+        var renewedOn: Int64
+        var daysAway = 0
+
+        var hasExpired: Bool { daysAway >= CertificateTerms.term }
+        var end: WallTime { WallTime(milliseconds: (renewedOn + Int64(CertificateTerms.term)) * millisecondsPerDay) }
+    }
+
+    /// The number of days for which a certificate stays valid while its node is away.
+    static let term = 365
+    /// The most members in the record. The certificates of further ones do not expire.
+    static let limit = 20_000
+    /// The database key. Since it begins with "network.", the record is deleted when this node leaves its network.
+    static let key = "network.certificate-terms"
+    private static let millisecondsPerDay: Int64 = 86_400_000
+
+    private var countedDay: Int64?
+    /// By the member's ID.
+    private var terms: [String: Term] = [:]
+
+    /// - Parameter text: the saved text.
+    init(_ text: String?) {
+        if let known = text.flatMap({ try? JSONDecoder().decode(Self.self, from: Data($0.utf8)) }) { self = known }
+    }
+
+    /// The text to save.
+    var text: String? { (try? JSONEncoder().encode(self)).map { String(decoding: $0, as: UTF8.self) } }
+
+    /// Renews the certificates of the present members. Returns the nodes that have used an expired certificate, with
+    /// the times of expiry. These nodes are forgotten, so that a new term begins if they are admitted again.
+    mutating func update(with members: [Sighting], at now: WallTime) -> [NodeID: WallTime] {
+        let today = now.milliseconds / Self.millisecondsPerDay
+        if today != countedDay, members.contains(where: { $0.isHeard && !$0.hasLeft }) {
+            countedDay = today
+            for node in Array(terms.keys) { terms[node]?.daysAway += 1 }
+        }
+        var expired: [NodeID: WallTime] = [:]
+        for member in members {
+            let term = terms["\(member.node)"]
+            if let term, term.hasExpired {
+                if member.isHeard || member.signedAt >= term.end { expired[member.node] = term.end }
+            } else if member.hasLeft {
+                terms["\(member.node)"] = nil
+            } else if term != nil || terms.count < Self.limit {
+                terms["\(member.node)"] = Term(renewedOn: today)
+            }
+            if let (inviter, at) = member.invitation, let term = terms["\(inviter)"], term.hasExpired, at >= term.end {
+                expired[inviter] = term.end
+            }
+        }
+        for node in expired.keys { terms["\(node)"] = nil }
+        return expired
+    }
+
+    /// Forgets a node that is banned, or whose key is revoked, unless its certificate had expired before. Otherwise a
+    /// thief could later use the revoked key, and the owner's new key would inherit the ban.
+    mutating func noteExclusion(of node: NodeID) {
+        if terms["\(node)"]?.hasExpired == false { terms["\(node)"] = nil }
+    }
+}
