@@ -7,6 +7,14 @@ internal import Synchronization
 extension PeerClient {
     /// The time limit for an audit. Other audits wait meanwhile.
     private static let auditLimit = Duration.seconds(15)
+    /// The fields with which a browser requests a range. Without them, a holder could recognise an audit at a glance.
+    private static let browserFields = [
+        HeaderField(
+            name: "User-Agent", value: "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"),
+        HeaderField(name: "Accept", value: "*/*"),
+        HeaderField(name: "Accept-Language", value: "en-US,en;q=0.5"),
+        HeaderField(name: "Accept-Encoding", value: "identity"),
+    ]
 
     /// Downloads a block from a holder with an unsigned request for the file's link, and verifies it. Sends nothing if
     /// the proof of the block is false.
@@ -21,7 +29,8 @@ extension PeerClient {
         let received = Mutex<[UInt8]>([])
         let (result, _) = await download(
             PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via,
-            RangeExpectation(bytes: range, length: posting.length), from: card, fields: [], within: Self.auditLimit
+            RangeExpectation(bytes: range, length: posting.length), from: card, fields: Self.browserFields,
+            within: Self.auditLimit
         ) { bytes in
             received.withLock { $0 += bytes }
             return true

@@ -32,13 +32,15 @@ enum AuditAttacks {
     }
 
     /// Trudy is the liar here, because some nodes have already caught Mallory. All nodes exclude her afterwards.
-    static let lyingToReaders = Attack(name: "holder that sends wrong bytes only to unsigned requests") { stage in
+    static let lyingToReaders = Attack(name: "holder that sends wrong bytes only to browsers") { stage in
         let (liar, asker) = (stage.trudy, stage.mallory)
         await liar.introduce(to: stage.targets)
         let (file, link) = try await stage.post("audited.bin", .mebibytes(1), seed: 86, replicas: 0)
         let audits = Mutex(0)
         liar.server.answer { request in
-            guard request.target.hasPrefix("/f/\(file.id)/audited.bin?via="), request.fields["signature"] == nil else {
+            guard request.target.hasPrefix("/f/\(file.id)/audited.bin?via="), request.fields["signature"] == nil,
+                request.fields["user-agent"]?.hasPrefix("Mozilla/") == true
+            else {
                 return liar.politeReply(to: request)
             }
             audits.withLock { $0 += 1 }
