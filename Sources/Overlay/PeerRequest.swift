@@ -27,9 +27,19 @@ public enum PeerRequest: Hashable, Sendable {
     public static let rules = "rules"
     public static let audit = "audit"
 
+    /// The longest announcement that a node reads while it has no allowance left for answers. Receiving costs
+    /// allowance too.
+    public static let unansweredLimit = ByteCount.kibibytes(64)
+
     /// Whether the request only tells the other node which files this node has.
     public var isAnnouncement: Bool {
         if case .catalogue(.announce) = self { true } else { false }
+    }
+
+    /// Whether the request withdraws files. A node acts on such a request even if it has no allowance left for the
+    /// answer, because it would otherwise go on serving these files.
+    public var hasWithdrawals: Bool {
+        if case .catalogue(.announce(_, _, let withdrawals)) = self { !withdrawals.isEmpty } else { false }
     }
 
     /// The last part of the request's path.

@@ -73,6 +73,9 @@ extension VirtualNetwork {
             return schedule(.callFailed(call, .refused(status: 403), caller), after: back)
         }
         guard canAnswerRequests(currentRun(of: index)) else {
+            if request.hasWithdrawals, request.wireCount <= PeerRequest.unansweredLimit.bytes {
+                deliver(.asked(Verified(checked: request), from: asker, Self.refusedRequest), to: currentRun(of: index))
+            }
             return schedule(.callFailed(call, .refused(status: 503), caller), after: back)
         }
         if case .prove(let nonce, _) = request {
@@ -86,7 +89,11 @@ extension VirtualNetwork {
         deliver(.asked(Verified(checked: request), from: asker, id), to: currentRun(of: index))
     }
 
+    /// The ID of all requests that the overlay handles although they were refused.
+    private static let refusedRequest = IncomingRequestID(0)
+
     mutating func answer(_ id: IncomingRequestID, _ answer: PeerAnswer, from run: Run) {
+        guard id != Self.refusedRequest else { return }
         guard let (caller, call) = nodes[run.node].process?.publicServer.asked.removeValue(forKey: id) else {
             return judge(.unsolicitedAnswer, at: run.node, "sends an answer without a request")
         }

@@ -1,4 +1,5 @@
 import Allowance
+import Catalogue
 import NIOCore
 import Overlay
 import Primitives
@@ -12,6 +13,8 @@ struct PeerBody {
     var signed: SignedRequest
     /// Limits how many bodies are received at the same time. This body has taken one of its slots.
     var limiter: ConcurrencyLimiter<NodeID>
+    /// False if there is no allowance for an answer. The body is then only searched for withdrawals.
+    var isAnswered = true
 
     func giveBack() { limiter.giveBack(for: signed.signer) }
 }
@@ -37,13 +40,11 @@ extension Connection {
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
         let isStranger = isStranger(signed.signer)
-        guard services.account.canAnswerRequests else {
-            head.keepsAlive = false
-            return askToRetry(
-                after: .busyPause,
-                "This node has used up its allowance for requests of other nodes for now; ask another node.",
-                isStranger: isStranger)
-        }
+        let isAnswered = services.account.canAnswerRequests
+        let mayWithdraw =
+            name == CatalogueRequest.announce([], []).name && !head.expectsContinue
+            && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
+        guard isAnswered || mayWithdraw else { return refuseForLackOfAllowance(isStranger: isStranger) }
         // A member that asks to join again gets one of the members' slots: other nodes may have taken all the slots for
         // joining.
         let limiter = isStranger ? shared.joinBodies : shared.bodies
@@ -57,8 +58,17 @@ extension Connection {
             limiter.giveBack(for: signed.signer)
             return close()
         }
-        phase = .receiving(PeerBody(name: name, length: head.contentLength, signed: signed, limiter: limiter))
+        phase = .receiving(
+            PeerBody(name: name, length: head.contentLength, signed: signed, limiter: limiter, isAnswered: isAnswered))
         expect(within: isJoinRequest ? settings.joinTimeLimit : settings.bodyTimeLimit)
+    }
+
+    private func refuseForLackOfAllowance(isStranger: Bool) {
+        head.keepsAlive = false
+        askToRetry(
+            after: .busyPause,
+            "This node has used up its allowance for requests of other nodes for now; ask another node.",
+            isStranger: isStranger)
     }
 
     /// Whether a node is not known to be a member, or is banned.
@@ -133,6 +143,7 @@ extension Connection {
                 return PeerResponse(status: error.status, body: Array((error.sentence + "\n").utf8), isRefusal: true)
             }
         } then: { connection, response in
+            guard body.isAnswered else { return connection.refuseForLackOfAllowance(isStranger: false) }
             // An accepted introduction or request to join makes its sender a member. So only banned nodes and refused
             // non-members count as strangers.
             let signer = body.signed.signer
@@ -180,6 +191,7 @@ extension Connection {
         } catch {
             throw HTTPError(.badRequest, "The request cannot be read (\(error)); update the older of the two nodes.")
         }
+        guard body.isAnswered || decoded.hasWithdrawals else { return PeerResponse(status: .unavailable, body: []) }
         let request: Verified<PeerRequest>
         do throws(VerificationError) {
             request = try services.statementVerifier.verifyPartially(decoded)
