@@ -140,7 +140,7 @@ struct PeerTests {
     private static let restOfMinute = "40"
 
     @Test
-    func `who requestsFromUnknownNodes more often than is kept track of is told when to come back`() async throws {
+    func `a stranger that sends more requests than the node can remember is told when to come back`() async throws {
         let world = try await EdgeWorld()
         let (newcomer, body) = (Identity.generate(), Array("let me in".utf8))
         let path = PeerProtocol.prefix + PeerProtocol.joinName
