@@ -42,6 +42,17 @@ extension NetworkTests {
             return try await readers.ask(zip(nodes, clients).map { Readers.Question(link: $0.url + path, address: $1) })
         }
 
+        /// When each file that the node stores was last written.
+        private static func storedFiles(of node: TestNode) throws -> [String: Date?] {
+            let folder = node.directory.appending(path: "files").path(percentEncoded: false)
+            let names = try FileManager.default.subpathsOfDirectory(atPath: folder)
+            return try names.reduce(into: [:]) { files, name in
+                let facts = try FileManager.default.attributesOfItem(atPath: folder + "/" + name)
+                guard facts[.type] as? FileAttributeType == .typeRegular, !name.hasPrefix("incoming") else { return }
+                files[name] = facts[.modificationDate] as? Date
+            }
+        }
+
         /// Copies the data directory of a node, and starts the node again. Ends the copy's process after the body.
         private static func withCopy(
             of original: TestNode, in network: TestNetwork, _ body: (TestNode) async throws -> Void
@@ -83,6 +94,8 @@ extension NetworkTests {
                         try await owner.status().trouble("twin")?.contains("renew-identity") == true
                     }
                     let (old, account) = (try await owner.status().id, try await owner.account())
+                    let stored = try network.nodes.map(Self.storedFiles)
+                    #expect(stored.map(\.count) == [1, 1, 1, 1, 2])
                     var copied: [Int64] = []
                     for node in network.nodes { copied.append(try await node.account().spent(on: "replication")) }
 
@@ -110,8 +123,11 @@ extension NetworkTests {
                     }
                     for node in others { #expect(try await node.detail(of: link).file.copy.state == "complete") }
                     for (node, before) in zip(network.nodes, copied) {
-                        #expect(try await node.account().spent(on: "replication") == before, "no copy was made again")
+                        let spent = try await node.account().spent(on: "replication")
+                        // The figure falls when a connection closes that had paid for more packets than it needed.
+                        #expect(spent <= before, "no copy was made again at \(node.name)")
                     }
+                    #expect(try network.nodes.map(Self.storedFiles) == stored, "no file was written again")
 
                     // The copy cannot withdraw the file, but the new identity can.
                     _ = try await copy.succeed(["unpost", link])
