@@ -47,7 +47,7 @@ extension OverlayNode {
     ) {
         guard let member = exchange?.end(call), case .rules(let reply) = answer.value else { return }
         switch reply {
-        case .same: exchange?.noteAgreement(at: now)
+        case .same: exchange?.noteAgreement(share: membership.own.card.value.monthlyShare, at: now)
         case .held(let theirs):
             let own = membership.rules.shared.map(\.value)
             let (isTheirs, isOwn) = (Set(theirs), Set(own.map(\.digest)))

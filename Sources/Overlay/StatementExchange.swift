@@ -17,6 +17,11 @@ struct StatementExchange: Sendable {
     /// After a start, the pause grows to `interval` only after this many comparisons found no difference. One is not
     /// enough: the other member might have just started too, and know as little as this node.
     static let firstAgreements = 3
+    /// Nodes with a smaller monthly share compare less often, and are chosen less often, in proportion. Hourly requests
+    /// would use up their allowance for answers.
+    static let fullShare = ByteCount.gigabytes(2)
+    /// The longest usual time between two comparisons.
+    static let longestInterval = interval * 8
     /// The number of random members from which the partner of a comparison is chosen.
     static let sampleSize = 16
 
@@ -68,14 +73,16 @@ struct StatementExchange: Sendable {
     }
 
     /// Called when a member has the same statements.
-    mutating func noteAgreement(at now: Instant) {
+    /// - Parameter share: this node's monthly share.
+    mutating func noteAgreement(share: ByteCount, at now: Instant) {
         attempts = 0
         agreements = min(agreements + 1, Self.firstAgreements)
         guard agreements == Self.firstAgreements else {
             due = now + Self.firstPause
             return
         }
-        let half = Self.interval.wholeNanoseconds / 2
+        let factor = Self.fullShare.bytes / max(1, share.bytes)
+        let half = min(Self.interval * max(1, Int(factor)), Self.longestInterval).wholeNanoseconds / 2
         due = now + .nanoseconds(Int64.random(in: half...3 * half, using: &generator))
     }
 
@@ -84,14 +91,19 @@ struct StatementExchange: Sendable {
     /// A random member for which `mayKnow` is true. Members with a proven URL are preferred, because a proof costs more
     /// than a comparison.
     mutating func choose(from members: some RandomAccessCollection<Member>, isProven: (NodeID) -> Bool) -> NodeID? {
-        var other: NodeID?
+        var (other, small): (NodeID?, NodeID?)
         for _ in 0..<Self.sampleSize {
             guard let member = members.randomElement(using: &generator) else { return nil }
             guard mayKnow(member) else { continue }
+            guard Int64.random(in: 0..<Self.fullShare.bytes, using: &generator) < member.card.value.monthlyShare.bytes
+            else {
+                small = small ?? member.id
+                continue
+            }
             if isProven(member.id) { return member.id }
             other = other ?? member.id
         }
-        return other
+        return other ?? small
     }
 
     /// Whether the member answers, and is not known to be of an older version.

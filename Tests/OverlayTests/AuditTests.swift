@@ -72,6 +72,22 @@ import Testing
         #expect(scene.servedByHolder > .zero && scene.servedByHolder * 10 < .megabytes(8))
     }
 
+    @Test func `a small member is seldom asked for audits and comparisons`() {
+        var conditions = VirtualNetworkSettings()
+        (conditions.pulse, conditions.tick, conditions.period) = (nil, VirtualNetworkSettings.slowestTick, .month)
+        var network = VirtualNetwork(seed: 1, conditions: conditions)
+        for index in 0..<6 {
+            network.create(share: index == 5 ? .megabytes(100) : .gigabytes(8))
+            network.nodes[index].exchangesStatements = true
+        }
+        network.introduceAll()
+        for index in 0..<6 { network.start(index) }
+        network.run(for: .seconds(600))
+        _ = network.post(.mebibytes(1), on: 0, replicas: 4)
+        network.run(for: .seconds(27 * 86_400))
+        #expect(network.canAnswerRequests(network.currentRun(of: 5)))
+    }
+
     @Test func `a node audits holders itself if the other members are older`() throws {
         var scene = try Scene(count: 5, areOthersOlder: true)
         scene.lie()

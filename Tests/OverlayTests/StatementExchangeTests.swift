@@ -17,11 +17,11 @@ import Testing
         #expect(pauses.prefix(4) == [.seconds(5), .seconds(10), .seconds(20), .seconds(40)])
         #expect(pauses.last == .seconds(3_600))
         for _ in 1..<StatementExchange.firstAgreements {
-            exchange.noteAgreement(at: .zero)
+            exchange.noteAgreement(share: .gigabytes(8), at: .zero)
             #expect(exchange.due == Instant.zero + .seconds(5))
         }
         for _ in 0..<100 {
-            exchange.noteAgreement(at: .zero)
+            exchange.noteAgreement(share: .gigabytes(8), at: .zero)
             let pause = (exchange.due ?? .zero) - Instant.zero
             #expect(pause >= .seconds(1_800) && pause <= .seconds(5_400))
         }
@@ -35,7 +35,7 @@ import Testing
         #expect(exchange.due == nil, "it has not started")
         exchange.begin(at: .zero)
         exchange.noteAttempt(at: .zero)
-        for _ in 0..<StatementExchange.firstAgreements { exchange.noteAgreement(at: .zero) }
+        for _ in 0..<StatementExchange.firstAgreements { exchange.noteAgreement(share: .gigabytes(8), at: .zero) }
         let due = exchange.due
         exchange.noteRefusal(at: Instant.zero + .seconds(599))
         #expect(exchange.due == due)
