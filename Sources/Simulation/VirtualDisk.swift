@@ -21,8 +21,6 @@ struct VirtualDisk {
     }
 
     private(set) var holdings: [FileID: Holding] = [:]
-    /// Files whose records were removed, and whose bytes have yet to be deleted.
-    private var removed: Set<FileID> = []
     private(set) var withdrawals: [FileID: [NodeID: RememberedWithdrawal]] = [:]
     private(set) var owed: [FileID: Withdrawal] = [:]
     private(set) var denials: [DenyRule: DenialReason] = [:]
@@ -107,7 +105,7 @@ struct VirtualDisk {
     ///   - isPowerLost: whether the whole machine lost power. If so, pieces that were not durable can be torn.
     mutating func crash(keepingLast isWritten: Bool, isPowerLost: Bool, using generator: inout SeededGenerator) {
         if isWritten, isWriting { _ = finish(isRefused: isRefusing) }
-        (writing, waiting, removed) = ([], [], [])
+        (writing, waiting) = ([], [])
         (isWriting, isRefusing) = (false, false)
         for write in unsynchronised {
             for piece in write.pieces {
@@ -140,9 +138,7 @@ struct VirtualDisk {
         case .holding(.complete(let file, let sha256)):
             holdings[file]?.sha256 = sha256
             if hasWhole(file) { heldOnce.insert(file) }
-        case .holding(.removed(let file)):
-            holdings[file] = nil
-            removed.insert(file)
+        case .holding(.removed(let file)): holdings[file] = nil
         case .holding(.withdrawal(let withdrawal)):
             withdrawals[withdrawal.file, default: [:]][withdrawal.publisher] = withdrawal
         case .holding(.withdrawalForgotten(let file, let publisher)): withdrawals[file]?[publisher] = nil
@@ -181,16 +177,7 @@ struct VirtualDisk {
         bytes[manifest.file] = Bitfield(count: manifest.geometry.count, full: true)
     }
 
-    mutating func discard(_ file: FileID) {
-        bytes[file] = nil
-        removed.remove(file)
-    }
-
-    /// Whether no record refers to the file's bytes. One transaction can remove a file's record and write a new one for
-    /// a new download. That record has no pieces, so the old bytes may still be deleted.
-    func mayDiscard(_ file: FileID) -> Bool {
-        holdings[file].map { removed.contains(file) && $0.pieces.setCount == 0 } ?? true
-    }
+    mutating func discard(_ file: FileID) { bytes[file] = nil }
 
     /// Whether the bytes of these pieces are on this disk.
     func has(_ pieces: Range<Int>, of file: FileID) -> Bool { bytes[file]?.contains(pieces) ?? false }

@@ -120,25 +120,6 @@ import Testing
         }
     }
 
-    @Test func `bytes may be deleted only after their record, even if a new download has begun`() throws {
-        var network = VirtualNetwork(seed: 1)
-        network.start(network.create(share: .gigabytes(1)))
-        let file = network.post(.mebibytes(1), on: 0)
-        network.run(for: .seconds(5))
-        var disk = network.nodes[0].disk
-        var empty = try #require(disk.holdings[file])
-        empty.pieces = Bitfield(count: empty.pieces.count)
-        func write(_ changes: [StoredCatalogueChange]) {
-            _ = disk.persist(changes.map { .holding($0) }, then: [])
-            repeat { _ = disk.finish(isRefused: false) } while disk.beginNext()
-        }
-        #expect(!disk.mayDiscard(file))
-        write([.removed(file), .holding(empty)])
-        #expect(disk.mayDiscard(file))
-        disk.discard(file)
-        #expect(!disk.mayDiscard(file))
-    }
-
     @Test func `a disk that refused the account alone takes what comes next`() {
         let network = VirtualNetwork.settled(1, seed: 1)
         let account = StoredChange.ledger(LedgerState(period: network.period(of: 0), leased: .zero))

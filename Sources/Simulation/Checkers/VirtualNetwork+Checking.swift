@@ -28,7 +28,7 @@ extension VirtualNetwork {
             for announcement in announcements { checkTelling(announcement, at: run) }
             for posting in postings { checkTelling(posting, at: run) }
         case .discard(let file):
-            if !nodes[run.node].disk.mayDiscard(file) {
+            if nodes[run.node].disk.holdings[file] != nil {
                 judge(.durability, at: run.node, "throws away \(file.brief), of which a record is on its disk")
             }
         case .route(.node(let node)): checkMember(node, at: run)
