@@ -124,8 +124,7 @@ extension NetworkTests {
                     for node in others { #expect(try await node.detail(of: link).file.copy.state == "complete") }
                     for (node, before) in zip(network.nodes, copied) {
                         let spent = try await node.account().spent(on: "replication")
-                        // The figure falls when a connection closes that had paid for more packets than it needed.
-                        #expect(spent <= before, "no copy was made again at \(node.name)")
+                        #expect(spent == before, "no copy was made again at \(node.name)")
                     }
                     #expect(try network.nodes.map(Self.storedFiles) == stored, "no file was written again")
 
