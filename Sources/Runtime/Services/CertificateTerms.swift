@@ -7,7 +7,7 @@ import Primitives
 /// Only the days count on which this node runs and reaches another member. So neither a wrong clock nor this node's own
 /// absence makes certificates expire.
 struct CertificateTerms: Codable, Equatable, Sendable {
-    /// What this node knows about a member that is present, or has left.
+    /// The facts about one member that is present or has left.
     struct Sighting: Sendable {
         let node: NodeID
         var hasLeft = false
