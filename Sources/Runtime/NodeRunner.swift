@@ -17,32 +17,32 @@ import Transport
 /// Builds and runs one node. It creates the parts in this order: storage, identity, state machine (the overlay),
 /// allowance, servers.
 struct NodeRunner {
-    private let settings: Settings
+    let settings: Settings
     private let data: DataDirectory
-    private let logger: Logger
-    private let clock = SystemClock()
+    let logger: Logger
+    let clock = SystemClock()
     private let database: Database
-    private let folder: PieceFolder
-    private let identity: Identity
-    private let currentNetwork: CurrentNetwork
-    private let card: OwnContactCard
-    private let locator: AddressLocator
+    let folder: PieceFolder
+    let identity: Identity
+    let currentNetwork: CurrentNetwork
+    let card: OwnContactCard
+    let locator: AddressLocator
     private let overlay: OverlayNode
-    private let limits: SendingLimits
-    private let statementVerifier: Transport.StatementVerifier
+    let limits: SendingLimits
+    let statementVerifier: Transport.StatementVerifier
     private let inbox = Inbox()
-    private let fileStore: FileStore
-    private let account: LockedAllowance
+    let fileStore: FileStore
+    let account: LockedAllowance
     private let writeQueue: DurableWriteQueue
-    private let alerts: ActiveAlerts
+    let alerts: ActiveAlerts
     private let leaving = LeavingState()
-    private let goal: JoinAtStart?
+    let goal: JoinAtStart?
     private let replacement: ProcessReplacement
     private let pendingRenewal = PendingIdentityRenewal()
-    private let ownRequestToken = OwnRequestToken()
-    private let serverCertificates = ServerCertificates()
+    let ownRequestToken = OwnRequestToken()
+    let serverCertificates = ServerCertificates()
     private let certificates: CertificatesInUse
-    private let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnHTTPSURL
 
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
@@ -281,94 +281,6 @@ struct NodeRunner {
         else { return server }
         return Endpoint(address: server.address.isIPv4 ? .v4(0) : .v6(high: 0, low: 0), port: server.port)
     }
-
-    private func server(
-        _ peerRequests: PeerRequestService, _ routing: Edge.RoutingTable
-    ) async throws -> PublicServer {
-        var limits = EdgeSettings()
-        limits.trustedProxies =
-            settings.trustedProxies.isEmpty
-            ? TrustedProxies(assumedBeside: AdvertisedAddresses.interfaceAddresses())
-            : TrustedProxies(settings.trustedProxies)
-        limits.countsPacketOverhead = true
-        limits.rate = settings.rate
-        limits.fit(descriptors: Int(getdtablesize()))
-        var services = EdgeServices(
-            own: identity.nodeID, routing: routing, account: account, files: folder, backend: peerRequests,
-            statementVerifier: statementVerifier,
-            verifier: RequestVerifier(
-                own: identity.nodeID, statementVerifier: statementVerifier, run: RunID(startedAt: SystemClock.wallTime)
-            ),
-            via: { [currentNetwork] in currentNetwork.via },
-            place: { [locator] in locator.place(of: $0) }, now: { [clock] in clock.now },
-            wallTime: { SystemClock.wallTime },
-            untilPeriodEnds: { [owner = self.limits] in
-                let now = SystemClock.wallTime
-                return owner.current.period(containing: now).retryAdvice(at: now)
-            },
-            url: { [card] in card.url },
-            frontPage: { [settings, identity, currentNetwork] in
-                FrontPage(
-                    name: settings.name, node: identity.nodeID, network: currentNetwork.membership.founder,
-                    version: PotluckVersion.version)
-            },
-            shortage: { [alerts] number in
-                // Nil means that connections are accepted again. An alert that was raised a moment ago stays, since it
-                // may be about files that could not be opened.
-                guard let number else { return alerts.clear(.descriptors, after: PeriodicTasks.quiet) }
-                alerts.raise(.descriptors, SocketErrorAdvice.shortage(number))
-            },
-            listenerFailed: { [alerts, settings] error in
-                guard let error else { return alerts.clear(.door) }
-                alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
-            },
-            unreadable: { [fileStore, routing, identity] file, error in
-                fileStore.unreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
-            },
-            reportProxies: { [alerts] in alerts.raise($0) },
-            untilAffordable: { [owner = self.limits, account] size in
-                owner.pause(until: size, account.usage, at: SystemClock.wallTime)
-            },
-            verification: CachingPieceVerifier { [fileStore] in fileStore.manifest(of: $0) })
-        services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
-        if let path = settings.accessLog {
-            let accessLog = AccessLog(at: path, alerts: alerts)
-            services.accessLog = { accessLog.write($0) }
-        }
-        services.ownRequestToken = ownRequestToken
-        services.certificates = serverCertificates
-        services.networkNameAnswers = settings.networkName.map { [identity] in
-            NetworkNameAnswers(name: $0, own: identity.nodeID)
-        }
-        services.isBehindHTTPS = { [card] in card.url.hasPrefix("https:") }
-        services.secureURL = { [secureAddress] in secureAddress.url }
-        return try await listening {
-            try await PublicServer.start(
-                on: settings.listen, group: EventLoops.shared, services: services, settings: limits)
-        }
-    }
-
-    /// Opens a socket. If the machine does not have the address yet, tries again until it does, since some addresses
-    /// appear only after the node has started. A node that is started to join a network fails at once, since its
-    /// operator is waiting.
-    private func listening<Socket>(_ open: () async throws -> Socket) async throws -> Socket {
-        let alert = SocketErrorAdvice(settings: settings, joinsAtStart: goal != nil, holder: PortOccupant.find)
-        var isTold = false
-        while true {
-            do {
-                return try await open()
-            } catch {
-                guard goal == nil, SocketErrorAdvice.isTemporary(error) else {
-                    throw SettingsError(sentence: alert.closed(settings.listen, error))
-                }
-            }
-            if !isTold { logger.warning("\(alert.absent)") }
-            isTold = true
-            try await Task.sleep(for: Self.listenRetryPause)
-        }
-    }
-
-    private static let listenRetryPause = Duration.seconds(1)
 
     /// Runs the services until the process is told to stop. They stop in the reverse order of their start: the public
     /// server before the driver.
