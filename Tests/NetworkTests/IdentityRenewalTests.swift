@@ -86,6 +86,8 @@ extension NetworkTests {
                 let secret = try await owner.succeed(
                     ["post", "--private", "--replicas", "0", contract.path(percentEncoded: false)])
                 #expect(try await Self.download(secret, at: [owner], readers)[0].isRight(contract))
+                // The bytes spent on copying are final only when the connections have closed, after 30 idle seconds.
+                try await Task.sleep(for: .seconds(35))
 
                 try await Self.withCopy(of: owner, in: network) { copy in
                     try copy.start(["run"] + copy.settings)
