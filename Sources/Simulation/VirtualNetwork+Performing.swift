@@ -34,7 +34,9 @@ extension VirtualNetwork {
             checkHonest(holder, by: run.node)
             fetch(id, file, pieces, by: run, from: holder)
         case .complete(let file): complete(file, at: run)
-        case .discard(let file): nodes[run.node].disk.discard(file)
+        case .discard(let file):
+            nodes[run.node].disk.discard(file)
+            schedule(.event(.file(.discarded(file)), run))
         case .proveBlock(let block, let file): prove(block: block, of: file, at: run)
         case .audit(let request):
             checkHonest(request.holder, by: run.node)

@@ -4,7 +4,8 @@ extension FileCatalogue {
     /// An event for the catalogue.
     ///
     /// The runtime guarantees that every `call` ends in `answered` or `failed`, every `fetch` in `fetchEnded`, every
-    /// `prepare` in `prepared` or `noRoom`, and every `complete` in `completed`, `damaged` or `checked`.
+    /// `prepare` in `prepared` or `noRoom`, every `complete` in `completed`, `damaged` or `checked`, and every
+    /// `discard` in `discarded`.
     public enum Event: Equatable, Sendable {
         /// Starts the catalogue. Before this event, the runtime reports the members that it already knows.
         case start(WallTime, isConfirmed: Bool = true)
@@ -78,6 +79,8 @@ extension FileCatalogue {
         /// Pieces on disk were checked. If `isSound` is false, they are damaged. If it is true, they are intact,
         /// although they counted as damaged or missing.
         case checked(FileID, Range<Int>, isSound: Bool)
+        /// The result of `discard`: disk space can be reserved for the file again.
+        case discarded(FileID)
     }
 
     /// An action for the runtime. Actions are executed in the order given.

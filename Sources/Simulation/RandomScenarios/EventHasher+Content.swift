@@ -276,6 +276,7 @@ extension WireWriter {
             write(file)
             write(sha256)
         case .damaged(let file): tag(30) { $0.write(file) }
+        case .discarded(let file): tag(41) { $0.write(file) }
         case .checked(let file, let pieces, let isSound):
             tag(33, isSound ? 1 : 0)
             write(file)

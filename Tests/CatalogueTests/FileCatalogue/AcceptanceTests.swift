@@ -147,6 +147,19 @@ struct AcceptanceTests {
         #expect(bench.answer(.pieces(manifest.file), from: origin) == .unknown)
     }
 
+    @Test
+    func `takes a file that it gave up again only after the old bytes are deleted`() throws {
+        let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)
+        var bench = CatalogueHarness(own: own, members: [Sample.facts(origin)])
+        let asked = bench.offer(manifest.posting, heldBy: origin).calls
+        bench.tell(.answered(asked[0].id, .believed(.manifest(manifest))))
+        bench.tell(.noRoom(manifest.file))
+        let offer = CatalogueRequest.offer(FileOffer(posting: manifest.posting, holders: [origin], group: [own]))
+        #expect(bench.answer(offer, from: origin) == .declined(.busy))
+        bench.tell(.discarded(manifest.file))
+        #expect(bench.answer(offer, from: origin) == .accepted)
+    }
+
     @Test(arguments: [ByteCount.mebibytes(2), ByteCount(1_048_577), ByteCount(1_048_575), .kibibytes(256), .zero])
     func `abandons a file whose manifest proves another length than was offered`(length: ByteCount) throws {
         let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)

@@ -87,6 +87,7 @@ struct DisputeTests {
         let second = bench.tell(.completed(manifest.file, sha256: truth))
         #expect(second.contains(.persist([.removed(manifest.file)], then: [.discard(manifest.file)])))
         #expect(bench.catalogue.route(of: manifest.file) == nil)
+        bench.tell(.discarded(manifest.file))
         let again = CatalogueRequest.offer(FileOffer(posting: lie, holders: [origin], group: [own]))
         #expect(bench.answer(again, from: origin) == .declined(.policy))
         // A corrected posting by the same publisher is accepted.

@@ -191,7 +191,8 @@ struct World: EventLoop {
                     for record in records { world.write(record, at: index) }
                     world.perform(then, at: index)
                 }
-            case .discard, .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken,
+            case .discard(let file): schedule(.file(.discarded(file)), for: run, after: .microseconds(50))
+            case .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken,
                 .invitedLiars:
                 continue
             }

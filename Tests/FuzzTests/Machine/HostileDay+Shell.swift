@@ -51,6 +51,7 @@ extension HostileScenario {
             ])
             try deliver(.fetchEnded(fetch.id, outcome))
         case 3, 4:
+            if let file = discarding.popLast() { try deliver(.file(.discarded(file))) }
             guard !preparing.isEmpty else { return }
             let file = preparing.removeFirst()
             try deliver(.file(choices.below(4) == 0 ? .noRoom(file) : .prepared(file)))

@@ -31,6 +31,7 @@ struct HostileScenario {
     var drafts: [UnsignedStatement] = []
     var fetches: [(id: PieceFetchID, file: FileID, pieces: Range<Int>)] = []
     var preparing: [FileID] = []
+    var discarding: [FileID] = []
     var completing: [FileID] = []
     var proving: [NodeID] = []
     /// What this node has signed. Other members cannot sign it, but they can repeat it.
@@ -186,6 +187,7 @@ struct HostileScenario {
             fetches.append((id, file, pieces))
         case .prepare(let manifest): preparing.append(manifest.file)
         case .complete(let file): completing.append(file)
+        case .discard(let file): discarding.append(file)
         case .prove(let member): proving.append(member)
         case .route(let change): router.apply(change)
         default: break

@@ -19,7 +19,7 @@ extension FileCatalogue {
             if isOver, tracker != own, !withdrawals[file].isEmpty { send(file, to: tracker, everything: true) }
             return .declined(objection)
         }
-        guard !downloads.isFull, makeTableRoom(for: file, by: posting.publisher) else {
+        guard downloads.hasRoom(for: file), makeTableRoom(for: file, by: posting.publisher) else {
             return .declined(.busy)
         }
         makeRoom(for: posting.length, promised: downloads.promised())
@@ -107,7 +107,8 @@ extension FileCatalogue {
             !downloads.isManifestMissing(PostingKey(posting), at: now)
         else { return }
         let holders = entry.holders.filter { $0.isWhole && $0.holder != own && members.isAlive($0.holder) }
-        guard !holders.isEmpty, !downloads.isFull, posting.length <= capacity.freeDisk - downloads.promised() else {
+        guard !holders.isEmpty, downloads.hasRoom(for: file), posting.length <= capacity.freeDisk - downloads.promised()
+        else {
             return
         }
         keepPermanently(file)
@@ -229,6 +230,7 @@ extension FileCatalogue {
         files[file]?.holding = nil
         files[file]?.awaitsSuccessorUntil = nil
         markRouteChanged(file)
+        downloads.discarding.insert(file)
         turn.actions.append(.persist([.removed(file)], then: [.discard(file)]))
         announce(file)
         treatAsLookedUp(file)

@@ -18,12 +18,15 @@ struct ReplicaDownloads: Sendable {
     private var fetches: [PieceFetchID: FileID] = [:]
     /// Postings for which no holder sent a valid manifest. The one that failed longest ago comes first.
     private var missingManifests: OrderedDictionary<PostingKey, MissingManifest> = [:]
+    /// Files that were given up, and whose bytes have yet to be deleted. They are not fetched again before that.
+    var discarding: Set<FileID> = []
 
     init(limits: FileCatalogue.Limits) {
         self.limits = limits
     }
 
-    var isFull: Bool { table.count >= limits.downloads }
+    /// Whether a download of the file can begin now.
+    func hasRoom(for file: FileID) -> Bool { table.count < limits.downloads && !discarding.contains(file) }
 
     /// The download of a file, to be read or changed in place.
     subscript(file: FileID) -> ReplicaDownload? {
