@@ -83,6 +83,9 @@ extension VirtualNetwork {
             let proof = PeerAnswer.proof(URLProof(node: card.nodeID, nonce: nonce, url: card.url))
             return send(proof, to: caller, call, from: currentRun(of: index))
         }
+        if nodes[index].hidesFiles, let lie = request.answerThatHidesFiles {
+            return send(.catalogue(lie), to: caller, call, from: currentRun(of: index))
+        }
         numbers += 1
         let id = IncomingRequestID(UInt64(numbers))
         nodes[index].process?.publicServer.asked[id] = (caller, call)
@@ -161,6 +164,15 @@ extension PeerRequest {
         switch self {
         case .prove, .rules: true
         case .introduce, .catalogue, .callBack, .audit: false
+        }
+    }
+
+    fileprivate var answerThatHidesFiles: CatalogueAnswer? {
+        guard case .catalogue(let request) = self else { return nil }
+        return switch request {
+        case .lookUp: .unknown
+        case .announce, .demand: .noted
+        case .offer, .manifest, .pieces, .confirm: nil
         }
     }
 

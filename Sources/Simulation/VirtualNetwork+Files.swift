@@ -8,13 +8,15 @@ extension VirtualNetwork {
     /// Puts a new file on a node's disk, and posts it.
     @discardableResult
     mutating func post(
-        _ length: ByteCount, on index: Int, replicas: UInt8 = 2, audience: PermittedHolders = .network,
-        expires: WallTime? = nil
+        _ length: ByteCount, pieces: [Bytes32]? = nil, on index: Int, replicas: UInt8 = 2,
+        audience: PermittedHolders = .network, expires: WallTime? = nil
     ) -> FileID {
         let geometry = PieceGeometry(length: length)
-        let pieces = (0..<geometry.count).map { _ in
-            Bytes32(generator.next(), generator.next(), generator.next(), generator.next())
-        }
+        let pieces =
+            pieces
+            ?? (0..<geometry.count).map { _ in
+                Bytes32(generator.next(), generator.next(), generator.next(), generator.next())
+            }
         let posting = Posting(
             file: FileID(geometry: geometry, pieces: pieces), publisher: nodes[index].id, length: length,
             name: "a file",

@@ -51,8 +51,10 @@ final class VirtualNode {
     /// How far the node's wall clock is ahead of the simulated time.
     var clockError: Duration
     var honesty: Topology.Honesty
-    /// Whether the node exchanges bans and charters with other nodes. Nodes of older versions do not.
+    /// Whether the node compares bans and charters with other nodes, and audits them. Nodes of older versions do not.
     var exchangesStatements = false
+    /// Whether the node pretends to accept announcements, and answers every look-up with `unknown`.
+    var hidesFiles = false
     var troubles = MachineFaults()
     var uplink: Uplink
     var datagramQueue = BottleneckQueue()

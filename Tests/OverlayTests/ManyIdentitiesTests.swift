@@ -1,14 +1,15 @@
 import Allowance
-import Catalogue
 import Glibc
 import Membership
 import Overlay
 import Primitives
 import Testing
 
+@testable import Catalogue
 @testable import Simulation
 
-/// One member runs a quarter of all nodes. They send wrong bytes, vote against others, and download all they can.
+/// One member runs a quarter of all nodes. They send wrong bytes, vote against others, and download all they can. In
+/// the longest attack, they also rank highest for every file, and as its trackers deny that it exists.
 ///
 /// The variable `MANY_IDENTITIES_NODES` sets the size of the network, and `MANY_IDENTITIES_DAYS` the length of the
 /// longest attack.
@@ -21,6 +22,7 @@ import Testing
         var fetches: UInt64 = 1 << 40
         /// Whether an honest node has ever considered another one dead.
         var hasKilled = false
+        private var chance = SeededGenerator(seed: 2)
 
         static let length = ByteCount.kibibytes(512)
         static let pulse = Duration.seconds(30)
@@ -39,14 +41,33 @@ import Testing
                 network.create(share: .gigabytes(isLong ? 8 : 1), invitedBy: inviter)
                 network.nodes[index].exchangesStatements = isLong
                 if hostile.contains(index) { network.nodes[index].honesty = .sendsBadPieces }
+                network.nodes[index].hidesFiles = isLong && hostile.contains(index)
             }
             network.introduceAll()
             for index in 0..<count { network.start(index) }
             network.run(for: Self.pulse * 4)
             for publisher in 1...(isLong ? 12 : 4) {
-                files.append(network.post(Self.length, on: publisher, replicas: 3))
+                if isLong {
+                    postCapturedFile(on: publisher)
+                } else {
+                    files.append(network.post(Self.length, on: publisher, replicas: 3))
+                }
             }
             network.run(for: Self.pulse * 4)
+        }
+
+        /// Posts a file for which three of the identities rank highest. A real attacker would search for keys that suit
+        /// the files; searching for files that suit the keys gives it more, and takes less time.
+        mutating func postCapturedFile(on publisher: Int) {
+            let geometry = PieceGeometry(length: Self.length)
+            let (ids, identities) = (network.nodes.map(\.id), Set(hostile.map { network.nodes[$0].id }))
+            while true {
+                let pieces = (0..<geometry.count).map { _ in Bytes32(chance.next(), 0, 0, 0) }
+                let file = FileID(geometry: geometry, pieces: pieces)
+                guard Rendezvous.first(Rendezvous.trackerCount, of: ids, for: file).allSatisfy(identities.contains)
+                else { continue }
+                return files.append(network.post(Self.length, pieces: pieces, on: publisher, replicas: 3))
+            }
         }
 
         /// All identities vote against one publisher, and download its file.
@@ -120,7 +141,7 @@ import Testing
         var (excludedAfter, spoilt, failed) = (Int?.none, [Int](), [String]())
         for hour in 0..<days * 24 {
             let end = attack.network.now + .seconds(3_600)
-            if hour % 24 == 23 { attack.files.append(attack.network.post(Attack.length, on: 13, replicas: 3)) }
+            if hour % 24 == 23 { attack.postCapturedFile(on: 13) }
             attack.round(against: hour % 12 + 1)
             for outcome in attack.read(in: hour) where !outcome.isServed {
                 if case .spoilt? = outcome {
