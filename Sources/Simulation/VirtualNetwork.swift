@@ -91,6 +91,7 @@ struct VirtualNetwork {
         nodes.append(
             VirtualNode(
                 id: id, machine: machine, access: access, card: Verified(checked: card.signed), chance: chance))
+        nodes[index].exchangesStatements = conditions.exchangesStatements
         return index
     }
 

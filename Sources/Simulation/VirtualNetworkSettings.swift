@@ -16,6 +16,8 @@ struct VirtualNetworkSettings {
     var period = Duration.seconds(86_400)
     /// How often a node reads its clock and its free disk space.
     var tick = Self.usualTick
+    /// Whether new nodes compare bans and charters, and audit each other.
+    var exchangesStatements = false
 
     static let usualTick = TrustedClock.interval
     /// The longest allowed `tick`: the overlay has to be told the time at least once a minute.

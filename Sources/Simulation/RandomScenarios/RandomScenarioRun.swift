@@ -25,7 +25,12 @@ struct RandomScenarioRun {
         network.conditions.pulse = world.topology.pulse
         network.conditions.tick = VirtualNetworkSettings.slowestTick
         network.conditions.links = world.topology.links
+        network.conditions.exchangesStatements = true
         for machine in world.topology.nodes { network.create(machine) }
+        // In a quarter of the scenarios, half of the nodes are of an older version.
+        for index in network.nodes.indices where world.seed % 4 == 0 && index % 2 == 1 {
+            network.nodes[index].exchangesStatements = false
+        }
         network.introduceAll()
         for index in network.nodes.indices { network.start(index) }
         for fault in world.topology.faults { network.schedule(fault) }

@@ -14,6 +14,7 @@ extension VirtualNetwork {
         var conditions = VirtualNetworkSettings()
         conditions.pulse = topology.pulse
         conditions.links = topology.links
+        conditions.exchangesStatements = true
         if topology.length > Self.longRun { conditions.tick = VirtualNetworkSettings.slowestTick }
         self.init(seed: seed, conditions: conditions)
         let crowds = topology.demand.flashCrowds.map { (Instant.zero + $0.at)..<(Instant.zero + $0.at + $0.duration) }
