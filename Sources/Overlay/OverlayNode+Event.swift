@@ -28,6 +28,8 @@ extension OverlayNode {
         /// The bytes left for new responses to clients. Reported now and then, because the number can also rise: a
         /// response that ends early gives back its reserved bytes.
         case remaining(ByteCount)
+        /// Whether this node has allowance left for answering other nodes. Reported now and then.
+        case canAnswer(Bool)
         /// The public server is about to stop: the other members should send no clients here from now on.
         case stopping
         /// The node sends nothing any more. This is the last event, with the result of `AllowanceMeter.close`.

@@ -58,7 +58,9 @@ extension OverlayNode {
     /// Reports that a call, fetch or audit was not tried, since the member has not proven its URL.
     mutating func fail(_ action: Action, at now: Instant) {
         switch action {
-        case .call(let call, _, _): failed(call, .untried, at: now)
+        case .call(let call, _, let member):
+            // A member that is too busy to prove its URL would have refused the call as well.
+            failed(call, proofs.entries[member]?.isBusy == true ? .refused(status: 503) : .untried, at: now)
         case .fetch(let fetch, _, _, _): catalogue.handle(.fetchEnded(fetch, .failed), at: now, into: &catalogueActions)
         case .audit: _ = endAudit(.inconclusive, at: now)
         case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,

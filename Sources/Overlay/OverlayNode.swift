@@ -118,6 +118,8 @@ public struct OverlayNode: Sendable {
         case .remaining(let remaining):
             self.remaining = remaining
             reportCapacity(at: now)
+        case .canAnswer(let canAnswer):
+            catalogue.handle(.canAnswer(canAnswer), at: now, into: &catalogueActions)
         case .stopping:
             isStopping = true
             reportCapacity(at: now)

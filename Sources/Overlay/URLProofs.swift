@@ -50,6 +50,8 @@ struct URLProofs: Sendable {
         var silentSince: Instant?
         /// Whether the last answer came from another server.
         var leadsElsewhere = false
+        /// Whether the last answer was that the server is busy.
+        var isBusy = false
         /// The time until which clients are sent to the member without asking it again.
         var trustedUntil = Instant(nanoseconds: .min)
         var failures = 0
@@ -90,6 +92,7 @@ struct URLProofs: Sendable {
 
         /// Takes the answer to a question at the present URL.
         mutating func take(_ answer: DialBackResult.Outcome, at now: Instant) {
+            if answer != .untried { isBusy = answer == .busy }
             switch answer {
             case .answered:
                 proven = now

@@ -83,6 +83,10 @@ extension VirtualNetwork {
         }
         process.reviewed = now
         deliver(.remaining(process.publicServer.meter.usage.promise), to: run)
+        // Unlike the runtime, this reports only changes, because a simulation has millions of these reviews.
+        guard process.publicServer.meter.canAnswerRequests != process.couldAnswer else { return }
+        process.couldAnswer.toggle()
+        deliver(.canAnswer(process.couldAnswer), to: run)
     }
 
     /// Records the allowance that a crash wastes: bytes that the disk counts as spent, but that were not sent.

@@ -30,6 +30,8 @@ final class VirtualNode {
         var reviewed: Instant
         var wakeAt: Instant?
         var hasLeft = false
+        /// Whether the node had allowance for answers when this was last reported to its overlay.
+        var couldAnswer = true
 
         init(overlay: OverlayNode, publicServer: VirtualServer, clock: TrustedClock, reviewed: Instant) {
             self.overlay = overlay

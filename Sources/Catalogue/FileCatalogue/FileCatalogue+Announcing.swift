@@ -176,7 +176,7 @@ extension FileCatalogue {
         send(file, to: receiver, everything ? .everything : .holders([own]))
     }
 
-    private mutating func send(_ file: FileID, to receiver: NodeID, _ part: Outbox.Part) {
+    mutating func send(_ file: FileID, to receiver: NodeID, _ part: Outbox.Part) {
         enqueue(file, for: receiver, part)
         deliver(to: receiver)
     }
@@ -255,6 +255,10 @@ extension FileCatalogue {
             timers.add(.deliver(receiver), at: outbox.restsUntil)
         }
         outboxes[receiver] = outbox
+        // Repeated less and less often, since the next tracker rarely loses what it was told.
+        if !isTaken, members.exhausted.contains(receiver), outbox.failures.nonzeroBitCount == 1 {
+            handOff(outbox.files.map { Outbox.Item(file: $0.key, part: $0.value) }, refusedBy: receiver)
+        }
         deliver(to: receiver)
     }
 

@@ -46,6 +46,8 @@ extension FileCatalogue {
         case sent([ReaderTraffic], remaining: ByteCount)
         case fetchEnded(PieceFetchID, PieceFetchOutcome)
         case file(FileEvent)
+        /// Whether this node has allowance left for answering other nodes.
+        case canAnswer(Bool)
     }
 
     /// Events about files on this machine, requests by clients, and commands by the operator.

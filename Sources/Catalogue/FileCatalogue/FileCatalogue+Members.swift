@@ -22,6 +22,7 @@ extension FileCatalogue {
             for file in files.ids where files[file]?.trackers.contains(facts.id) == true {
                 send(file, to: facts.id, everything: false)
             }
+            handOffTrackedFiles(concerning: facts.id)
             // The member might have been updated to a version that can track private files.
             for file in files.ids where file.isPrivate { tellTrackers(of: file, onlyNew: true) }
         }
@@ -72,6 +73,7 @@ extension FileCatalogue {
         if !isAlive { outboxes[id] = nil }
         guard clock.isRunning else { return }
         followWithdrawals(id)
+        handOffTrackedFiles(concerning: id)
         for file in files.ids {
             guard let entry = files[file] else { continue }
             // First checks whether the file needs other copies, then tells the members that need to know. If the member

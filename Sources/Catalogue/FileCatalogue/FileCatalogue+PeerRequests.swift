@@ -76,6 +76,7 @@ extension FileCatalogue {
         }
         if !take(postings.filter { isVoided($0) }, in: request) { isTaken = false }
         note(announcements, in: request, from: asker)
+        for file in turn.newlyTracked { passOnAsSubstitute(file) }
         for posting in postings {
             let isNew = newPrivate.contains(posting.file) && !trackers(of: posting.file).contains(own)
             if isNew || !posting.isVisible(to: own) { passOn(posting.file, from: asker) }
@@ -147,13 +148,14 @@ extension FileCatalogue {
                 isTaken = false
                 continue
             }
-            let isHeld = files[file]?.holding != nil
+            let (isHeld, wasTracked) = (files[file]?.holding != nil, files[file]?.placement != nil)
             keepUnsolicited(file, under: posting)
             learn(request.part { _ in posting })
             // If this node holds the file, the sender may only want to tell it of the other holders. Otherwise the
             // sender considers this node a tracker, and this node tracks the file, even if it is not a tracker
             // according to its own list of members.
             if !isHeld || trackers(of: file).contains(own) { track(file) }
+            if !wasTracked, files[file]?.placement != nil { turn.newlyTracked.append(file) }
             // If this node rejects all the postings, for example because they state a wrong length, it forgets the file
             // after some time.
             treatAsLookedUp(file)

@@ -44,6 +44,8 @@ public struct FileCatalogue: Sendable {
         /// Files whose routes may have changed, in the order of the changes.
         var changed: OrderedSet<FileID> = []
         var resolved: [(file: FileID, outcome: LookUpOutcome)] = []
+        /// Files that this node has begun to track because another node announced them.
+        var newlyTracked: [FileID] = []
         /// Trackers with questions queued for them.
         var inquired: OrderedSet<NodeID> = []
     }
@@ -105,6 +107,7 @@ public struct FileCatalogue: Sendable {
         case .wrongBytes(let holder, let file): exclude(holder, from: file)
         case .readmitted: readmitted()
         case .capacity(let replication, let freeDisk): measured(replication: replication, freeDisk: freeDisk)
+        case .canAnswer(let canAnswer): noteExhaustion(of: own, !canAnswer)
         case .request(let request, let asker, let id): answer(request, from: asker, id)
         case .answered(let id, let answer): ended(id, answer)
         case .failed(let id, let failure): ended(id, nil, failure)
@@ -220,6 +223,7 @@ public struct FileCatalogue: Sendable {
         guard let call = calls.end(id) else { return }
         if answer != nil { noteSuccessor(call.to, isThere: true) }
         if case .refused(status: 400)? = failure { noteOlderVersion(of: call.to, refusing: call.purpose.privateFiles) }
+        if answer != nil || failure == .refused(status: 503) { noteExhaustion(of: call.to, answer == nil) }
         switch call.purpose {
         case .announce(let items): delivered(items, to: call.to, isTaken: answer?.value == .noted)
         case .lookUp(let file): lookedUp(file, at: call.to, answer)

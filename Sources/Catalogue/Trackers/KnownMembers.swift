@@ -36,6 +36,8 @@ struct KnownMembers: Sendable {
     private var silentSince: [NodeID: Instant] = [:]
     /// Members that refused reports of the bytes sent to readers, with the time of the last refusal.
     private var refusedReportsAt: [NodeID: Instant] = [:]
+    /// Members whose last answer was that they have no allowance for answers. Can include this node.
+    private(set) var exhausted: Set<NodeID> = []
     /// Members that refused private files, because their version of Potluck does not know such files.
     private var olderMembers: Set<NodeID> = []
 
@@ -93,6 +95,7 @@ struct KnownMembers: Sendable {
         silentSince[id] = nil
         refusedReportsAt[id] = nil
         olderMembers.remove(id)
+        exhausted.remove(id)
         guard let index = index(of: id) else { return nil }
         let before = self[index]
         ids.remove(at: index)
@@ -128,6 +131,11 @@ struct KnownMembers: Sendable {
         refusedReportsAt[id].map { now - $0 < FileCatalogue.Constants.longestDelivery } ?? false
     }
 
+    /// Returns whether this is news.
+    mutating func noteExhaustion(of id: NodeID, _ isExhausted: Bool) -> Bool {
+        isExhausted ? exhausted.insert(id).inserted : !exhausted.isEmpty && exhausted.remove(id) != nil
+    }
+
     mutating func noteOlderVersion(_ id: NodeID) { olderMembers.insert(id) }
 
     /// Whether the member refuses every request about this file.
@@ -159,10 +167,21 @@ struct KnownMembers: Sendable {
         ids.indices.lazy.filter { flags[$0].contains(.isAlive) || ids[$0] == own }.map { ids[$0] }
     }
 
-    /// The three members that rank highest. If they are all of one branch, one operator might run all three, so the
-    /// highest member of another branch is added. It replaces none of them, because older versions ignore branches.
+    /// The regular trackers. If they are all exhausted, substitutes follow, up to the first that is not.
     /// - Parameter audience: the members that may know of the file. Only they can be its trackers.
     func trackers(of file: FileID, among audience: PermittedHolders = .network) -> [NodeID] {
+        var trackers = regularTrackers(of: file, among: audience)
+        guard !exhausted.isEmpty, trackers.allSatisfy(exhausted.contains) else { return trackers }
+        for member in first(Rendezvous.nearTrackerCount, for: file, among: audience) where !trackers.contains(member) {
+            trackers.append(member)
+            if !exhausted.contains(member) { break }
+        }
+        return trackers
+    }
+
+    /// The three members that rank highest. If they are all of one branch, one operator might run all three, so the
+    /// highest member of another branch is added. It replaces none of them, because older versions ignore branches.
+    func regularTrackers(of file: FileID, among audience: PermittedHolders) -> [NodeID] {
         var trackers = first(Rendezvous.trackerCount, for: file, among: audience)
         guard let tree = invitations, !tree.isFlat else { return trackers }
         func branch(_ id: NodeID) -> NodeID? { tree.branch(of: id, seenFrom: tree.founder) }
@@ -173,6 +192,12 @@ struct KnownMembers: Sendable {
             branches = Set(trackers.compactMap(branch))
         }
         return trackers
+    }
+
+    func isSubstitute(_ id: NodeID, of file: FileID, among audience: PermittedHolders) -> Bool {
+        guard !exhausted.isEmpty else { return false }
+        return !regularTrackers(of: file, among: audience).contains(id)
+            && trackers(of: file, among: audience).contains(id)
     }
 
     /// Whether a file's trackers may change when this member appears or disappears.
@@ -203,7 +228,7 @@ struct KnownMembers: Sendable {
         func ranksHigher(_ index: Int) -> Bool {
             flags[index].contains(.isAlive) && flags[index].isDisjoint(with: [.isUnproven, .isSilent])
                 && Rendezvous.Rank(of: ids[index], for: file) > rank && ids[index] != other
-                && !refuses(file, ids[index])
+                && !refuses(file, ids[index]) && !exhausted.contains(ids[index])
         }
         guard case .named(let nodes) = audience else { return !ids.indices.contains(where: ranksHigher) }
         return nodes.contains(own) && !nodes.contains { index(of: $0).map(ranksHigher) ?? false }

@@ -90,6 +90,7 @@ struct PeriodicTasks: Service {
                 Self.check(inbox, &dropped, alerts)
                 Self.check(account, limits.current, alerts, at: SystemClock.wallTime)
                 inbox.post(.remaining(account.remaining))
+                inbox.post(.canAnswer(account.canAnswerRequests))
                 measure(held: held)
             }
         }

@@ -212,6 +212,7 @@ extension WireWriter {
         case .day, .limitsChanged: break
         case .leaseLow(let usage): tag(5) { $0.write(usage) }
         case .remaining(let size): tag(6) { $0.write(size) }
+        case .canAnswer(let canAnswer): tag(40, canAnswer ? 1 : 0)
         case .stopping: tag(36)
         case .stop(let usage): tag(7) { $0.write(usage) }
         case .measured(let freeDisk, let load): tag(8, UInt64(load)) { $0.write(freeDisk) }

@@ -37,8 +37,9 @@ extension FileCatalogue {
         // Trackers that currently do not answer over HTTP are asked last.
         let trackers = all.filter { $0 != own && !isSilent($0) } + all.filter { $0 != own && isSilent($0) }
         lookUps[file] = LookUp(
-            waiting: trackers.reversed(), began: now, isTracker: all.contains(own), wasAnswered: trackers.isEmpty,
-            isFrugal: isWanted && lookUps.isBudgetLow(at: now), isWanted: isWanted)
+            waiting: trackers.reversed(), began: now, isTracker: all.contains(own) && !isSubstitute(own, of: file),
+            wasAnswered: trackers.isEmpty,
+            isFrugal: isWanted && lookUps.isBudgetLow(at: now), isWanted: isWanted, included: all)
         askNextTracker(file)
     }
 
@@ -114,12 +115,17 @@ extension FileCatalogue {
             endLookUp(file)
         } else {
             switch answer?.value {
+            // A substitute knows only the files that were handed off to it.
+            case .unknown where isSubstitute(tracker, of: file): break
             case .unknown:
                 lookUps[file]?.wasAnswered = true
                 lookUps[file]?.ignorant.append(tracker)
                 if lookUps[file]?.isFrugal == true, !isWithdrawalKnown(file) { lookUps[file]?.waiting = [] }
             case .withdrawn, .found: lookUps[file]?.wasAnswered = true
-            case .noted, .accepted, .declined, .manifest, .pieces, .confirmed, nil: break
+            case nil:
+                let others = trackers(of: file).filter { $0 != own }
+                if members.exhausted.contains(tracker) { lookUps[file]?.include(others) }
+            case .noted, .accepted, .declined, .manifest, .pieces, .confirmed: break
             }
             askNextTracker(file)
         }

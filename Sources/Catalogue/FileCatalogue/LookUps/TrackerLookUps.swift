@@ -28,6 +28,8 @@ struct LookUp: Sendable {
     var isWanted: Bool
     /// Whether a tracker knew the file.
     var isFound = false
+    /// The trackers that were asked or wait to be asked.
+    var included: [NodeID]
 
     /// If two trackers do not know the file, the client waits for the third one only until this time after the start of
     /// the look-up.
@@ -35,6 +37,13 @@ struct LookUp: Sendable {
     /// A look-up can end without an answer from the third tracker if this many trackers, including this node, do not
     /// know the file.
     private static let quorum = 2
+
+    /// Asks these trackers too, after the others.
+    mutating func include(_ trackers: [NodeID]) {
+        let new = trackers.filter { !included.contains($0) }
+        included += new
+        waiting = new.reversed() + waiting
+    }
 
     /// Whether a client's look-up can end: enough trackers do not know the file, and the others are silent or late.
     func isDecided(at now: Instant, isSilent: (NodeID) -> Bool) -> Bool {

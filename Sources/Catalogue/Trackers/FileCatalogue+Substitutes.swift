@@ -1,0 +1,63 @@
+internal import Primitives
+
+/// Keeps a file findable while its trackers are exhausted: they have no allowance left for answers.
+///
+/// An announcement that a tracker refuses goes on to the next one. If all refuse, the member that ranks next tracks the
+/// file as their substitute, until it can deliver what it knows to one of them. Dynamo calls this hinted handoff
+/// (DeCandia et al., 2007, section 4.6).
+extension FileCatalogue {
+    /// Notes whether a member, or this node, has answered or was too exhausted to do so.
+    mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
+        guard members.noteExhaustion(of: member, isExhausted) else { return }
+        if member == own, isExhausted { return handOffTrackedFiles() }
+        guard !isExhausted else { return }
+        for file in files.ids where files[file]?.placement != nil && !isRegularTracker(own, of: file) {
+            timers.add(.updateCopies(file), at: now)
+        }
+    }
+
+    /// If this node is exhausted, makes sure that another tracker knows each file that it tracks.
+    /// - Parameter member: if set, only files that this member can track are considered.
+    mutating func handOffTrackedFiles(concerning member: NodeID? = nil) {
+        guard members.exhausted.contains(own) else { return }
+        for file in files.ids where files[file]?.placement != nil {
+            if let member, members.isAlive(member), !isNearTracker(member, of: file) { continue }
+            if let next = firstAnsweringTracker(of: file) { send(file, to: next, everything: true) }
+        }
+    }
+
+    /// Sends announcements that an exhausted tracker has refused to the next tracker.
+    mutating func handOff(_ items: [Outbox.Item], refusedBy tracker: NodeID) {
+        for item in items where trackers(of: item.file).contains(tracker) {
+            guard let next = firstAnsweringTracker(of: item.file) else { continue }
+            if next == own {
+                track(item.file)
+                updateCopies(of: item.file)
+            } else {
+                send(item.file, to: next, item.part)
+            }
+        }
+    }
+
+    /// Called when another node has chosen this one as a tracker. If this node can only be a substitute, it passes the
+    /// file on to the regular trackers. Their answers show whether it is needed, and for how long.
+    mutating func passOnAsSubstitute(_ file: FileID) {
+        guard !isRegularTracker(own, of: file), isNearTracker(own, of: file) else { return }
+        for tracker in trackers(of: file).prefix(while: { $0 != own }) {
+            send(file, to: tracker, everything: true)
+            if !members.exhausted.contains(tracker) { break }
+        }
+    }
+
+    func isSubstitute(_ member: NodeID, of file: FileID) -> Bool {
+        members.isSubstitute(member, of: file, among: audience(of: file))
+    }
+
+    private func isRegularTracker(_ member: NodeID, of file: FileID) -> Bool {
+        members.regularTrackers(of: file, among: audience(of: file)).contains(member)
+    }
+
+    private func firstAnsweringTracker(of file: FileID) -> NodeID? {
+        trackers(of: file).first { !members.exhausted.contains($0) }
+    }
+}

@@ -1,0 +1,102 @@
+import Allowance
+import Catalogue
+import Overlay
+import Primitives
+import Testing
+
+@testable import Simulation
+
+/// All three trackers of a file have used up their allowance for answers.
+@Suite struct SubstituteTrackerTests {
+    private struct Scene {
+        var network: VirtualNetwork
+        let file: FileID
+        let trackers: [Int]
+
+        /// Posts files until the publisher is no tracker of the last one.
+        init(seed: UInt64, replicas: UInt8) {
+            network = VirtualNetwork.settled(10, seed: seed)
+            var file = network.post(.kibibytes(300), on: 0, replicas: replicas)
+            while network.trackers(of: file).contains(0) {
+                file = network.post(.kibibytes(300), on: 0, replicas: replicas)
+            }
+            network.run(for: .seconds(10))
+            (self.file, trackers) = (file, network.trackers(of: file))
+        }
+
+        /// The nodes that have to look the file up.
+        var others: [Int] { network.nodes.indices.filter { !trackers.contains($0) } }
+
+        mutating func exhaust(_ indices: [Int]) {
+            for index in indices {
+                let run = network.currentRun(of: index)
+                while network.canAnswerRequests(run) {
+                    _ = network.nodes[index].process?.publicServer.meter.record(
+                        .kibibytes(16), for: .overlay,
+                        in: network.nodes[index].process?.publicServer.meter.usage.periodNumber ?? 0)
+                    network.run(for: .milliseconds(1))
+                }
+                network.run(for: .seconds(15))
+            }
+        }
+
+        mutating func outcomes(for file: FileID) -> [VirtualClient.Outcome?] {
+            let all = network.askEverywhere(for: file)
+            return others.map { all[$0] }
+        }
+    }
+
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `an existing file is still found everywhere`(seed: UInt64) {
+        var scene = Scene(seed: seed, replicas: 0)
+        scene.exhaust(seed % 2 == 0 ? scene.trackers : scene.trackers.reversed())
+        let outcomes = scene.outcomes(for: scene.file)
+        #expect(outcomes.allSatisfy { $0.isServed }, "\(outcomes)")
+        #expect(scene.network.violations.isEmpty, "\(scene.network.violations)")
+    }
+
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `the file is still found after the substitute has restarted or is exhausted too`(seed: UInt64) throws {
+        var scene = Scene(seed: seed, replicas: 0)
+        scene.exhaust(scene.trackers)
+        let catalogue = try #require(scene.network.nodes[scene.trackers[2]].process?.overlay.catalogue)
+        let substitute = scene.network.index(of: try #require(catalogue.trackers(of: scene.file).last))
+        #expect(!scene.trackers.contains(substitute))
+        if seed % 2 == 0 {
+            scene.network.crash(substitute)
+            scene.network.start(substitute)
+            scene.network.run(for: .seconds(30))
+        } else if substitute != 0 {
+            scene.exhaust([substitute])
+        }
+        let outcomes = scene.outcomes(for: scene.file)
+        #expect(outcomes.allSatisfy { $0.isServed }, "\(outcomes)")
+    }
+
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `a new posting gets its copies, and its withdrawal removes them`(seed: UInt64) {
+        var scene = Scene(seed: seed, replicas: 0)
+        scene.exhaust(scene.trackers)
+        scene.network.post(scene.network.manifest(of: scene.file, at: 0), on: 0, replicas: 2)
+        scene.network.run(for: .seconds(600))
+        #expect(scene.network.holders(of: scene.file).count == 3)
+        scene.network.withdraw(scene.file, on: 0)
+        scene.network.run(for: .seconds(900))
+        #expect(scene.network.holders(of: scene.file) == [])
+        #expect(scene.network.violations.isEmpty, "\(scene.network.violations)")
+    }
+
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func `a substitute's ignorance does not prove that a file does not exist`(seed: UInt64) {
+        var scene = Scene(seed: seed, replicas: 0)
+        var unknown = FileID(Bytes32(0, 1, 2, 3))
+        while Set(scene.network.trackers(of: unknown)) != Set(scene.trackers) {
+            unknown = FileID(Bytes32(unknown.bytes.words.0 + 1, 1, 2, 3))
+        }
+        scene.exhaust(scene.trackers)
+        for outcome in scene.outcomes(for: unknown) {
+            if case .postponed? = outcome { continue }
+            Issue.record("\(String(describing: outcome))")
+        }
+    }
+}
