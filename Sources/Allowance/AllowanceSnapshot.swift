@@ -5,8 +5,8 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     public let limits: AllowanceLimits
     /// Bytes that were handed to the kernel, minus those that it certainly did not send.
     public let spent: ClassTotals
-    /// For each class, the highest value of `spent` in this period. Some of these bytes may have been given back. Tests
-    /// check that this value stays within the limits.
+    /// For each class, the highest value of `spent` in this period. `spent` may be lower now, because the meter
+    /// subtracts bytes that turn out not to have been sent. Tests check that this value stays within the limits.
     public let mostSpent: ClassTotals
     /// Bytes reserved for responses in progress.
     public let reserved: ClassTotals
@@ -16,11 +16,11 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     /// For each class, the size of the largest debit (for a response or datagram) that the current lease did not cover.
     /// The next lease should cover this size.
     public let wanted: ClassTotals
-    /// The number of the period to which the counts belong, as `AllowanceMeter.periodNumber`.
+    /// Identifies the period that the counts belong to. Copied from `AllowanceMeter.periodNumber`.
     public let periodNumber: UInt32
-    /// As `AllowanceMeter.cannotLease`.
+    /// Whether leases cannot be written to disk at the moment.
     public let cannotLease: Bool
-    /// As `AllowanceMeter.isSuspended`.
+    /// Whether clients get no files, however much allowance is left.
     public let isSuspended: Bool
 
     public init(
@@ -52,7 +52,7 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     /// The part of `spent` that was spent today; nil until the current day is known.
     public var today: ClassTotals? { limits.usedToday(of: spent) }
 
-    /// The bytes that may still be sent to clients in this period, or today if that is less.
+    /// The bytes that may still be sent to clients now: the rest for the period or for today, whichever is less.
     public var remaining: ByteCount { remaining(for: .serving) }
 
     /// The bytes that may be promised to clients now. The router reads this number before it decides to serve a file

@@ -3,9 +3,9 @@ import Primitives
 /// Decides how many bytes each traffic class leases at once: about as many as it sends in a second. Leased bytes are
 /// recorded on disk as spent before they are sent.
 ///
-/// Bytes that were sent earlier count less: half as much after each second, however often `learn` is called. So after a
-/// burst, a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the leased
-/// bytes that were not sent are lost. The loss is usually at most what the node sent in the last second.
+/// The weight of sent bytes halves every second. This does not depend on how often `learn` is called. So after a burst,
+/// a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the leased bytes
+/// that were not sent are lost. The loss is usually at most what the node sent in the last second.
 struct LeaseSizer: Sendable {
     /// The time over which sending is averaged. A lease lasts for about this time.
     static let memory = Duration.seconds(1)
@@ -31,9 +31,8 @@ struct LeaseSizer: Sendable {
             let sent = min(max(.zero, usage.spent[kind] - spent[kind]), AllowanceLimits.largestShare)
             let recently = Double(recent[kind].bytes) * kept + Double(sent.bytes) * counted
             recent[kind] = min(ByteCount(Int64(recently)), AllowanceLimits.largestShare)
-            // If sending had to wait until a lease was on disk, the bytes sent show how fast the disk is, not how much
-            // is needed. So leases grow as long as sending has to wait: about twofold a second, and at most twofold per
-            // call.
+            // If sending had to wait until a lease was on disk, the node sent less than it was asked for. So leases
+            // grow as long as sending has to wait: about twofold a second, and at most twofold per call.
             let growth = 1 + min(elapsed / memory, 1)
             let grown =
                 usage.wanted[kind] > .zero
@@ -44,8 +43,8 @@ struct LeaseSizer: Sendable {
         spent = usage.spent
     }
 
-    /// The fraction of earlier bytes that still counts after a time, given in multiples of `memory`. The fraction
-    /// halves with each whole multiple, and falls nearly linearly in between.
+    /// The weight that sent bytes still have after the time `lengths * memory`. It is about 0.5 to the power of
+    /// `lengths`: exact for whole numbers, and nearly linear between them.
     private static func kept(after lengths: Double) -> Double {
         let whole = min(lengths.rounded(.down), 100)
         return Double(sign: .plus, exponent: -Int(whole), significand: 1) / (1 + min(lengths - whole, 1))

@@ -1,8 +1,8 @@
 import Primitives
 
 /// Recently redirected requests, by file and by the client's network. Link previews, double clicks and download
-/// managers request a file several times, but download it once or never. So only the bytes of the first request are
-/// subtracted from the holder's expected allowance.
+/// managers request a file several times, but download it once or never. So the router counts only the first request
+/// when it estimates how much allowance a holder has left.
 ///
 /// A table of fixed size, in which a newer request replaces an older one.
 struct RecentRequests: Sendable {

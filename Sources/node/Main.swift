@@ -60,7 +60,7 @@ extension CommandError {
         }
     }
 
-    /// The error for a request for help on a command that does not exist. Nil for all other command lines.
+    /// The error to show if the user asks for help on an unknown command. Nil for all other command lines.
     init?(aboutTopicOf arguments: [String]) {
         guard let topic = CommandAdvice.unknownTopic(in: arguments, commands: NodeCommand.names) else { return nil }
         self.init(Self.misuse("", [topic]), status: ExitCode.validationFailure.rawValue)

@@ -6,7 +6,7 @@ public struct DemandReport: Hashable, Sendable {
     /// The readers of one region.
     public struct Part: Hashable, Sendable {
         public let region: ReaderRegion
-        /// This region's part of all bytes sent to readers whose region is known, in 255ths.
+        /// This region's part of the bytes sent, from 0 to 255 (all). Readers in unknown regions are not counted.
         public let weight: UInt8
 
         public init(region: ReaderRegion, weight: UInt8) {

@@ -5,7 +5,7 @@ public struct ReaderTraffic: Hashable, Sendable {
     public let file: FileID
     /// `nil` if the readers' location is unknown.
     public let region: ReaderRegion?
-    /// Zero if readers were told to come back later, because no holder had enough allowance left to send the file.
+    /// The bytes sent. Zero means that no holder could afford the file, so readers were told to come back later.
     public let size: ByteCount
 
     public init(file: FileID, region: ReaderRegion?, size: ByteCount) {

@@ -1,8 +1,8 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// Announcements that wait to be sent to one member, in the order in which they were added. Only one call is under way
-/// at a time.
+/// Announcements that wait to be sent to one member, in the order in which they were added. Only one request to the
+/// member is under way at a time.
 struct Outbox: Sendable {
     /// Which holders of a file are announced to the member.
     enum Part: Equatable, Sendable {

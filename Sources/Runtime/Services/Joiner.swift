@@ -111,7 +111,7 @@ struct Joiner: Sendable {
         guard let address = advertised().unusable, NodeURL(url)?.authority.address?.isPrivate == true else { return }
         throw AdminError(
             .unusable,
-            "This node could not join: its address \(address) and that of \(url) are private; "
+            "This node could not join: both its address \(address) and \(url) are private; "
                 + (isRunning
                     ? "write “private: true” into its node.yaml, start it again, and join then."
                     : "add --private, which allows such addresses."))
@@ -145,7 +145,7 @@ struct Joiner: Sendable {
                 throw AdminError(.unusable, "This node could not join: \(error).")
             }
             guard invite.inviter != card.identity.nodeID else {
-                throw AdminError(.conflict, "This node made the invite itself; give it to the operator of another.")
+                throw AdminError(.conflict, "This node made the invite itself; give it to another node's operator.")
             }
             return .invite(invite)
         }
@@ -162,8 +162,8 @@ struct Joiner: Sendable {
     }
 
     /// Throws if this node has to leave its network first, since other members rely on its copies. Only a founder whose
-    /// network never had another member may join at once. Members that are now dead or forgotten count too: their
-    /// network keeps the founder's ID, so the founder needs the new identity that it gets when it leaves.
+    /// network never had another member may join at once. It must leave even if all other members are dead or
+    /// forgotten, because the old network still uses the founder's ID. Leaving gives the founder a new identity.
     private func checkFree(for network: NodeID) async throws {
         let membership = currentNetwork.membership
         guard network != membership.founder else { return }
@@ -206,7 +206,7 @@ struct Joiner: Sendable {
 
     /// The key of a setting that is stored if this node joined an open network, which needs no invite.
     static let joinedOpenNetwork = "network.isOpen"
-    /// The key of the address that the request to join came from.
+    /// The name of the setting that stores this node's address, as the other node saw it when this one joined.
     static let seenAs = "network.seenAs"
 }
 

@@ -27,8 +27,8 @@ struct PublicServerShutdown: Service {
             if report.cut > 0 { logger.notice("\(report.cut) downloads were cut off.") }
             inbox.post(.stop(account.close()))
         }
-        // Once this question is answered, the overlay has the final usage. Once the write queue is flushed, the usage
-        // is durable.
+        // The overlay handles its inbox in order, so it has the final usage when this empty query returns. Once the
+        // write queue is flushed, the usage is durable.
         _ = await inbox.ask { _ in true }
         await writeQueue.flush()
     }

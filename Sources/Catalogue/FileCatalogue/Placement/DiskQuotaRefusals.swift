@@ -8,7 +8,7 @@ struct DiskQuotaRefusals: Sendable {
         let publisher: NodeID
     }
 
-    /// A member declined a file of this length. Until this time, it is offered only shorter files of the publisher.
+    /// A member declined a file of size `length`. Before `until`, it is offered only smaller files of that publisher.
     private struct Decline {
         let length: ByteCount
         let until: Instant
