@@ -139,7 +139,9 @@ public struct FileCatalogue: Sendable {
         case .stored(let fetch, let pieces): stored(pieces, by: fetch)
         case .completed(let file, let sha256): completed(file, sha256: sha256)
         case .damaged(let file): damaged(file)
-        case .discarded(let file): downloads.discarding.remove(file)
+        case .discarded(let file):
+            downloads.discarding.remove(file)
+            askForManifest(file)
         case .checked(let file, let pieces, let isSound): checked(file, pieces, isSound: isSound)
         }
     }

@@ -148,16 +148,16 @@ struct AcceptanceTests {
     }
 
     @Test
-    func `takes a file that it gave up again only after the old bytes are deleted`() throws {
+    func `fetches a file that it gave up again only after the old bytes are deleted`() {
         let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)
         var bench = CatalogueHarness(own: own, members: [Sample.facts(origin)])
         let asked = bench.offer(manifest.posting, heldBy: origin).calls
         bench.tell(.answered(asked[0].id, .believed(.manifest(manifest))))
         bench.tell(.noRoom(manifest.file))
-        let offer = CatalogueRequest.offer(FileOffer(posting: manifest.posting, holders: [origin], group: [own]))
-        #expect(bench.answer(offer, from: origin) == .declined(.busy))
-        bench.tell(.discarded(manifest.file))
-        #expect(bench.answer(offer, from: origin) == .accepted)
+        let again = bench.offer(manifest.posting, heldBy: origin)
+        #expect(again.contains(.answer(IncomingRequestID(1), .accepted)))
+        #expect(!again.calls.contains { $0.request == .manifest(manifest.file) })
+        #expect(bench.tell(.discarded(manifest.file)).calls.map(\.request) == [.manifest(manifest.file)])
     }
 
     @Test(arguments: [ByteCount.mebibytes(2), ByteCount(1_048_577), ByteCount(1_048_575), .kibibytes(256), .zero])

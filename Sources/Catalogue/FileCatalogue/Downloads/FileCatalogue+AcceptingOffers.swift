@@ -19,7 +19,7 @@ extension FileCatalogue {
             if isOver, tracker != own, !withdrawals[file].isEmpty { send(file, to: tracker, everything: true) }
             return .declined(objection)
         }
-        guard downloads.hasRoom(for: file), makeTableRoom(for: file, by: posting.publisher) else {
+        guard !downloads.isFull, makeTableRoom(for: file, by: posting.publisher) else {
             return .declined(.busy)
         }
         makeRoom(for: posting.length, promised: downloads.promised())
@@ -80,7 +80,7 @@ extension FileCatalogue {
         downloads[file]?.manifestSearch.holders = known
         let renewed = swarm(download.swarm.geometry, group, known)
         downloads[file]?.swarm = renewed
-        if members.isAlive(first) { askForManifest(file, at: first) }
+        if members.isAlive(first), !downloads.discarding.contains(file) { askForManifest(file, at: first) }
     }
 
     private func swarm(_ geometry: PieceGeometry, _ group: [NodeID], _ holders: [NodeID]) -> SwarmDownload {
@@ -107,7 +107,7 @@ extension FileCatalogue {
             !downloads.isManifestMissing(PostingKey(posting), at: now)
         else { return }
         let holders = entry.holders.filter { $0.isWhole && $0.holder != own && members.isAlive($0.holder) }
-        guard !holders.isEmpty, downloads.hasRoom(for: file), posting.length <= capacity.freeDisk - downloads.promised()
+        guard !holders.isEmpty, !downloads.isFull, posting.length <= capacity.freeDisk - downloads.promised()
         else {
             return
         }
@@ -118,7 +118,7 @@ extension FileCatalogue {
     // MARK: The manifest
 
     mutating func askForManifest(_ file: FileID) {
-        guard case .awaitingManifest? = downloads[file]?.stage else { return }
+        guard case .awaitingManifest? = downloads[file]?.stage, !downloads.discarding.contains(file) else { return }
         let members = members
         let step = downloads[file]?.manifestSearch.next(
             at: now, limit: limits.manifestQuestions, isAlive: { members.isAlive($0) })

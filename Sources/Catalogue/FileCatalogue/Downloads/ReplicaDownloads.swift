@@ -18,15 +18,14 @@ struct ReplicaDownloads: Sendable {
     private var fetches: [PieceFetchID: FileID] = [:]
     /// Postings for which no holder sent a valid manifest. The one that failed longest ago comes first.
     private var missingManifests: OrderedDictionary<PostingKey, MissingManifest> = [:]
-    /// Files that were given up, and whose bytes have yet to be deleted. They are not fetched again before that.
+    /// Files that were given up, and whose bytes have yet to be deleted. A new download waits for that.
     var discarding: Set<FileID> = []
 
     init(limits: FileCatalogue.Limits) {
         self.limits = limits
     }
 
-    /// Whether a download of the file can begin now.
-    func hasRoom(for file: FileID) -> Bool { table.count < limits.downloads && !discarding.contains(file) }
+    var isFull: Bool { table.count >= limits.downloads }
 
     /// The download of a file, to be read or changed in place.
     subscript(file: FileID) -> ReplicaDownload? {
