@@ -17,6 +17,9 @@ struct AuditSchedule: Sendable {
     static let shortestInterval = Duration.seconds(12 * 3_600)
     /// A node begins one audit a month for each of these parts of its share. An audit costs about 30 kB in all: 0.4 %.
     static let sharePerAudit = ByteCount.megabytes(8)
+    /// At most a day's audits begin at once. Otherwise a small publisher would spend two weeks' audits on the holders
+    /// that one flash crowd has brought.
+    static let burstsPerMonth = 30
     /// The usual number of nodes that audit a holder: the publisher and the other holders of a file.
     static let auditors: Int64 = 4
 
@@ -48,7 +51,8 @@ struct AuditSchedule: Sendable {
     /// budget is reserved for them.
     /// - Parameter share: this node's monthly share.
     mutating func choose(from copies: [Copy], share: ByteCount, at now: Instant) -> Copy? {
-        let rate = TokenRate(monthly: share.bytes / Self.sharePerAudit.bytes)
+        let monthly = Int(max(2, share.bytes / Self.sharePerAudit.bytes))
+        let rate = TokenRate(burst: max(2, monthly / Self.burstsPerMonth), every: .month / monthly)
         var open = copies.filter { nextAudits[$0.announcement.holder] == nil }
         if open.isEmpty, !budget.isLow(rate, at: now) {
             open = copies.filter { nextAudits[$0.announcement.holder].map { $0 <= now } ?? true }
