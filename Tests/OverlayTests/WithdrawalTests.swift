@@ -355,6 +355,23 @@ import Testing
         }
     }
 
+    @Test func `a file that was withdrawn from a list is found there when it is posted for all`() {
+        for seed in 1...5 as ClosedRange<UInt64> {
+            var network = VirtualNetwork.settled(16, seed: seed)
+            let list = [2, 4].map { network.nodes[$0].id }
+            let file = network.post(.kibibytes(300), on: 0, audience: .named(list))
+            #expect(network.run(for: .seconds(20)) { $0.holders(of: file) == [0, 2, 4] }, "seed \(seed)")
+            let manifest = network.manifest(of: file, at: 0)
+            network.withdraw(file, on: 0)
+            network.run(for: .seconds(30))
+            #expect(network.copies(of: file) == [], "seed \(seed)")
+            network.post(manifest, on: 1, replicas: 0)
+            network.run(for: .seconds(400))
+            let outcomes = network.askEverywhere(for: file)
+            #expect(outcomes.allSatisfy { $0.isServed }, "seed \(seed): \(outcomes)")
+        }
+    }
+
     @Test func `what is posted to a list is held, served and known by nobody else`() {
         for seed in 1...10 as ClosedRange<UInt64> {
             var network = VirtualNetwork.settled(7, seed: seed)

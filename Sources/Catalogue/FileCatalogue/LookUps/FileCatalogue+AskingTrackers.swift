@@ -33,7 +33,11 @@ extension FileCatalogue {
     /// Asks the trackers, unless a look-up of the file is already under way.
     mutating func lookUp(_ file: FileID, isWanted: Bool) {
         guard lookUps[file] == nil else { return }
-        let all = trackers(of: file)
+        var all = trackers(of: file)
+        // A file that was withdrawn from a list may since have been posted for the whole network.
+        if isWanted, files[file]?.postings.isEmpty ?? true, !withdrawals[file].isEmpty {
+            all += members.trackers(of: file).filter { !all.contains($0) }
+        }
         // Trackers that currently do not answer over HTTP are asked last.
         let trackers = all.filter { $0 != own && !isSilent($0) } + all.filter { $0 != own && isSilent($0) }
         lookUps[file] = LookUp(
