@@ -65,6 +65,35 @@ import Testing
         }
     }
 
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    func `nodes agree on the death of a member whose last card is newer than the votes`(seed: UInt64) {
+        var world = World.settled(8, seed: seed)
+        let subject = world.ids[7]
+        world.crash(subject)
+        #expect(world.run(for: .seconds(60)) { $0.everyoneSees(subject, as: .dead) })
+        world.renewCard(of: subject)
+        for id in world.running { world.tell([.card(world[subject].card.value)], by: world.ids[0], to: id) }
+        // These two discard the old votes when they start, and are too few for a quorum.
+        for id in world.ids[1...2] {
+            world.crash(id)
+            world.start(id)
+            #expect(world.condition(of: subject, seenBy: id) == .alive)
+        }
+        #expect(world.run(for: .seconds(900)) { $0.everyoneSees(subject, as: .dead) })
+    }
+
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    func `a node votes again if a newer card has outdated its vote`(seed: UInt64) {
+        var world = World.settled(4, seed: seed)
+        let subject = world.ids[3]
+        world.crash(subject)
+        #expect(world.run(for: .seconds(60)) { $0[$0.ids[0]].membership[subject]?.votes.isEmpty == false })
+        world.renewCard(of: subject)
+        for id in world.running { world.tell([.card(world[subject].card.value)], by: world.ids[0], to: id) }
+        #expect(world.everDead.isEmpty)
+        #expect(world.run(for: .seconds(60)) { $0.everyoneSees(subject, as: .dead) })
+    }
+
     @Test func `the month of a dead member goes on over restarts`() {
         var settings = MembershipProtocol.Settings(pulse: .seconds(1))
         settings.deadKept = .seconds(100)

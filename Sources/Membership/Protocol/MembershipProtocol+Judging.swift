@@ -155,15 +155,36 @@ extension MembershipProtocol {
     /// Called when `source` has sent the last status of a member that this node considers dead. `source` therefore does
     /// not know of the death. This node probes the dead member, because an answer would show that it is alive. If no
     /// answer has come after a pulse interval, this node sends `source` the votes against the member. `source` would
-    /// not get them otherwise, because they are no longer in the change log.
+    /// not get them otherwise, because they are no longer in the change log. If the member signed a newer card before
+    /// it fell silent, `source` would ignore these votes, so this node votes again.
     mutating func probeDisputedMember(_ index: Int, by source: ShortID, at now: Instant, _ effects: inout Effects) {
         guard table.members.condition(index) == .dead, let source = table.index(of: source), source != index,
             table[link: source].probes.spend(settings.probes, at: now)
         else { return }
         let since = table[link: index].probedSince ?? now
         table[link: index].probedSince = since
-        if now - since >= interval(of: index) { enqueue(table.members.ids[index], hasCard: true, on: source) }
+        if now - since >= interval(of: index) {
+            enqueue(table.members.ids[index], hasCard: true, on: source)
+            let member = table.members[index]
+            if lacksStandingVotes(member), !hasStandingVote(against: member) { vote(against: member, &effects) }
+        }
         probeAbsentMember(index, &effects)
+    }
+
+    func vote(against member: Member, _ effects: inout Effects) {
+        let vote = FailureVote(subject: member.id.short, issuer: own.id.short, version: member.version)
+        effects.append(.sign(.vote(vote)))
+    }
+
+    /// Whether this node has voted against the member's newest known statement.
+    func hasStandingVote(against member: Member) -> Bool {
+        member.votes.contains { $0.value.issuer == own.id.short && isStanding($0.value, against: member) }
+    }
+
+    /// Whether the member counts as dead because of votes that a newer card has outdated.
+    func lacksStandingVotes(_ member: Member) -> Bool {
+        let standing = member.votes.count { isStanding($0.value, against: member) }
+        return member.condition == .dead && standing < min(settings.quorum, member.votes.count)
     }
 
     /// Whether so many members are absent that a partition is more likely than independent failures.

@@ -175,8 +175,10 @@ extension MembershipProtocol {
         guard let index = table.index(of: vote.subject), vote.issuer != vote.subject, table.isKnown(vote.issuer)
         else { return false }
         let subject = table.members[index]
-        // Votes against a member that is already dead change nothing.
-        guard subject.liveness.isPresent, vote.version >= subject.version else { return false }
+        // Votes against a member that is already dead change nothing, unless other nodes need them.
+        guard subject.liveness.isPresent || lacksStandingVotes(subject), vote.version >= subject.version else {
+            return false
+        }
         guard let replaced = replacedIssuers(by: vote, against: subject) else { return false }
         table.update(index) {
             $0.votes.removeAll { replaced.contains($0.value.issuer) }

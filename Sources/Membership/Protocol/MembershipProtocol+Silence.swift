@@ -47,12 +47,14 @@ extension MembershipProtocol {
             let patience = health.patience(interval(of: index) * percent / 100)
             if silence.unanswered >= settings.voteProbes, now - silence.since >= patience {
                 silence.stage = .condemned
-                let member = table.members[index]
-                let vote = FailureVote(subject: member.id.short, issuer: own.id.short, version: member.version)
-                effects.append(.sign(.vote(vote)))
+                vote(against: table.members[index], &effects)
             }
             tellSuspicion(index, &silence, at: now, &effects)
             silence.deadline = now + max(wait, interval(of: index) / 8)
+        case .condemned where isOwnVoteOutdated(index):
+            // The member signed a newer card, and may have crashed before it could send anything else.
+            silence = PendingReply(since: now, deadline: now + wait)
+            sendPulse(index, &silence, at: now, &effects)
         case .condemned:
             // The helpers are asked again, because they may have heard from the member since then, or may know more
             // votes.
@@ -62,6 +64,11 @@ extension MembershipProtocol {
         }
         table[link: index].phase = .waiting(silence)
         judge(at: now, &effects)
+    }
+
+    private func isOwnVoteOutdated(_ index: Int) -> Bool {
+        let version = table.members.version(index)
+        return table.members.votes(index).contains { $0.value.issuer == own.id.short && $0.value.version < version }
     }
 
     private mutating func tellSuspicion(
