@@ -1,3 +1,4 @@
+import Catalogue
 import Overlay
 import Primitives
 import Testing
@@ -53,6 +54,27 @@ import Testing
             #expect(network.violations.isEmpty, "\(part) \(victim), seed \(seed): \(network.violations)")
         }
         #expect(part == .publisher ? (10..<20).contains(accepted) : accepted == 20, "\(part): \(accepted) accepted")
+    }
+
+    @Test(arguments: 1...6 as ClosedRange<UInt64>, [Duration.seconds(1), .seconds(120)])
+    func `trackers learn that a holder gave up a file just before it crashed`(seed: UInt64, absence: Duration) throws {
+        var network = VirtualNetwork.settled(8, seed: seed)
+        let file = network.post(.kibibytes(300), on: 0, replicas: 3)
+        network.run(for: .seconds(10))
+        let holder = try #require(network.holders(of: file).first { $0 != 0 })
+        let trackers = network.trackers(of: file).filter { $0 != holder }
+        for index in trackers { network.nodes[index].troubles.isHTTPClosed = true }
+        network.deliver(.file(.deny(.file(file), reason: .unwanted)), to: network.currentRun(of: holder))
+        network.run(for: .milliseconds(500))
+        network.crash(holder)
+        #expect(!network.holders(of: file).contains(holder))
+        #expect(trackers.allSatisfy { network.knownHolders(of: file, at: $0).contains(holder) })
+        for index in trackers { network.nodes[index].troubles.isHTTPClosed = false }
+        network.run(for: absence)
+        network.start(holder)
+        network.run(for: .seconds(60))
+        #expect(trackers.filter { network.knownHolders(of: file, at: $0).contains(holder) } == [])
+        #expect(network.violations.isEmpty, "\(network.violations)")
     }
 
     @Test func `nodes that crash again and again, with files and clients about, keep every promise`() {

@@ -31,6 +31,8 @@ extension FileCatalogue {
         /// trackers, this costs 1.5 MB a month. A tracker that has restarted is told at once, so the repetition only
         /// repairs other failures.
         public static let refresh = Duration.seconds(24 * 3600)
+        /// How long a holder that is back may take to announce its files again. Then the trackers ask it about the rest.
+        public static let renewalPatience = Duration.seconds(30)
         /// After a tracker has died, announcements are repeated during this many pauses. Together they are longer than
         /// ten pulse intervals of ten minutes, within which each member begins to check a death.
         public static let repetitions = 16

@@ -167,6 +167,19 @@ extension FileCatalogue {
         send(file, to: holder, everything: true)
     }
 
+    /// Sends a holder its own announcements that it has not renewed since it came back. It may have given up these
+    /// files just before a crash or during a partition. If so, it corrects the announcements when it sees them.
+    mutating func checkAnnouncements(of holder: NodeID, heardBefore moment: Instant) {
+        guard members.isAlive(holder) else { return }
+        for file in files.ids where files[file]?.placement != nil {
+            guard let heard = files[file]?.heard(from: holder), heard.state != .gone, heard.at < moment else {
+                continue
+            }
+            enqueue(file, for: holder, .everything)
+        }
+        deliver(to: holder)
+    }
+
     // MARK: Delivery
 
     /// Sends another node what is known of the file.

@@ -14,6 +14,10 @@ extension FileCatalogue {
         guard facts.id != own else { return }
         if let before, before.isUnproven != facts.isUnproven { recount(facts.id) }
         if facts.isSilent != (before?.isSilent ?? false) { silenceChanged(of: facts.id, isSilent: facts.isSilent) }
+        if let before, facts.isAlive, !before.isAlive || facts.since > before.since, clock.isRunning {
+            let moment = max(before.since, facts.since)
+            timers.add(.checkHolder(facts.id, heardBefore: moment), at: now + Constants.renewalPatience)
+        }
         if facts.isAlive != (before?.isAlive ?? false) {
             livenessChanged(of: facts.id, isAlive: facts.isAlive)
         } else if facts.isAlive, let before, facts.since > before.since {

@@ -171,6 +171,7 @@ public struct FileCatalogue: Sendable {
             case .expire:
                 expire()
                 arrangeExpiry()
+            case .checkHolder(let holder, let moment): checkAnnouncements(of: holder, heardBefore: moment)
             case .leave: goOnLeaving()
             case .repeatAnnouncements: repeatAnnouncements()
             case .refresh: announceEverything()

@@ -19,6 +19,8 @@ struct TimerQueue: Sendable {
         /// Ask the next tracker too, because the previous one has not answered a look-up yet.
         case hedge(FileID)
         case deliver(NodeID)
+        /// Check whether a member that is back still holds the files that it announced before that time.
+        case checkHolder(NodeID, heardBefore: Instant)
         case overdue(CallID)
         /// Ask again whether a file is still offered.
         case confirm(FileID)
