@@ -3,8 +3,8 @@ internal import Primitives
 /// A priority queue of future events, ordered by time. Events of the same moment happen in the order in which they were
 /// inserted.
 ///
-/// The queue is a heap with four children per entry (Johnson, 1975). Its entries are cheap to move: they have two
-/// machine words and need no reference counting. The events themselves stay in a separate array, `slots`.
+/// The queue is a heap with four children per entry (Johnson, 1975). Its entries are cheap to move: they are two
+/// machine words long and need no reference counting. The events themselves stay in a separate array, `slots`.
 struct EventQueue {
     private struct Entry {
         let at: Int64

@@ -73,7 +73,7 @@ extension SimulationEvent {
         }
     }
 
-    /// The client or node that waits for a process to handle the event.
+    /// The client or node that waits until a process has handled the event; nil if there is none.
     var waiter: PausedProcessEvents.Waiter? {
         if case .client(let id, _) = self { return .client(id) }
         if case .fetch(let id, _, _, let run, _) = self { return .fetch(id, by: run) }

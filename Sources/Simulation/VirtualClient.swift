@@ -28,7 +28,7 @@ struct VirtualClient {
     let asked: Instant
     /// The client is part of the simulated demand, and is removed when its request has ended.
     var isPassing = false
-    /// The node that the client's original link names. The client asks this node first.
+    /// The node in the client's original link. The client asks this node first.
     var entry = 0
     /// How many pieces the client has received, counted from the first piece of the file.
     var received = 0
@@ -47,8 +47,8 @@ struct VirtualClient {
     /// Some of the received bytes do not belong to the file.
     var isSpoilt = false
     var outcome: Outcome?
-    /// The nearest holder of the file with enough allowance to serve the client, and the bytes that serving would have
-    /// cost. Nil if no holder had enough allowance.
+    /// The nearest holder of the file with enough allowance to serve the client, and the bytes that this holder would
+    /// have spent. Nil if no holder had enough allowance.
     var nearestHolderBaseline: NearestHolderBaseline.Payment?
 
     var place: Place? { location.place }

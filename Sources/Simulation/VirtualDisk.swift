@@ -6,7 +6,7 @@ internal import Overlay
 
 /// The disk of one node, with its pending writes. After a crash, the node has only the data that was durable.
 ///
-/// The virtual disk gives the same guarantees as `Storage`. A transaction is written as a whole or not at all, and is
+/// The virtual disk gives the same guarantees as `Storage`. A transaction is written as a whole or not at all. It is
 /// durable before the node performs the actions that depend on it. Pieces are reported to the node once they are
 /// durable. Pieces that were written but not reported are found at the next start, unless the power failed. A full disk
 /// refuses all transactions except the allowance record, which has a file of its own.
@@ -27,8 +27,8 @@ struct VirtualDisk {
     private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
     private(set) var ledger: LedgerState?
     /// The bytes that the disk records as spent in each allowance period. The keys are the starts of the periods. Some
-    /// bytes are recorded before they are sent (the lease). A period is kept after its end, because the node can still
-    /// use its lease for a moment.
+    /// bytes are recorded before they are sent (the lease). A period's entry is kept after the period ends, because the
+    /// node can still use that period's lease for a moment.
     private(set) var meter: [WallTime: ClassTotals] = [:]
     /// For each file that this node posted, the highest sequence number of its durable postings (signed offers).
     private(set) var accepted: [FileID: UInt64] = [:]
@@ -36,7 +36,7 @@ struct VirtualDisk {
     private(set) var heldOnce: Set<FileID> = []
     /// The pieces whose bytes are on this disk, whether or not the records list them.
     private(set) var bytes: [FileID: Bitfield] = [:]
-    /// The members' cards that were on this disk from the beginning. Many disks share one list, to save memory.
+    /// The members' contact cards that were on this disk from the beginning. Many disks share one list, to save memory.
     private var installed: [Verified<MemberNews>] = []
     /// Member news that was written to this disk during the simulation. A forgotten member's card is stored as nil.
     private var news: [ShortID: [NewsKey: Verified<MemberNews>?]] = [:]
@@ -89,8 +89,8 @@ struct VirtualDisk {
     /// written.
     mutating func beginNext() -> Bool {
         guard !isWriting, !waiting.isEmpty else {
-            // A full disk still accepts the allowance record. If the refused transaction had no other records, nothing
-            // waits now, and the next call of `persist` tries to write again.
+            // A full disk still accepts the allowance record. If the refused transaction had no other records, the
+            // queue is empty now, and the next call of `persist` tries to write again.
             if !isWriting { isRefusing = false }
             return false
         }
@@ -187,7 +187,7 @@ struct VirtualDisk {
         holdings[file]?.isComplete == true && bytes[file]?.isFull == true
     }
 
-    /// The disk space that files of these publishers take, including the parts not fetched yet.
+    /// The disk space taken by these publishers' files, including the pieces that have not been fetched yet.
     func taken(by publishers: Set<NodeID>) -> ByteCount {
         holdings.values.map(\.manifest.value.posting).reduce(.zero) { sum, posting in
             publishers.contains(posting.publisher) ? sum + posting.length : sum

@@ -5,8 +5,8 @@ internal import Routing
 
 /// The right outcome when clients request a file after all faults have ended.
 enum ExpectedFile {
-    /// Any outcome is right. The file was never accepted, or is lost, or depended on a node that is gone, or expires
-    /// about now.
+    /// Any outcome is right. This applies if the file was never accepted, is lost, depended on a node that is gone, or
+    /// expires about now.
     case anything
     case served
     case gone
@@ -29,8 +29,8 @@ enum ExpectedFile {
     }
 }
 
-/// Predicts whether a file should be served or deleted after all faults have ended. `core` lists the nodes that run
-/// from then on.
+/// Predicts whether clients should get a file after all faults have ended, or whether it should be gone. `core` lists
+/// the nodes that run from then on.
 extension VirtualNetwork {
     func expectation(of file: FileID, core: [Int]) -> ExpectedFile {
         guard !isExpiring(file) else { return .anything }
@@ -70,8 +70,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// Whether a posting expires about now. Because the nodes' clocks differ, it has then expired at some nodes and not
-    /// at others.
+    /// Whether a posting expires about now. Because the nodes' clocks differ, such a posting has expired at some nodes
+    /// and not at others.
     func isExpiring(_ file: FileID) -> Bool {
         // The largest difference between two clocks. A client's request may also take up to this long, so the range
         // below reaches twice as far ahead.
@@ -84,7 +84,7 @@ extension VirtualNetwork {
 
     /// The nodes of the core whose clients should get the file. The operators of these nodes do not deny the file, and
     /// the nodes have allowance left to ask others for its holders. If the file is restricted to a list of members,
-    /// only its holders count: other nodes do not know of it.
+    /// only the file's holders count, because other nodes do not know of it.
     func entryNodes(to file: FileID, core: [Int]) -> [Int] {
         let postings = validPostings(of: file, core: core)
         let isRestricted = !postings.isEmpty && postings.allSatisfy { $0.audience != .network }

@@ -1,8 +1,8 @@
 internal import Catalogue
 internal import Primitives
 
-/// No accepted file is lost. A node never gives up the last whole copy of an offered file, and a publisher never gives
-/// up its copy of a file that it offers.
+/// Checks that no accepted file is lost. A node never gives up the last whole copy of an offered file, and a publisher
+/// never gives up its copy of a file that it offers.
 ///
 /// A file is accepted once its posting is durable on the publisher's disk. From then on, no node may delete the last
 /// whole copy. If the last node with a whole copy is lost for good, or its disk loses the bytes, no node is at fault.
@@ -25,7 +25,7 @@ struct NoDataLoss {
         partings[node, default: [:]][file] = pendingDeletion
     }
 
-    /// The files that a node is giving up, in order.
+    /// The files that a node is giving up, sorted by ID.
     func pendingDeletion(_ node: Int) -> [(file: FileID, pendingDeletion: PendingDeletion)] {
         (partings[node] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
@@ -47,13 +47,13 @@ struct NoDataLoss {
     }
 }
 
-/// The postings (signed offers of files) that say which nodes may serve a file to clients that do not verify it.
+/// Checks that a node serves a file to clients only if a posting permits it, because clients do not verify the bytes.
 struct PermittedServing {
-    /// By file, the signed postings that were not replaced, withdrawn or lost in a crash.
+    /// For each file, the signed postings that were not replaced, withdrawn or lost in a crash.
     private(set) var postings: [FileID: [Posting]] = [:]
     /// The postings that are not durable on their publisher's disk yet.
     private var fresh: [Posting] = []
-    /// Postings that their publisher's operator has asked to withdraw. The withdrawal may take effect at any time.
+    /// Postings whose withdrawal the publisher's operator has requested. The withdrawal may take effect at any time.
     private(set) var unwanted: [FileID: [Posting]] = [:]
     /// Postings that were replaced or withdrawn. Each still counts until the news of its replacement or withdrawal has
     /// had time to reach all nodes.
@@ -67,8 +67,8 @@ struct PermittedServing {
     /// Publishers that are down or paused, and since when.
     private var silent: [NodeID: Instant] = [:]
 
-    /// The longest time until a node that redirects or serves clients learns that a posting was replaced or withdrawn.
-    /// Nodes cache the results of look-ups, so this is a little longer than `settledLifetime`.
+    /// How long a node may still redirect or serve clients because of a posting that was replaced or withdrawn. Nodes
+    /// cache the results of look-ups, so this is a little longer than `settledLifetime`.
     static let patience = FileCatalogue.Constants.settledLifetime + .seconds(60)
 
     mutating func posted(_ posting: Posting) {

@@ -1,8 +1,8 @@
 internal import Catalogue
 internal import Primitives
 
-/// A withdrawn file does not come back. A node that knows of the withdrawal neither serves the file nor tells clients
-/// that the file is offered. After a crash, the node has to know only the withdrawals that were durable.
+/// Checks that a withdrawn file does not come back. A node that knows of the withdrawal neither serves the file nor
+/// tells clients that the file is offered. After a crash, the node has to know only the withdrawals that were durable.
 struct HonoursWithdrawals {
     /// A file as one publisher posted it. Other publishers may have posted the same file.
     private struct PublishedFile: Hashable {
@@ -11,7 +11,7 @@ struct HonoursWithdrawals {
     }
 
     private struct KnownWithdrawal {
-        /// The highest sequence number up to which the publisher's postings are withdrawn.
+        /// The publisher's postings up to this sequence number are withdrawn.
         var sequence: UInt64
         /// Postings up to this sequence number must stay withdrawn even after a crash. The number is set as soon as the
         /// node's disk has no pending writes. So a node that never writes the withdrawal is caught after a crash.

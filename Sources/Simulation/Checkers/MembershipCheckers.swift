@@ -1,11 +1,11 @@
 internal import Membership
 internal import Primitives
 
-/// Checks that each node signs its statuses with increasing versions, and that no node sees the version of a member's
-/// news go back.
+/// Checks that each node signs its statuses with increasing versions. Also checks that the version of a member's news
+/// never decreases in a node's table.
 struct MonotonicVersions {
-    /// The last versions of members' news that one node has seen since it started, by the members' index in the
-    /// network. 0 means that the node has not seen the member.
+    /// For each member, the last version of its news that one node has seen in the current run. `versions` is indexed
+    /// by the member's position in the network. 0 means that the node has not seen the member.
     private struct SeenVersions {
         var run: Int
         var versions: [UInt64] = []
@@ -16,15 +16,15 @@ struct MonotonicVersions {
     /// The version of the last status that each node was about to sign, and the time by the node's clock.
     private var said: [Int: (version: UInt64, at: WallTime)] = [:]
 
-    /// - Parameter time: the time by the node's own clock. If that clock was set back, reusing a version is allowed
-    ///   until other members send the node its own newer status.
+    /// - Parameter time: the time by the node's own clock. If that clock was set back, the node may reuse a version
+    ///   until it gets its own newer status back from other members.
     mutating func drafted(_ version: UInt64, by node: Int, at time: WallTime) -> String? {
         let last = said.updateValue((version, time), forKey: node)
         guard let last, version <= last.version, time >= last.at else { return nil }
         return "signs something with version \(version) after something with version \(last.version)"
     }
 
-    /// The last version that the observer saw; 0 if none.
+    /// The last version of the member's news that the observer saw; 0 if none.
     func seen(_ member: Int, by observer: Run) -> UInt64 {
         guard seen.indices.contains(observer.node), seen[observer.node].run == observer.number,
             seen[observer.node].versions.indices.contains(member)
@@ -51,7 +51,7 @@ struct MonotonicVersions {
     }
 }
 
-/// Checks that a member that is gone counts as present again only after it has signed newer news.
+/// Checks that a dead or departed member counts as present again only after it has signed newer news.
 struct NoResurrection {
     private struct View: Hashable {
         let observer: Run

@@ -47,8 +47,8 @@ extension VirtualNetwork {
     /// Checks a new lease, which lets the HTTP servers send more bytes. The disk must already record these bytes as
     /// spent.
     private mutating func checkLease(_ totals: ClassTotals, at run: Run) {
-        // The lease belongs to the public server's allowance period, not to the newest period on disk. While the next
-        // period begins, a lease for the ended period can still arrive.
+        // The lease belongs to the public server's allowance period, not to the newest period on disk. During the
+        // change of periods, a lease for the old period can still arrive.
         let period = nodes[run.node].process?.publicServer.period
         guard let leased = period.flatMap({ nodes[run.node].disk.meter[$0.starts] }) else {
             return judge(.durability, at: run.node, "spends a lease that is not on its disk")
@@ -78,7 +78,7 @@ extension VirtualNetwork {
             case .filling: held == nil ? "says that it fills \(file.brief), of which no record is on its disk" : nil
             case .gone: nil
             }
-        // Signing an announcement of a file that was just withdrawn is allowed, but sending it is not.
+        // If a file was just withdrawn, the node may still sign an announcement for it, but must not send one.
         let isTakenBack = node.disk.withdrawals[file]?[node.id] != nil
         if complaint != nil, isTakenBack, node.process?.overlay.catalogue.holds(file) != true {
             checkers.overtaken.append(announcement)
@@ -159,7 +159,7 @@ extension VirtualNetwork {
         checkers.copies.parts(run.node, with: file, pendingDeletion)
     }
 
-    /// Other nodes with a whole copy on a disk that is not lost for good.
+    /// The other nodes that have a whole copy on disk and are not lost for good.
     private func keepers(of file: FileID, besides node: Int) -> [Int] {
         nodes.indices.filter { $0 != node && !nodes[$0].isGone && nodes[$0].disk.hasWhole(file) }
     }
@@ -181,8 +181,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// Runs when a node is lost for good, or its disk has lost data. If no other node has a copy of a file, the file is
-    /// lost without any node's fault.
+    /// Runs when a node is lost for good, or its disk has lost data. If no other node has a copy of one of this node's
+    /// files, that file is lost, and no node is at fault.
     mutating func excuseLosses(at index: Int) {
         for file in nodes[index].disk.heldOnce.sorted() where keepers(of: file, besides: index).isEmpty {
             checkers.copies.excuse(file)
@@ -210,7 +210,8 @@ extension VirtualNetwork {
             member.condition != .banned
         else { return }
         let own = max(member.card.value.version, member.status?.value.version ?? 0)
-        // The highest version that enough votes confirm. A single vote is not enough, because it can claim any version.
+        // The highest version of the member's news that enough failure votes confirm. A single vote is not enough,
+        // because it can claim any version.
         let votes = member.votes.map(\.value.version).sorted(by: >).prefix(Self.quorum)
         let told = max(votes.last ?? 0, member.departure?.value.version ?? 0)
         judge(.versions, at: run.node, checkers.versions.saw(subject, own, by: run))
@@ -246,8 +247,7 @@ extension VirtualNetwork {
         checkers.returning.heard(run.node, answering: call)
     }
 
-    /// Returns those withdrawals in an event that the node has to remember. A node has to remember a withdrawal if it
-    /// has the file or is one of the file's trackers.
+    /// Returns the event's withdrawals that the node has to remember: those of the files that the node holds or tracks.
     func withdrawalsToKeep(in event: OverlayNode.Event, for run: Run) -> [Withdrawal] {
         let told: [Withdrawal]
         switch event {
@@ -267,7 +267,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// Checks a node after it has handled an event and its actions were performed.
+    /// Checks a node after it has handled an event and performed the resulting actions.
     mutating func checkHandled(_ event: OverlayNode.Event, _ withdrawalsToKeep: [Withdrawal], at run: Run) {
         for withdrawal in withdrawalsToKeep {
             let isDiskIdle = !nodes[run.node].disk.isWriting

@@ -61,7 +61,7 @@ extension VirtualNetwork {
         if !nodes[index].troubles.isPaused { checkers.audiences.speaks(nodes[index].id, at: now) }
     }
 
-    /// A publisher's posting counts as soon as it is on disk.
+    /// Marks a publisher's own postings as accepted, because they are on its disk now.
     mutating func accept(_ holdings: some Sequence<Holding>) {
         for holding in holdings where holding.isOwn {
             checkers.audiences.accepted(holding.manifest.value.posting, at: now)
@@ -71,7 +71,7 @@ extension VirtualNetwork {
     /// The largest clock error when no fault is active.
     static let clockTolerance = Duration.seconds(2)
 
-    /// Checks an allowance period that begins.
+    /// Checks a node's new allowance period.
     mutating func checkPeriod(_ period: Period?, at index: Int) {
         let last = nodes[index].lastPeriod
         if let period, period == nodes[index].disk.ledger?.period {
@@ -87,8 +87,8 @@ extension VirtualNetwork {
         if let period, last.map({ $0.starts < period.starts }) ?? true { nodes[index].lastPeriod = period }
     }
 
-    /// The latest time that a node is allowed to assume: the true time, plus the skew of a fast clock. A node cannot
-    /// notice a constant skew.
+    /// The latest time that a node may take for the current time: the true time, plus the skew if its clock is fast. A
+    /// node cannot notice a constant skew.
     func latestTime(at index: Int) -> WallTime { wallTime + max(.zero, nodes[index].machine.clockSkew) }
 
     // MARK: Datagrams and requests
@@ -109,8 +109,8 @@ extension VirtualNetwork {
         judge(.datagramConservation, checkers.conservation.check())
     }
 
-    /// Checks that a member with another host's URL on its card gets no requests and no clients, unless it proved the
-    /// URL to the observer earlier. A proof stays valid for some time.
+    /// Checks that the observer sends no requests and no clients to a member whose card has another host's URL. A
+    /// member that proved its URL to the observer earlier is exempt, because a proof stays valid for some time.
     mutating func checkHonest(_ id: NodeID, by observer: Int) {
         let index = index(of: id)
         guard nodes[index].honesty == .namesForeignURL, nodes[observer].process?.proven.contains(index) != true else {
@@ -143,7 +143,7 @@ extension VirtualNetwork {
         judge(.permittedServing, at: index(of: server), checkers.audiences.check(file, by: server, at: now))
     }
 
-    /// Checks a response with bytes of a file when it begins.
+    /// Checks a node that begins to send bytes of a file.
     mutating func checkServing(_ file: FileID, _ pieces: Range<Int>, from run: Run, toClient isClient: Bool) {
         if !nodes[run.node].disk.has(pieces, of: file) {
             judge(.missingBytes, at: run.node, "serves bytes that it does not have")

@@ -7,9 +7,9 @@ internal import Primitives
 /// The state that a network must reach within a limited time after its last fault.
 extension VirtualNetwork {
     /// The longest time from the last fault until the network has settled. It allows for the slowest steps: a node
-    /// contacts a dead member only once in ten pulse intervals, and waits up to ten minutes for a tracker. If a node
-    /// declines a copy, it is asked again after up to ten minutes.
-    /// - Parameter pulse: the interval between pulses; nil if the nodes choose it themselves, up to ten minutes.
+    /// contacts a dead member only once in ten pulse intervals, and waits up to ten minutes for a tracker. A node that
+    /// declines a copy is asked again after up to ten minutes.
+    /// - Parameter pulse: the interval between pulses; nil if each node chooses its own, of up to ten minutes.
     static func settlingTime(pulse: Duration?) -> Duration { .seconds(3600) + (pulse ?? .seconds(600)) * 100 }
 
     /// Returns the first problem on the nodes of the core, or nil. The core consists of the nodes that run after the
@@ -69,8 +69,8 @@ extension VirtualNetwork {
         let wanted = postings.map { Int($0.replicas) }.max() ?? 0
         let publishers = Set(postings.map(\.publisher))
         let copies = holders.filter { !publishers.contains(nodes[$0].id) }
-        // A node may decline a copy if it has no room, its operator denies the file, or the publisher has used up its
-        // part of the node's disk.
+        // A node may decline a copy if the node has no room, or its operator denies the file. It may also decline if
+        // the publisher's quota on the node's disk is used up.
         let willing = core.filter { index in
             let node = nodes[index]
             guard !publishers.contains(node.id), postings.contains(where: { $0.permits(node.id) }),
@@ -124,12 +124,12 @@ extension VirtualNetwork {
 }
 
 extension Topology {
-    /// Whether no node joins and no fault is active in this time.
+    /// Whether no node joins and no fault is active between `begin` and `end`.
     fileprivate func isQuiet(since begin: Duration, until end: Duration) -> Bool {
         guard nodes.allSatisfy({ $0.startsAt <= begin || $0.startsAt > end }) else { return false }
         return faults.allSatisfy { fault in
             guard fault.at <= end else { return true }
-            // A crash without a restart counts as over at once, because nothing more changes after it.
+            // A crash without a restart counts as a fault of no duration, because nothing more changes after it.
             let duration = fault.kind == .crash ? fault.duration ?? .zero : fault.duration
             return fault.every == nil && duration.map { fault.at + $0 <= begin } ?? false
         }

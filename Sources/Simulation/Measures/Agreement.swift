@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Compares the member tables of the running nodes with the truth. It counts the wrong entries of each node. Every
-/// change of a table updates these counts, so that reading them costs nothing.
+/// Compares the member tables of the running nodes with the truth. The wrong entries of each node are counted whenever
+/// a table changes, so that reading the counts costs nothing.
 struct Agreement: Sendable {
     /// Which observers see which members as present: a row for each member, a bit for each observer.
     private var rows: [BitRow] = []
@@ -14,8 +14,8 @@ struct Agreement: Sendable {
     /// Wrong entries of all running nodes.
     private(set) var wrongEntries = 0
 
-    /// A moment when a fault ended or the network began, and how long it took from then until all nodes agreed. `took`
-    /// is nil if they have not agreed.
+    /// The time from the end of a fault, or from the start of the network, until all nodes agreed. `took` is nil if
+    /// they have not agreed yet.
     struct Recovery: Sendable {
         let at: Duration
         var took: Duration?
@@ -63,7 +63,8 @@ struct Agreement: Sendable {
         note(at: now)
     }
 
-    /// A fault ended, or another node joined during the start. The time until all nodes agree counts from now.
+    /// Starts to measure the time until all nodes agree. Call this when a fault ends, or when a node joins during the
+    /// network's start.
     /// - Parameter isSameStory: whether the new measurement replaces the latest one instead of following it.
     mutating func expect(since now: Instant, isSameStory: Bool = false) {
         confirm(at: now)
@@ -71,7 +72,7 @@ struct Agreement: Sendable {
         if recoveries.count < Self.recoveryLimit { recoveries.append(Recovery(at: now - .zero)) }
     }
 
-    /// Records that all nodes have agreed for long enough. Has to be called regularly.
+    /// Completes the open recoveries if all nodes have agreed for long enough. Has to be called regularly.
     mutating func confirm(at now: Instant) {
         guard let since = completeSince, now - since >= Self.hold else { return }
         // If a recovery is complete, all earlier recoveries are complete too.

@@ -1,6 +1,6 @@
-/// A histogram that keeps many observations of a number, such as bytes or nanoseconds, in little memory. The width of a
-/// bin is less than 0.8 % of the values in it, as in HdrHistogram (Tene, 2012). Adding takes constant time. The count,
-/// the sum and the maximum are exact.
+/// A histogram that stores many measured values, such as sizes or durations, in little memory. The width of a bin is
+/// less than 0.8 % of the values in it, as in HdrHistogram (Tene, 2012). Adding takes constant time. The count, the sum
+/// and the maximum are exact.
 struct Distribution: Equatable, Sendable {
     private(set) var count = 0
     private(set) var sum = 0.0

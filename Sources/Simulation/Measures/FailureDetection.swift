@@ -2,7 +2,7 @@ internal import Primitives
 
 /// Compares what the nodes believe about each other's failures with the truth.
 struct FailureDetection: Sendable {
-    /// Running members that got enough failure votes to count as dead.
+    /// How often a running member got enough failure votes to count as dead.
     private(set) var falseDeaths = 0
     /// How often a node began to suspect a running member that it can reach.
     private(set) var wrongSuspicions = 0
@@ -34,7 +34,7 @@ struct FailureDetection: Sendable {
     }
 
     private var cases: [Case] = []
-    /// For each pair of a node and a holder: the first and the latest report that the node redirects many clients to
+    /// For each pair of a node and a holder: when the node first and last reported that it redirects many clients to
     /// the holder.
     private var watches: [Pair: (since: Instant, last: Instant)] = [:]
     /// Every second, nodes report the holders to which they redirect many clients. A pause of up to this length between
@@ -82,7 +82,7 @@ struct FailureDetection: Sendable {
         return true
     }
 
-    /// A new status from the member itself cancels the votes.
+    /// A new status from a member cancels the failure votes about that member.
     mutating func cancelVotes(_ member: Int) {
         guard cases[member].stoppedAt == nil else { return }
         cases[member].issuers = []

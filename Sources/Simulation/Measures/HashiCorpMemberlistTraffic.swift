@@ -30,7 +30,7 @@ struct HashiCorpMemberlistTraffic {
     /// `pushPullScaleThreshold`: with more nodes than this, tables are exchanged less often.
     private static let scaleThreshold = 32
 
-    /// The headers of IPv4 and UDP. This and the following sizes are in bytes.
+    /// The size of the IPv4 and UDP headers. All sizes here are in bytes.
     private static let datagramHeaders = 28.0
     /// A message's type and the datagram's checksum.
     private static let framing = 6.0
@@ -39,7 +39,8 @@ struct HashiCorpMemberlistTraffic {
     private static let ping = 80.0
     /// An acknowledgement of a ping: SeqNo and an empty Payload.
     private static let acknowledgement = 21.0
-    /// Memberlist lets each node add metadata. For this comparison, it contains the same data as a Potluck status.
+    /// Memberlist lets each node add metadata. For this comparison, the metadata has the same content as a Potluck
+    /// status.
     private static let metadata = 12.0
     /// A message that a node is alive: Incarnation, Node, Addr, Port, Meta, Vsn.
     private static let alive = 74.0 + metadata
@@ -75,8 +76,8 @@ struct HashiCorpMemberlistTraffic {
         return Self.bytes(Duration.month / probeInterval * exchange)
     }
 
-    /// The interval between two exchanges of whole tables. With N > 32 nodes, it is ⌈log₂ N − log₂ 32⌉ + 1 times the
-    /// configured interval.
+    /// The interval between two exchanges of whole tables. With N > 32 nodes, this interval is ⌈log₂ N − log₂ 32⌉ + 1
+    /// times the configured interval.
     func pushPullInterval(nodes count: Int) -> Duration {
         guard count > Self.scaleThreshold else { return pushPullInterval }
         var doublings = 0
@@ -84,16 +85,16 @@ struct HashiCorpMemberlistTraffic {
         return pushPullInterval * (doublings + 1)
     }
 
-    /// In each interval between exchanges, a node sends its whole table twice: once in the exchange that it begins, and
-    /// on average once in an exchange that another node begins with it.
+    /// A node sends its whole table twice per push-pull interval: once in the exchange that it begins, and on average
+    /// once in an exchange that another node begins.
     private func tables(nodes count: Int) -> ByteCount {
         guard count > 1 else { return .zero }
         let exchange = Double(count) * Self.entry * Self.compressed * Self.segmentFactor + Self.connection
         return Self.bytes(2 * (Duration.month / pushPullInterval(nodes: count)) * exchange)
     }
 
-    /// Every node sends every change `RetransmitMult` · ⌈log₁₀(N + 1)⌉ times. It sends at most `GossipNodes` datagrams
-    /// in each gossip interval, and none if there is no news.
+    /// Every node sends every change `RetransmitMult` · ⌈log₁₀(N + 1)⌉ times. A node sends at most `GossipNodes`
+    /// datagrams in each gossip interval, and none if there is no news.
     private func gossip(nodes count: Int, updatesPerNodeAndDay updates: Double) -> ByteCount {
         guard count > 1 else { return .zero }
         var digits = 0

@@ -1,15 +1,16 @@
 internal import Primitives
 
-/// The course of a simulation in a limited number of samples. If there are too many samples, they are merged in pairs,
-/// and the interval between samples doubles.
+/// A time series of a simulation's state, with a limited number of samples. If there are too many samples, they are
+/// merged in pairs, and the interval between samples doubles.
 struct History: Sendable {
     struct Sample: Sendable {
         var at: Duration
-        /// The fraction of running nodes whose member table is completely correct, and the fraction of correct entries
-        /// in the tables of all running nodes, 0 to 1.
+        /// `agreement` is the fraction of running nodes whose member table is completely correct. `entries` is the
+        /// fraction of correct entries in the tables of all running nodes. Both are from 0 to 1.
         var agreement: Double
         var entries: Double
-        /// The fraction of its current allowance that each node has spent: quantiles over the nodes, and the maximum.
+        /// The fraction of its share that each node has spent in its current period: quantiles over the nodes, and the
+        /// maximum.
         var spent: Spent
         /// The same fraction by node, for the first nodes only (`followed`); nil if the node was down.
         var each: [Float?]
@@ -35,7 +36,7 @@ struct History: Sendable {
     private(set) var due = Instant.zero
     private var interval = Duration.seconds(30)
 
-    /// The number of nodes whose spending is kept separately.
+    /// The number of nodes whose spending is recorded individually.
     static let followed = 64
     private static let limit = 960
 

@@ -21,7 +21,7 @@ struct HourlyFileRequests: Sendable {
         }
     }
 
-    /// The bytes of these files that were requested in each hour.
+    /// For each hour, how many bytes of these files were requested.
     func bytes(of files: [(id: FileID, length: ByteCount)], hours: Int) -> [ByteCount] {
         var bytes = Array(repeating: ByteCount.zero, count: hours)
         for file in files {

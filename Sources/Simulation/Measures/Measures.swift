@@ -6,7 +6,7 @@ internal import Primitives
 /// simulation, and draws none of its random numbers. So a simulation runs the same with or without measurements.
 ///
 /// Measuring a datagram, a table change or a request takes constant time. Measurements that have to look at all nodes
-/// are rare.
+/// are taken rarely.
 struct Measures: Sendable {
     /// From this moment the network counts as settled: its nodes have started, and know the places of all other nodes.
     /// Monthly figures are extrapolated from what happens after this moment.
@@ -42,7 +42,7 @@ struct Measures: Sendable {
         self.init(settled: min(.seconds(6 * 3600), length / 4), patience: .seconds(3600), crowds: crowds)
     }
 
-    /// - Parameter patience: how long a piece of news is followed.
+    /// - Parameter patience: for how long the spread of a piece of news is measured.
     init(settled: Duration, patience: Duration, crowds: [Range<Instant>] = []) {
         self.settled = .zero + settled
         traffic = OverlayTraffic(settled: self.settled, crowds: crowds)
@@ -107,13 +107,15 @@ struct Measures: Sendable {
         }
     }
 
-    /// Whether all statuses of this member are followed. The followed members are spread evenly over all members.
+    /// Whether the spread of all statuses of this member is measured. Such members are chosen at even intervals from
+    /// the list of all members.
     private func isWatched(_ node: Int) -> Bool {
         spent.count <= Self.watched
             || node * Self.watched / spent.count != (node + 1) * Self.watched / spent.count
     }
 
-    /// - Parameter isLive: whether the subject runs, and the subject and the issuer could reach each other.
+    /// - Parameter isLive: whether the vote is about a running member, and that member and the voter can reach each
+    ///   other.
     mutating func noteFailureVote(_ vote: FailureVote, isLive: Bool, at now: Instant) {
         guard let subject = index(of: vote.subject), let issuer = index(of: vote.issuer) else { return }
         let voters = agreement.running - (isLive ? 1 : 0)

@@ -4,7 +4,7 @@ internal import Primitives
 /// Calculates, for comparison, how many bytes nodes would have served by the simplest rule: the nearest holder with
 /// enough allowance serves each request. The files have the same copies as in the simulation.
 ///
-/// Only the bytes that each node would have sent to clients are counted here. To calculate how much allowance a node
+/// This type counts only the bytes that each node would have sent to clients. To calculate how much allowance a node
 /// would have left, the caller adds all other traffic that the node really sent.
 struct NearestHolderBaseline: Sendable {
     /// The node that would have served a client, and the allowance period that would have paid for the bytes.

@@ -3,8 +3,8 @@ internal import Primitives
 
 /// Calculates an upper bound: the most bytes that nodes could have served if every request had been known in advance.
 ///
-/// The calculation is simplified in favour of the nodes. Any node may serve any fraction of an hour's demand: files are
-/// wherever they are needed, copies cost nothing, and disks, uplinks and distances set no limit. The only limit is each
+/// The calculation is simplified in favour of the nodes. Any node may serve any fraction of an hour's demand. Files are
+/// wherever they are needed, and copies cost nothing. Disks, uplinks and distances set no limit. The only limit is each
 /// node's allowance for clients, which can be spent only within its allowance period. Requests cannot wait, so demand
 /// is served hour by hour. The allowances that end first are spent first (a greedy method). No other order serves more,
 /// because this one saves the allowances that last longest.

@@ -7,8 +7,8 @@ enum OverlayUse: Int, CaseIterable, Sendable {
     case pulses
     /// Cards, statuses, failure votes and departures, in datagrams of any kind.
     case news
-    /// Messages that ask a member, directly or through another member, whether it answers. Also messages that tell a
-    /// member that it is suspected of having failed.
+    /// Direct and indirect probes, which test whether a member answers. Also messages that tell a member that it is
+    /// suspected of having failed.
     case probes
     /// HTTP requests between nodes and their answers.
     case http
@@ -48,11 +48,11 @@ struct OverlayBytes: Sendable {
 
 /// The bytes that each node sent and received for the overlay, including encryption and the headers of IP and UDP.
 ///
-/// The start of a network and its flash crowds would not recur in a longer run. So the bytes of these times count once,
-/// and only the other bytes are extrapolated to the rest of 30 days. The network counts as settled some hours after its
+/// A network's start and its flash crowds would not recur in a longer run. So the bytes of these phases count once, and
+/// only the other bytes are extrapolated to the rest of 30 days. The network counts as settled some hours after its
 /// start.
 struct OverlayTraffic: Sendable {
-    /// A node's traffic in some part of the run, and how long it was up in that part after the network had settled.
+    /// A node's traffic and uptime in some part of the run. Uptime counts only after the network has settled.
     fileprivate struct Totals: Sendable {
         var sent = OverlayBytes()
         var received = OverlayBytes()
@@ -76,14 +76,15 @@ struct OverlayTraffic: Sendable {
         var received = OverlayBytes()
         /// The traffic until the network had settled.
         fileprivate var early = Totals()
-        /// The traffic during the flash crowds that have ended, and all traffic before the present one.
+        /// `inCrowds` is the traffic during the flash crowds that have ended. `beforeCrowd` is all traffic before the
+        /// current crowd began.
         fileprivate var inCrowds = Totals()
         fileprivate var beforeCrowd = Totals()
         fileprivate var upTime = Duration.zero
         fileprivate var upSince: Instant?
     }
 
-    /// Nodes that were up for less than this since the network had settled are left out of the monthly figures.
+    /// The monthly figures include only nodes that were up for at least this long after the network had settled.
     static let leastUpTime = Duration.seconds(600)
 
     private(set) var nodes: [Node] = []
@@ -144,7 +145,7 @@ struct OverlayTraffic: Sendable {
         guard nodes.indices.contains(node) else { return nil }
         let (all, inCrowds) = (totals(of: node, at: now), totalsInCrowds(of: node, at: now))
         guard all.upTime >= Self.leastUpTime else { return nil }
-        // Flash crowds that take most of the run are typical of it.
+        // If flash crowds fill most of the run, their traffic counts as typical and is extrapolated too.
         let isRare = inCrowds.upTime * 2 <= min(all.upTime, .month)
         let once = nodes[node].early + (isRare ? inCrowds : Totals())
         let typical = all - once

@@ -9,8 +9,8 @@ struct TrackedNews: Sendable {
         /// A status that says that no allowance remains (`exhausted`), or that some remains again (`refilled`).
         case exhausted
         case refilled
-        /// The death of a member. This news begins with the failure vote that completes the quorum: from then on, the
-        /// member counts as dead.
+        /// The death of a member. The measurement begins with the failure vote that completes the quorum, because from
+        /// then on the member counts as dead.
         case death
     }
 
@@ -54,29 +54,30 @@ struct TrackedNews: Sendable {
     private var isKnown: Bool { informed * 100 >= audience * 99 }
 }
 
-/// How fast statuses and deaths become known to the other members, measured when the news enters a node's member table.
-/// Urgent news is followed for all members: deaths, and statuses that say that an allowance has run out or been
-/// renewed. Other statuses are followed only for some members.
+/// Measures how fast statuses and deaths reach the member tables of the other nodes. Urgent news is measured for all
+/// members: deaths, and statuses that say that an allowance has run out or been renewed. Other statuses are measured
+/// only for some members.
 struct Propagation: Sendable {
-    /// The most pieces of news that are followed at a time. Further news is only counted.
+    /// The most pieces of news that are measured at a time. Further news is only counted.
     static let openLimit = 512
 
-    /// The age of a status when a node got it, over all pairs of status and node.
+    /// The age of a status when a node received it, with one value for each pair of a status and a node.
     private(set) var ages = Distribution()
     /// How often a node had not received a status when the measurement of that status ended.
     private(set) var missing = 0
     private(set) var statuses = 0
-    /// The time until 99 % of the nodes know the news. For a status, it counts from the signature; for a death, from
-    /// the last of the failure votes that are needed for a member to count as dead.
+    /// The time until 99 % of the nodes know the news. The time counts from the signing of a status, or from the
+    /// failure vote that completes the quorum for a death.
     private(set) var exhausted = Distribution()
     private(set) var refilled = Distribution()
     private(set) var deaths = Distribution()
-    /// Urgent news that did not reach 99 % of the nodes within `patience`.
+    /// How many pieces of urgent news did not reach 99 % of the nodes within `patience`.
     private(set) var unspread = 0
-    /// News that was not followed because `openLimit` was reached.
+    /// How many pieces of news were not measured because `openLimit` was reached.
     private(set) var unfollowed = 0
 
-    /// The followed news, by the member that it is about. Most members have none, so there is little to search.
+    /// The news that is being measured, by the member that it is about. Most members have none, so there is little to
+    /// search.
     private var open: [[TrackedNews]] = []
     private var openCount = 0
     /// Since when each node has been up.
@@ -85,8 +86,8 @@ struct Propagation: Sendable {
     private var knownDeaths: [Int] = []
     let patience: Duration
 
-    /// - Parameter patience: how long news is followed. A node that still lacks the news counts as having got it at
-    ///   this age.
+    /// - Parameter patience: for how long each piece of news is measured. If a node still lacks the news after this
+    ///   time, `patience` is recorded as the age of the news for that node.
     init(patience: Duration) { self.patience = patience }
 
     // MARK: Recording
@@ -162,8 +163,8 @@ struct Propagation: Sendable {
 
     // MARK: Closing
 
-    /// Counts the news that was followed long enough. Younger news at the end of a run does not count, because it is
-    /// unknown whether the remaining nodes would still have received it.
+    /// Ends the measurement of news that has reached the age `patience`, and adds it to the results. Younger news at
+    /// the end of a run does not count, because it is unknown whether the remaining nodes would still have received it.
     mutating func close(at now: Instant) {
         for subject in open.indices where !open[subject].isEmpty {
             for spread in open[subject] where now - spread.since >= patience { count(spread) }

@@ -5,7 +5,7 @@ internal import Primitives
 struct PulseStatistics: Sendable {
     /// The time from one exchange between two neighbours to the next.
     private(set) var intervals = Distribution()
-    /// Bytes of pulses and replies, with all headers.
+    /// The sizes of pulses and replies in bytes, with all headers.
     private(set) var sizes = Distribution()
 
     private struct Edge: Hashable, Sendable {

@@ -10,14 +10,15 @@ struct RequestResults: Sendable {
         var requests = 0
         var served = 0
         var refused = 0
-        /// The total length of all requested files that were offered, and of those that were sent.
+        /// `wanted` is the total length of the requested files, counting only files that were offered. `sent` is the
+        /// total length of the files that were sent.
         var wanted = ByteCount.zero
         var sent = ByteCount.zero
         /// The bytes that would have been sent if the nearest holder with enough allowance had served each request.
         var sentByNearestRule = ByteCount.zero
     }
 
-    /// A place that clients ask from, and a node that serves them.
+    /// A place of clients, and a node that serves them.
     struct Path: Hashable, Comparable, Sendable {
         let place: Int
         let node: Int
@@ -32,15 +33,16 @@ struct RequestResults: Sendable {
     /// For each download in `roundTrips`, the round trip to the nearest node that could have served it.
     private(set) var nearestRoundTrips = Distribution()
     private(set) var redirects = 0
-    /// Refused requests for files whose holders all had too little allowance, while other nodes had enough.
+    /// How many requests were refused while all holders of the file had too little allowance, and other nodes had
+    /// enough.
     private(set) var lackingCopies = 0
-    /// Clients that were served after they had been told to retry later, and the total time that they waited.
+    /// How many clients were served after they had been told to retry later, and the total time that they waited.
     private(set) var returns = (count: 0, time: Duration.zero)
     /// Like `lackingCopies`, but without the requests in the first minute of a flash crowd for the file.
     private(set) var lackingCopiesLater = 0
 
-    /// The places that clients ask from, in the order in which they occurred. Once there are `placeLimit` places, the
-    /// bytes for a new place are added to the last place in the list.
+    /// The places of clients, in the order in which they first occurred. Once there are `placeLimit` places, the bytes
+    /// for a new place are added to the last place in the list.
     private(set) var places: [Place] = []
     private(set) var flows: [Path: ByteCount] = [:]
     private var placeNumbers: [Place: Int] = [:]
@@ -49,7 +51,7 @@ struct RequestResults: Sendable {
     /// The most hours that are counted separately: a little more than a year.
     private static let hourLimit = 10_000
 
-    /// The hour of the simulation that a moment is in.
+    /// The hour of the simulation that contains this moment.
     static func hour(of moment: Instant) -> Int { min(Int(moment.nanoseconds / 3_600_000_000_000), hourLimit - 1) }
 
     private mutating func with(_ now: Instant, _ change: (inout Hour) -> Void) {
@@ -162,7 +164,7 @@ struct Copying: Sendable {
         /// The bytes sent for copies by the publisher, and by all nodes.
         var fromPublisher = ByteCount.zero
         var sent = ByteCount.zero
-        /// Copies that other nodes completed.
+        /// How many copies were completed by nodes other than the publisher.
         var copies = 0
         /// The number of copies over time, without the publisher's own.
         var history = ReplicaHistory()

@@ -16,8 +16,8 @@ struct CoordinateSamples: Sendable {
         let samples: Double
         /// The median error of predicted round trips, over pairs of nodes: |predicted − true| ÷ true.
         let error: Double
-        /// Each node predicts which of three random nodes is nearest to it. This is the mean of (round trip to the
-        /// predicted node − shortest of the three round trips).
+        /// Each node predicts which of three random nodes is nearest to it. The penalty is the mean of (round trip to
+        /// the predicted node − shortest of the three round trips).
         let penalty: Duration
     }
 
@@ -35,8 +35,8 @@ extension VirtualNetwork {
     /// round trip, including jitter, counts as the true value.
     ///
     /// With geographic delays, accuracy is limited, because each pair has a random detour. Even if places and access
-    /// lines were known exactly, the median error would be 0.14, and the chosen node would be 7 ms too far away. These
-    /// figures do not apply if the topology takes the delays from a matrix of measured ones.
+    /// lines were known exactly, the median error would be 0.14, and the chosen node would on average be 7 ms farther
+    /// away than the nearest one. These figures do not apply if the topology has a matrix of measured round trips.
     mutating func observeCoordinates() {
         let located = nodes.indices.compactMap { index -> NodeWithCoordinate? in
             guard let coordinate = nodes[index].process?.overlay.membership.own.status?.value.coordinate else {

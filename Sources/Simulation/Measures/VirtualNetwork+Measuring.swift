@@ -41,7 +41,7 @@ extension VirtualNetwork {
         measures.failureDetection.passes(observer, subject, node.isPassedOver, isWrong: isLive, at: now)
     }
 
-    /// Records whole files that have become durable or were removed.
+    /// Records the copies that a disk write has completed or removed.
     mutating func observe(_ records: [StoredChange], writtenBy node: Int) {
         for record in records {
             switch record {

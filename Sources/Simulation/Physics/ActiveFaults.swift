@@ -61,7 +61,7 @@ struct ActiveFaults {
         active.contains { $0.kind == .crash && $0.nodes.binaryContains(node) }
     }
 
-    /// The effect of all faults on a node's network and disk.
+    /// The combined effect of all active faults on a node's connections and disk.
     func troubles(of node: Int) -> MachineFaults {
         var troubles = MachineFaults()
         for fault in active where fault.nodes.binaryContains(node) { troubles.add(fault.kind) }

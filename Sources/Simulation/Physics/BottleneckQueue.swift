@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// A queue of datagrams, at a node's uplink or on a path with little bandwidth. Datagrams do not wait for file
-/// transfers, because routers with fair queues send flows with little traffic first.
+/// A queue of datagrams, at a node's uplink or on a path with little bandwidth. Datagrams do not wait behind file
+/// transfers, because routers with fair queueing give priority to small flows.
 struct BottleneckQueue: Equatable {
     /// When the last datagram will have left.
     private(set) var free = Instant.zero
@@ -19,7 +19,7 @@ struct BottleneckQueue: Equatable {
     }
 }
 
-/// The queues of all paths with waiting datagrams, if the bandwidth of paths is limited.
+/// The queues of all paths on which datagrams wait. They are used only if the bandwidth of paths is limited.
 struct PathQueues {
     private struct Path: Hashable {
         let from: Int32

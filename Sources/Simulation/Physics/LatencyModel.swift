@@ -10,17 +10,17 @@ struct LatencyModel: Sendable {
     /// Light in glass (refractive index about 1.5) travels 200 kilometres in a millisecond.
     static let nanosecondsPerKilometre = 5_000.0
     /// Cables, and the routes that providers choose between them, are longer than great circles. The best known cables
-    /// are 1.1 to 1.5 times as long (`Score.pathStretch` lists some). The median measured latency, including the last
-    /// miles, is 3.2 × that of light in a vacuum, or about 2.1 × that of light in glass (Bozkurt and others, "Why is
-    /// the Internet so slow?!", PAM 2017). The model's detour factor is 1.2 plus an exponentially distributed number
-    /// with mean 0.6. Its median is 1.6, and 10 % of the pairs have a factor above 2.6.
+    /// are 1.1 to 1.5 times as long (`Score.pathStretch` lists some). The median measured latency, including the access
+    /// lines, is 3.2 × the time that light takes in a vacuum, or about 2.1 × its time in glass (Bozkurt and others,
+    /// "Why is the Internet so slow?!", PAM 2017). The model's detour factor is 1.2 plus an exponentially distributed
+    /// number with mean 0.6. The factor's median is 1.6, and 10 % of the pairs have a factor above 2.6.
     static let leastDetour = 1.2
     static let meanDetour = 0.6
     /// The largest detour factor. With it, light takes 340 ms to the other side of the Earth, one way.
     static let mostDetour = 3.4
     /// The distance if a place is unknown: about a quarter of the Earth's circumference.
     static let unknownKilometres = 10_000.0
-    /// Jitter is exponentially distributed, like the time in a queue, up to this many times its mean.
+    /// The largest jitter, as a multiple of the mean. Jitter is exponentially distributed, like the time in a queue.
     static let mostJitter = 10.0
     /// The median of the sum of two jitters, in units of the mean. It solves (1 + x) e⁻ˣ = ½.
     static let medianOfTwoJitters = 1.678
@@ -67,7 +67,7 @@ struct LatencyModel: Sendable {
         return way
     }
 
-    /// A random number for two machines, which does not depend on their order.
+    /// A fixed random number for a pair of machines. The order of the two machines does not matter.
     private func pair(_ one: NetworkLocation, _ other: NetworkLocation) -> UInt64 {
         SeededGenerator.mix(SeededGenerator.mix(seed ^ min(one.word, other.word)) ^ max(one.word, other.word))
     }

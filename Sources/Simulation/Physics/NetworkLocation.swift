@@ -35,7 +35,8 @@ struct NetworkLocation: Equatable, Sendable {
         return 2 * Place.earthRadius * DeterministicMath.asin(min(1, chord / 2))
     }
 
-    /// The access line of a machine in a data centre or of a client at home: a minimum latency, and a random part.
+    /// The kind of access line: that of a server in a data centre, or of a client at home. Its latency is a fixed
+    /// minimum plus a random part.
     enum Line {
         case server
         case home

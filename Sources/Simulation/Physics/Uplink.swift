@@ -1,15 +1,15 @@
 internal import Primitives
 
-/// The uplink of a node, which its transfers share fairly. Each transfer sends its bytes in slices, one after the
-/// other. A transfer on a slow path gets only that path's bandwidth, and the others share the rest equally (max-min
-/// fairness).
+/// A node's uplink, which the node's transfers share fairly. Each transfer sends its bytes in slices, one after the
+/// other. A transfer on a slow path gets only that path's bandwidth, and the other transfers share the rest of the
+/// uplink equally (max-min fairness).
 struct Uplink {
     private struct Flow {
         let id: TransferID
         /// The bandwidth of the transfer's path, in bytes a nanosecond.
         let cap: Double
         var rate = 0.0
-        /// The bytes of the current slice that have not left yet.
+        /// The bytes of the current slice that have not been sent yet.
         var left: Double
     }
 
@@ -22,7 +22,8 @@ struct Uplink {
     /// Increases whenever the transfers get new rates. Events scheduled for an earlier version are ignored.
     private(set) var version = 0
 
-    /// If less than half a byte of a slice is left, the slice counts as sent, because sums of rates are not exact.
+    /// If less than half a byte of a slice is left, the slice counts as sent, because floating-point sums are not
+    /// exact.
     private static let nothing = 0.5
 
     /// - Parameter capacity: the uplink's bandwidth in bytes a second.
@@ -40,7 +41,7 @@ struct Uplink {
         share()
     }
 
-    /// Ends a transfer and returns the bytes of its slice that have not left.
+    /// Ends a transfer and returns how many bytes of its current slice were not sent.
     mutating func end(_ id: TransferID, at now: Instant) -> ByteCount {
         reckon(at: now)
         guard let place = flows.firstIndex(where: { $0.id == id }) else { return .zero }
@@ -65,7 +66,7 @@ struct Uplink {
         share()
     }
 
-    /// When the next slice will have left, if nothing changes.
+    /// When the next slice will have been sent completely, if the rates do not change.
     var next: Instant? {
         var least = Double.infinity
         for flow in flows where flow.rate > 0 { least = min(least, flow.left / flow.rate) }

@@ -21,7 +21,7 @@ struct DemandScenario {
     /// How long each step of the scenario waits for copies to be completed.
     private static let copyPatience = Duration.seconds(120)
 
-    /// - Parameter eventHasher: the hash of earlier events, which the events of this scenario are added to.
+    /// - Parameter eventHasher: the hash of earlier events. The events of this scenario are added to it.
     init(seed: UInt64, eventHasher: EventHasher = EventHasher(), isLogging: Bool = false) {
         chance = SeededGenerator(seed: SeededGenerator.mix(seed ^ 0x4445_4D41_4E44))
         let share = ByteCount.megabytes([100, 200, 400].randomElement(using: &chance) ?? 100)
@@ -35,8 +35,8 @@ struct DemandScenario {
             network.create(
                 Topology.Node(
                     place: Self.place(&chance), share: share, period: .seconds(86_400),
-                    // Room for four files: not enough for one file of each other publisher. The disk has room for
-                    // another half file, because nodes report their free space rounded down.
+                    // The disk has room for four files, which is too little for one file from every other publisher.
+                    // Half a file's length is added, because nodes report their free space rounded down.
                     disk: length * 9 / 2, uplink: .megabytes(Int64.random(in: 2...20, using: &chance))))
         }
         network.introduceAll()
@@ -61,8 +61,8 @@ struct DemandScenario {
         rush(to: read)
     }
 
-    /// Members without the file report to its trackers that many readers want it, and that no allowance is left to
-    /// serve it. These false reports must not lead to more copies.
+    /// Members that do not hold the file send false reports to its trackers. The reports claim that many readers want
+    /// the file, and that no allowance is left to serve it. They must not lead to more copies.
     private mutating func reportFalseDemand(for file: FileID) {
         let trackers = network.trackers(of: file)
         let strangers = network.nodes.indices.filter { !network.hasBytes(of: file, at: $0) }
@@ -83,8 +83,8 @@ struct DemandScenario {
         network.run(for: Self.copyPatience)
     }
 
-    /// Readers from anywhere request the file, until its first holders have sent more than half of the allowance that
-    /// they had left.
+    /// Readers at random places request the file, until its initial holders have spent more than half of their
+    /// remaining allowance.
     private mutating func sendReaders(to file: FileID) {
         let holders = network.holders(of: file)
         let readers = left(at: holders).bytes / length.bytes * 2 / 3
@@ -102,8 +102,8 @@ struct DemandScenario {
                 of: file, added: copiesForReaders, taken: length * Int64(served), left: left(at: holders)))
     }
 
-    /// Every node posts a file and asks for a copy on each other node. The nodes do not have room for all these copies,
-    /// but the given file must keep as many copies as its publisher asks for.
+    /// Every node posts a file and asks for a copy on each other node. The nodes do not have room for all these copies.
+    /// Even so, `file` must keep as many copies as its publisher asks for.
     private mutating func fillDisks(beside file: FileID) {
         func copies(in network: borrowing VirtualNetwork) -> Int { network.holders(of: file).count - 1 }
         for publisher in network.nodes.indices {
@@ -115,8 +115,8 @@ struct DemandScenario {
         }
     }
 
-    /// More readers come at once than the holders have allowance for. The holders redirect readers to each other,
-    /// without knowing exactly how much allowance the others have left. All promises must still hold.
+    /// So many readers come at once that the holders' allowance is not enough. The holders redirect readers to each
+    /// other, without knowing exactly how much allowance the others have left. All promises must still hold.
     private mutating func rush(to file: FileID) {
         let readers = left(at: network.holders(of: file)).bytes / length.bytes + 20
         for _ in 0..<readers { _ = network.ask(file, near: Self.place(&chance)) }

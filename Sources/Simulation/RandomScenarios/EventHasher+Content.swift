@@ -166,7 +166,7 @@ extension WireWriter {
             write(file)
             write(told: absence)
         case .fileGone(let file): tag(5) { $0.write(file) }
-        // The tree follows from the cards, which are hashed.
+        // The tree of invitations follows from the cards, which are hashed already.
         case .invitations: tag(7)
         }
     }

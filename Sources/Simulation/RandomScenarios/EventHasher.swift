@@ -10,8 +10,8 @@ struct EventHasher: Sendable {
     private(set) var digest: UInt64 = 0x9E37_79B9_7F4A_7C15
     private(set) var lines = 0
 
-    /// Adds one event or action, which counts as a line: its time, its node, its kind, two numbers that identify it,
-    /// and its other content.
+    /// Adds one event or action to the hash, and counts it in `lines`. The hash covers the time, the node, the kind,
+    /// two identifying numbers, and any other content.
     private mutating func note(
         _ at: Instant, _ node: Int, _ word: UInt64, _ first: UInt64 = 0, _ second: UInt64 = 0,
         saying content: (inout WireWriter) -> Void = { _ in }

@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Random scenarios, each from a seed. They combine faults in ways that a person would not think of, while all checkers
-/// run.
+/// Runs random scenarios, each generated from a seed. The scenarios combine faults in ways that a person would not
+/// think of, and run with all checkers.
 public struct RandomScenario: Sendable {
     /// The result of one seed.
     public struct Outcome: Sendable {
@@ -16,7 +16,7 @@ public struct RandomScenario: Sendable {
         /// All events and actions as text, if logging was on.
         public let log: [String]
 
-        /// The result in one line, the same in every process.
+        /// The result in one line. A seed gives the same line in every process.
         public var line: String {
             let word = String(digest, radix: 16)
             let digest = String(repeating: "0", count: 16 - word.count) + word

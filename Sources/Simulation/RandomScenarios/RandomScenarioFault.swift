@@ -22,10 +22,10 @@ enum RandomScenarioFault: CaseIterable, Sendable {
     // Disks.
     case slowDisk
     case fullDisk
-    /// Crashes of some nodes are power failures, which can destroy pieces that are being written.
+    /// On some nodes, a crash is a power failure, which can destroy pieces that are being written.
     case tornWrites
     // Clocks.
-    /// Some of the jumps pass the end of an allowance period.
+    /// Clocks jump, sometimes across the end of an allowance period.
     case clockJump
     case clockSkew
     // Members.

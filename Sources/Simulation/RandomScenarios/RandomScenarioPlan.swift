@@ -17,7 +17,7 @@ struct RandomScenarioPlan {
         case ask(Int)
         /// Crashes the node that last acted or got a request, once it has performed this many more actions.
         case crash(afterActions: Int, absence: Duration)
-        /// Each node that has the fault `tornWrites` now writes this many more pieces, and crashes during the next one.
+        /// Each node with an active `tornWrites` fault writes this many more pieces, and crashes during the next one.
         case tear(afterPieces: Int, absence: Duration)
         case join
         case leave
@@ -34,7 +34,7 @@ struct RandomScenarioPlan {
     private(set) var faults: [RandomScenarioFault] = []
     /// In order of time.
     private(set) var scheduledActions: [ScheduledAction] = []
-    /// The generator for choices that are made only when an action happens.
+    /// The generator for choices that are deferred until an action happens.
     let chance: SeededGenerator
 
     static let nodes = 20...26
@@ -65,7 +65,7 @@ struct RandomScenarioPlan {
     // MARK: Drawing
 
     private mutating func drawNodes(_ chance: inout SeededGenerator) {
-        // All these lengths are short enough that at least one allowance period ends within the run.
+        // Each of these allowance periods is short enough to end at least once within the run.
         let period = Duration.seconds([4, 6, 8, 12, 20].randomElement(using: &chance).map { Int64($0) * 3600 } ?? 3600)
         // Nodes that choose their pulse interval themselves get small allowances. If they had gigabytes for a few
         // hours, they would send a pulse every second.
@@ -199,7 +199,7 @@ struct RandomScenarioPlan {
                 let count = Int.random(in: 0...4, using: &chance)
                 let absence = Duration.seconds(Int64.random(in: 1...600, using: &chance))
                 schedule(at: at, .tear(afterPieces: count, absence: absence))
-                // Other nodes fetch copies of this file, so that they write pieces during the fault.
+                // A new file makes the other nodes fetch copies, and so write pieces during the fault.
                 schedule(at: at + .seconds(1), .post(.kibibytes(1500), replicas: 4, expiresIn: nil))
             }
         }

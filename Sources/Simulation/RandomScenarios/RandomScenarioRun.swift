@@ -27,7 +27,7 @@ struct RandomScenarioRun {
         network.conditions.links = world.topology.links
         network.conditions.exchangesStatements = true
         for machine in world.topology.nodes { network.create(machine) }
-        // In a quarter of the scenarios, half of the nodes are of an older version.
+        // In a quarter of the scenarios, half of the nodes run an older version of Potluck.
         for index in network.nodes.indices where world.seed % 4 == 0 && index % 2 == 1 {
             network.nodes[index].exchangesStatements = false
         }
@@ -112,7 +112,8 @@ struct RandomScenarioRun {
     private mutating func deny() {
         guard let (file, publisher) = files.randomElement(using: &chance), let index = randomNode() else { return }
         let denial = Bool.random(using: &chance) ? DenyRule.file(file) : .publisher(network.nodes[publisher].id)
-        // A publisher that blocks its own file gives no copies to others, so the file may lack copies for good.
+        // A publisher never gets the reason `legal`, because it would then give no copies to others, and the file could
+        // lack copies for good.
         let reason = index == publisher || index.isMultiple(of: 2) ? DenialReason.unwanted : .legal
         network.deliver(.file(.deny(denial, reason: reason)), to: network.currentRun(of: index))
         last = index
@@ -166,8 +167,8 @@ struct RandomScenarioRun {
     /// How long a client keeps retrying, counted from its first request.
     private static let clientPatience = Duration.seconds(120)
 
-    /// Whether an allowance period of a node has just begun or ends soon. At the change of periods, clients get no
-    /// files for two and a half minutes, because clocks may be a little wrong.
+    /// Whether the allowance period of any node in `core` has just begun or ends soon. At the change of periods,
+    /// clients get no files for two and a half minutes, because clocks may be a little wrong.
     private var isNearPeriodEnd: Bool {
         core.contains { index in
             let period = VirtualNetworkSettings.period(of: network.nodes[index].machine.period, at: network.wallTime)
@@ -177,7 +178,7 @@ struct RandomScenarioRun {
     }
 
     /// The longest time from a withdrawal to the deletion of the last copy. If the file's first tracker does not tell
-    /// the holders, other trackers do so later, within this time.
+    /// the holders, the other trackers tell them within this time.
     private static let recallPatience = Duration.seconds(900)
 
     private mutating func converge() {
@@ -208,7 +209,7 @@ struct RandomScenarioRun {
         return false
     }
 
-    /// Withdraws a file while there are no faults. Its trackers have to tell the holders: the file must be deleted
+    /// Withdraws a file while there are no faults. The file's trackers have to tell its holders, which must delete it
     /// without a restart or a new announcement. This is not checked if a node has no allowance left to answer requests,
     /// because that node would not hear of the withdrawal.
     private mutating func takeBack() {
@@ -256,7 +257,8 @@ struct RandomScenarioRun {
 }
 
 extension VirtualClient.Outcome {
-    /// The pause after which the client has to ask again, if a network without faults may answer in this way.
+    /// How long the client has to wait before it asks again. Returns nil if the outcome is final, or if a network
+    /// without faults must not give it.
     /// - Parameter hasHolderRunOut: whether the clients have used up the allowance of a holder. Only then may they have
     ///   to wait for a new copy.
     fileprivate func rightfulPause(hasHolderRunOut: Bool) -> Duration? {

@@ -93,7 +93,7 @@ enum NumberFormat {
         small == 0 ? "\(large) \(unit)" : "\(large) \(unit) \(small) \(smaller)"
     }
 
-    /// Three significant digits for numbers below a thousand.
+    /// Formats a number below a thousand with up to three significant digits.
     static func significant(_ number: Double) -> String {
         switch number.magnitude {
         case 99.95...: fixed(number, 0)

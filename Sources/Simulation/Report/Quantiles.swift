@@ -11,7 +11,7 @@ struct Quantiles<Value: Sendable> {
 }
 
 extension Quantiles where Value: Comparable {
-    /// Exact quantiles of values in any order; nil if there are none.
+    /// Calculates exact quantiles; nil if there are no values. The values need not be sorted.
     init?(of values: some Sequence<Value>) {
         let sorted = values.sorted()
         guard let last = sorted.last else { return nil }

@@ -23,7 +23,7 @@ public struct SeedComparison: Equatable, Sendable {
         enum Unit { case part, bytes, count, milliseconds, ratio }
 
         let title: String
-        /// The key in the `service` object of a run's JSON, and in the JSON of this comparison.
+        /// The figure's key, both in the `service` object of a run's JSON and in the JSON of this comparison.
         let key: StaticString
         let unit: Unit
         /// Whether the largest value is the worst. If not, the smallest value is.

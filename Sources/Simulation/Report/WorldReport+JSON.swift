@@ -186,7 +186,7 @@ extension WorldReport {
     }
 }
 
-/// Writes the members of an object. A nil value is written as `null`.
+/// Writes the members of a JSON object. A nil value is written as `null`.
 extension JSONText {
     /// One object and a line break.
     static func document(_ members: (inout JSONText) -> Void) -> String {

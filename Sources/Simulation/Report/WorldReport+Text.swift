@@ -153,7 +153,7 @@ private struct TextPage {
         var row = indent + name
         for (place, figure) in figures.enumerated() {
             let end = Self.nameWidth + (place + 1) * Self.figureWidth
-            // A remark follows its figure directly. Long names and figures move the rest to the right.
+            // A remark follows its figure directly. A long name or figure pushes the following columns to the right.
             let isRemark = place > 0 && isRemarkable && figure.first?.isNumber != true
             let space = isRemark ? 2 : max(2, end - row.count - figure.count)
             row += String(repeating: " ", count: space) + figure

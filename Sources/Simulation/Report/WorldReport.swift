@@ -7,7 +7,7 @@ internal import Primitives
 /// `text` is for a terminal, `json` for programs, `html` for people.
 public struct WorldReport: Sendable {
     var world: World
-    /// Broken promises that the checkers found; empty in a good run.
+    /// The promises that the checkers found broken; empty if all were kept.
     public internal(set) var violations: [String] = []
     var gossip = Gossip()
     var pulses = Pulses()
@@ -46,12 +46,12 @@ public struct WorldReport: Sendable {
         var loss: Double
     }
 
-    /// The overlay's traffic of a node in a month of 30 days, with all headers. The bytes sent while the network
-    /// started count once. The bytes sent later are extrapolated to the rest of the month.
+    /// A node's overlay traffic in a month of 30 days, with all headers. The bytes sent during the network's start
+    /// count once. The bytes sent later are extrapolated to the rest of the month.
     struct Gossip {
         var sent: Quantiles<ByteCount>?
         var received: Quantiles<ByteCount>?
-        /// The bytes sent and received for each use, as means over all nodes.
+        /// The bytes sent and received for each purpose, as means over all nodes.
         var sentFor = Uses()
         var receivedFor = Uses()
         /// The most bytes that a node may send for the overlay in a month, as the median over the nodes. A node's limit
@@ -68,7 +68,7 @@ public struct WorldReport: Sendable {
         var memberlist: [HashiCorpMemberlistTraffic.Traffic] = []
     }
 
-    /// Bytes by their use.
+    /// Bytes of overlay traffic, by purpose (see `OverlayUse`).
     struct Uses {
         var pulses: ByteCount = .zero
         var news: ByteCount = .zero
@@ -117,8 +117,9 @@ public struct WorldReport: Sendable {
         var passedOver: Quantiles<Duration>?
         var wrongPasses = 0
         var wrongPassSpell: Quantiles<Duration>?
-        /// A node watches the holders to which it redirects many clients, and skips those that do not answer. This is
-        /// the fraction of the watched time in which a running holder was skipped; nil if no holder was watched.
+        /// A node watches the holders to which it redirects many clients, and skips those that do not answer. This
+        /// figure is the time in which running holders were skipped, as a fraction of the time in which holders were
+        /// watched; nil if no holder was watched.
         var wrongPassShare: Double?
     }
 
@@ -141,10 +142,10 @@ public struct WorldReport: Sendable {
         var byNearestRule: ByteCount = .zero
         var lackingCopies = 0
         var lackingCopiesLater = 0
-        /// Clients that were served after they had been told to retry later, and how long they waited on average.
+        /// How many clients were served after they had been told to retry later, and how long they waited on average.
         var returned = 0
         var meanPause: Duration?
-        /// Bytes that nodes sent each other to make copies, for each byte sent to clients.
+        /// The bytes that nodes sent each other to make copies, divided by the bytes sent to clients.
         var copying: Double?
         var hours: [RequestResults.Hour] = []
         /// The round trips from clients to the node that served them, and to the nearest node that could have served
@@ -153,12 +154,11 @@ public struct WorldReport: Sendable {
         var meanRoundTrip: Duration?
         var nearest: Quantiles<Duration>?
         var meanNearest: Duration?
-        /// Quantiles in steps of 2 %: the longest round trip of the nearest 2 % of all downloads, of the nearest 4 %,
-        /// and so on.
+        /// The downloads' round trips at the 2nd percentile, the 4th percentile, and so on.
         var roundTripCurve: [Duration] = []
         var nearestCurve: [Duration] = []
-        /// The number of copies made, and the bytes sent per copy: by publishers, and by all nodes. The unit is the
-        /// file's length: 1.1 means a tenth more than the file.
+        /// `replicas` is the number of copies made. The next two figures are the bytes sent per copy, by publishers and
+        /// by all nodes. Their unit is the file's length: 1.1 means a tenth more than the file.
         var replicas = 0
         var originPerReplica: Double?
         var sentPerReplica: Double?
@@ -184,8 +184,8 @@ public struct WorldReport: Sendable {
 
         func partOfOptimum(_ size: ByteCount) -> Double? { optimum > .zero ? size.fraction(of: optimum) : nil }
 
-        /// The mean round trip to the nodes that served, divided by the mean round trip to the nearest holders that
-        /// could have served.
+        /// The mean round trip from a client to the node that served it, divided by the mean round trip to the nearest
+        /// holder that could have served it.
         var distanceRatio: Double? {
             guard let meanRoundTrip, let meanNearest, meanNearest > .zero else { return nil }
             return meanRoundTrip.inSeconds / meanNearest.inSeconds

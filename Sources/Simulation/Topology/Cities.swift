@@ -9,8 +9,8 @@ struct City: Equatable, Sendable {
     let people: Double
 }
 
-/// The large cities of the world. Nodes and clients can be placed there. The nearest city also tells to which continent
-/// a place belongs.
+/// The large cities of the world. Nodes and clients can be placed there. Any place counts as part of the continent of
+/// its nearest city.
 enum Cities {
     /// The name for all continents together.
     static let world = "world"
@@ -57,8 +57,8 @@ enum Cities {
         return City(name: words.dropLast(3).joined(separator: " "), continent: continent, place: place, people: people)
     }
 
-    /// Continents and their cities. The numbers of a city are degrees north, degrees east, and millions of people
-    /// around it, rounded.
+    /// Continents and their cities. Each city has three rounded numbers: degrees north, degrees east, and the
+    /// population of its area in millions.
     private static let table = """
         europe; London 51.51 -0.13 14; Paris 48.86 2.35 12; Madrid 40.42 -3.70 7; Barcelona 41.39 2.17 5
         europe; Berlin 52.52 13.40 4; Hamburg 53.55 9.99 3; Munich 48.14 11.58 3; Frankfurt 50.11 8.68 3

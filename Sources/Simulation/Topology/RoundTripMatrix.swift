@@ -9,7 +9,7 @@ struct RoundTripMatrix: Equatable {
     }
 
     let hosts: [Host]
-    /// The round trips in microseconds, row by row. The value `unknown` marks those not measured.
+    /// The round trips in microseconds, row by row. A round trip that was not measured has the value `unknown`.
     private let micros: [Int32]
 
     private static let unknown: Int32 = -1

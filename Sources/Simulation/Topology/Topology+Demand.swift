@@ -14,7 +14,7 @@ extension Topology {
         var withdrawnAt: Duration?
     }
 
-    /// The requests of clients: how many there are, and how they are distributed over files and time.
+    /// The clients' requests: how many there are, and how they are distributed over files and time.
     struct Demand: Equatable {
         /// The average number of requests a day, for all regions together. The requests of flash crowds are additional.
         var requestsPerDay = 0

@@ -1,5 +1,5 @@
 extension Topology {
-    /// A fault that begins at a moment and lasts for a time.
+    /// A fault, with its start time, its duration and the affected nodes.
     struct Fault: Equatable {
         var kind: Kind
         /// The affected nodes. In a partition, the nodes of one side.
@@ -8,8 +8,8 @@ extension Topology {
         /// How long the fault lasts; nil if it lasts until the end of the run. For a crash, this is how long the node
         /// stays down.
         var duration: Duration?
-        /// The time from one beginning of the fault to the next; nil if the fault does not recur. Random nodes are
-        /// drawn anew each time.
+        /// The time from one beginning of the fault to the next; nil if the fault does not recur. If the affected nodes
+        /// are random, they are drawn anew each time.
         var every: Duration?
 
         init(
@@ -26,8 +26,8 @@ extension Topology {
     enum Kind: Equatable {
         /// The process crashes between two actions, and restarts with the data on its disk.
         case crash
-        /// The process is paused. What arrives during the pause is delivered when the process resumes, unless the
-        /// sender has given up or the buffer for datagrams was full.
+        /// The process is paused. Messages that arrive during the pause are delivered when the process resumes, unless
+        /// the sender has given up or the buffer for datagrams was full.
         case pause
         /// The affected nodes are cut off from all others. If the partition is one-way, datagrams from these nodes
         /// still reach the others.
@@ -37,7 +37,7 @@ extension Topology {
         /// Nodes and clients cannot open HTTP connections to these nodes. Datagrams and the nodes' own requests still
         /// work.
         case closedHTTP
-        /// An additional fraction of the messages that the nodes send and receive is lost.
+        /// The nodes lose this fraction of the messages that they send and receive, in addition to any other loss.
         case loss(Double)
         /// The messages that the nodes send and receive have an additional delay.
         case delay(Duration)
@@ -45,8 +45,8 @@ extension Topology {
         case slowDisk(factor: Int)
         /// The disk is full.
         case fullDisk
-        /// A crash during this fault is a power failure: each piece that is being written can be torn and lost. Durable
-        /// data remains, and the last transaction is written as a whole or not at all, as in every crash.
+        /// A crash during this fault is a power failure: each piece that is being written can be torn and lost. As in
+        /// every crash, durable data remains, and the last transaction is written as a whole or not at all.
         case tornWrites
         /// The wall clock jumps by this duration, backwards if it is negative. The clock is corrected when the fault
         /// ends.

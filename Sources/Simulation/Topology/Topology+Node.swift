@@ -8,7 +8,8 @@ extension Topology {
         var place: Place?
         /// The bytes that the node may send for the network in one allowance period.
         var share: ByteCount = .gigabytes(8)
-        /// The length of the node's allowance period. Periods follow each other from the epoch of the simulation.
+        /// The length of the node's allowance period. The first period begins at the simulation's epoch, and the others
+        /// follow without gaps.
         var period: Duration = .month
         /// Disk space for copies of other publishers' files.
         var disk: ByteCount = .gigabytes(8)
@@ -40,7 +41,7 @@ extension Topology {
     struct Region: Equatable {
         var name = ""
         var place: Place?
-        /// The region's part of all requests, relative to the weights of the other regions.
+        /// The region gets a part of all requests that is proportional to this weight.
         var weight = 1.0
     }
 }

@@ -30,7 +30,7 @@ public struct Topology: Equatable, Sendable {
     static let regionLimit = 10_000
     /// The most faults. Recurring faults count once.
     static let faultLimit = 10_000
-    /// The longest run: a year, so that no sum of times overflows.
+    /// The longest run is a year, so that no sum of times overflows.
     static let longest = Duration.seconds(366 * 86_400)
 }
 
@@ -52,7 +52,7 @@ extension Topology {
 
     /// The latency of a datagram without jitter.
     enum Delay: Equatable {
-        /// Calculated from the distance, with detours of the fibre and the access line of every machine.
+        /// Calculated from the distance, the detours of the fibre, and the access lines of both machines.
         case geography
         /// Half of the measured round trip between the hosts that the nodes represent.
         case matrix(RoundTripMatrix)

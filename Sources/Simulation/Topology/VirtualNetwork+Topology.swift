@@ -32,10 +32,9 @@ extension VirtualNetwork {
         for fault in topology.faults { schedule(fault) }
     }
 
-    /// In reality, a joining node gets the cards of the existing members. So each node's disk gets the cards of the
-    /// members that start earlier than this node. To save memory, the nodes form about a hundred groups by start time.
-    /// A group shares one list, which has the cards of all earlier groups. The nodes of the first group get each
-    /// other's cards.
+    /// Stores on each node's disk the cards of the members that start earlier, because a real node gets these cards
+    /// when it joins. To save memory, the nodes form about a hundred groups by start time. A group shares one list,
+    /// which has the cards of all earlier groups. The nodes of the first group get each other's cards.
     private mutating func introduceEarlier(_ starts: [Duration]) {
         let order = nodes.indices.sorted { (starts[$0], $0) < (starts[$1], $1) }
         for index in nodes.indices where starts[index] == .zero { dateBack(index) }
@@ -72,7 +71,7 @@ extension VirtualNetwork {
         withdraw(file, on: publisher)
     }
 
-    /// Running nodes other than the publisher with a copy of a file of the topology.
+    /// The running nodes that have a copy of one of the topology's files, excluding the publisher.
     func replicaHolders(ofFile number: Int) -> [Int] {
         guard let file = workload.posted[number] else { return [] }
         return holders(of: file).filter { $0 != workload.files[number].publisher }

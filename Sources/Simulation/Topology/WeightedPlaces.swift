@@ -1,13 +1,13 @@
 internal import Primitives
 
-/// Places with weights, where nodes and clients of a topology can be.
+/// The possible places of a topology's nodes and clients, each with a weight.
 struct WeightedPlaces {
     private(set) var all: [Topology.Region] = []
 
     var total: Double { all.reduce(0) { $0 + $1.weight } }
 
-    /// Adds what the text names: a place as in `node.yaml`, a city, or all cities of a continent or the world. Several
-    /// cities share the weight by population.
+    /// Adds the places that the text names: a place as in `node.yaml`, a city, or all cities of a continent or the
+    /// world. If there are several cities, the weight is divided among them in proportion to their populations.
     /// - Returns: false if the text is none of these.
     mutating func add(_ text: String, weight: Double) -> Bool {
         let cities = Cities.of(text)
@@ -22,7 +22,7 @@ struct WeightedPlaces {
         return true
     }
 
-    /// A random place, drawn by the weights.
+    /// Draws a place at random, in proportion to the weights.
     func draw(using generator: inout SeededGenerator) -> Place? {
         var left = Double.random(in: 0..<1, using: &generator) * total
         for spot in all {
@@ -34,13 +34,13 @@ struct WeightedPlaces {
 }
 
 extension Place {
-    /// A random place, distributed evenly over a circle around this one.
+    /// Draws a place uniformly from a circle around this place.
     func scattered(within kilometres: Double, using generator: inout SeededGenerator) -> Place {
         let radius = kilometres * Double.random(in: 0..<1, using: &generator).squareRoot()
         let direction = Double.random(in: 0..<1, using: &generator) * 2 * .pi
         let perDegree = Self.earthRadius * .pi / 180
         let latitude = Double(self.latitude) / 100 + radius / perDegree * DeterministicMath.cos(direction)
-        // Near the poles, degrees of longitude are very close together. The minimum avoids a division by nearly 0.
+        // Near the poles, a degree of longitude is very short. The lower limit of 0.1 avoids a division by nearly 0.
         let shrinking = max(0.1, DeterministicMath.cos(Double(self.latitude) / 18_000 * .pi))
         var longitude = Double(self.longitude) / 100 + radius / perDegree / shrinking * DeterministicMath.sin(direction)
         if longitude > 180 { longitude -= 360 }

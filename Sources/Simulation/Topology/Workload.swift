@@ -25,7 +25,7 @@ struct Workload {
     private(set) var posted: [FileID?]
     private var streams: [Stream]
     private var crowds: [Crowd]
-    /// The weights of the posted files.
+    /// The popularity of each posted file, as a weight for random draws.
     private var popularity: WeightedPositions
     /// The weights of the regions.
     private var weights: WeightedPositions
@@ -102,8 +102,8 @@ struct Workload {
 
     var crowdsBegin: [Instant] { crowds.map { .zero + $0.crowd.at } }
 
-    /// When the next client of a crowd asks; nil if all have asked. The requests are spread evenly over the crowd's
-    /// duration.
+    /// When the next client of a crowd sends its request; nil if all clients have sent theirs. The requests are spread
+    /// evenly over the crowd's duration.
     mutating func next(ofCrowd index: Int) -> Instant? {
         let crowd = crowds[index].crowd
         guard crowds[index].begun < crowd.requests else { return nil }

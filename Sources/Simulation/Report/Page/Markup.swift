@@ -26,7 +26,7 @@ struct MarkupTable {
     let heads: [String]
     let rows: [[String]]
 
-    /// Adds the table for people who want the exact figures. It is hidden until the reader opens it.
+    /// Adds the table in a collapsed section, which people can open to see the exact figures.
     func writeDetails(_ summary: String, to markup: inout Markup) {
         markup.element("details") { markup in
             markup.element("summary", words: summary)

@@ -1,5 +1,5 @@
-/// A plot in SVG: the axes, and then the marks in the order in which they were added. The page's style sets colours and
-/// fonts by class.
+/// A plot in SVG: the axes, and then the marks in the order in which they were added. The page's style sheet sets
+/// colours and fonts by CSS class.
 struct Plot {
     static let width = 560.0
     static let height = 304.0
@@ -60,7 +60,7 @@ struct Plot {
         return Self.height - Self.bottom - min(1.02, max(0, y.position(of: value))) * space
     }
 
-    /// Writes a coordinate with one decimal, which is a tenth of a pixel.
+    /// Formats a coordinate with a precision of a tenth of a pixel.
     static func number(_ value: Double) -> String { NumberFormat.short(value, 1) }
 
     // MARK: Drawing
@@ -99,7 +99,7 @@ struct Plot {
         marks += "<path class=\"area \(style)\" d=\"\(path(lower))L\(back)Z\"/>\n"
     }
 
-    /// Draws a bar over a range of the horizontal axis, with a small gap between neighbours.
+    /// Draws a bar over a range of the horizontal axis, with a small gap between adjacent bars.
     mutating func bar(_ stretch: ClosedRange<Double>, from low: Double, to high: Double, _ style: String, title: String)
     {
         let (left, right) = (horizontal(stretch.lowerBound), horizontal(stretch.upperBound))
@@ -114,7 +114,7 @@ struct Plot {
             """
     }
 
-    /// Draws a vertical line with a label. `row` sets the label's height, so that labels need not overlap.
+    /// Draws a vertical line with a label. `row` sets the label's vertical position, so that labels need not overlap.
     mutating func mark(at value: Double, _ words: String, row: Int, _ style: String) {
         let place = horizontal(value)
         let (height, base) = (Self.top + 10 + Double(row) * 19, Self.number(Self.height - Self.bottom))

@@ -50,7 +50,7 @@ struct PlotAxis {
         return power * 2
     }
 
-    /// Time from 0 to the end, in seconds.
+    /// A time axis from 0 to `length`, in seconds.
     static func time(_ length: Duration) -> PlotAxis {
         let seconds = max(1, length.inSeconds)
         let units: [(seconds: Double, name: String, steps: [Double])] = [

@@ -7,7 +7,7 @@ struct WorldMapDrawing {
     static var height: Double { Double(LandMap.rows) * LandMap.rowStep * scale + 8 }
 
     let map: WorldReport.Map
-    /// The most circles that are drawn. If there are more nodes, neighbouring ones share a circle.
+    /// The most circles that are drawn. If there are more nodes, those that are close together share a circle.
     private static let circleLimit = 700
     /// The largest circle's radius.
     private static let largestCircle = 15.0
@@ -42,7 +42,7 @@ struct WorldMapDrawing {
         return "A map of the world with \(NumberFormat.count(map.nodes.count)) nodes\(clients)"
     }
 
-    /// The land as an SVG path. Neighbouring dots in a row are one dashed line, whose dashes look like dots.
+    /// The land as an SVG path. Each run of dots in a row is drawn as one dashed line, whose dashes look like dots.
     private static var land: String {
         var path = ""
         for row in 0..<LandMap.rows {
@@ -112,7 +112,7 @@ struct WorldMapDrawing {
                 names: [node.name], isUp: node.isUp)
         }
         guard single.count > Self.circleLimit else { return single }
-        // One circle for each cell, which is two dots wide.
+        // All nodes in one cell of a grid share a circle. A cell is two dots wide.
         let cell = 2 * LandMap.step * Self.scale
         var merged: [Int: Circle] = [:]
         var order: [Int] = []
@@ -148,7 +148,7 @@ struct WorldMapDrawing {
     }
 
     /// Draws transfers as arcs that bend towards the north, like great circles in the northern hemisphere. Larger
-    /// transfers have stronger lines.
+    /// transfers have thicker, more opaque lines.
     private var flows: String {
         let largest = Double(max(1, map.flows.first?.size.bytes ?? 1))
         return map.flows.reversed().reduce(into: "") { text, flow in

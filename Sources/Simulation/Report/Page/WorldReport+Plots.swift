@@ -76,7 +76,7 @@ extension WorldReport {
             })
     }
 
-    /// The lines for even spending: from 0 to the whole share in each allowance period.
+    /// The lines that show spending at a constant rate: each rises from 0 to the whole share in one allowance period.
     private var calendar: [[(x: Double, y: Double)]] {
         let (period, end) = (period.inSeconds, world.length.inSeconds)
         guard period > 0, end / period <= 60 else { return [] }

@@ -67,7 +67,7 @@ extension TopologyReader {
         }
     }
 
-    /// Groups that cannot reach each other. The remaining nodes form one more group.
+    /// Reads the groups of nodes that cannot reach each other. The remaining nodes form one more group.
     private func sides(_ written: YAMLValue) throws(TopologyError) -> [[Int]] {
         var sides: [[Int]] = []
         var taken: Set<Int> = []

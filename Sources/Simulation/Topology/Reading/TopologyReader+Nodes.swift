@@ -47,7 +47,7 @@ extension TopologyReader {
         return try written.read(TopologyValueParsers.count(1...Topology.nodeLimit))
     }
 
-    /// The ranges from which the nodes of a group are drawn.
+    /// The ranges from which the properties of a group's nodes are drawn.
     private struct Template {
         var weightedPlaces: WeightedPlaces?
         var spread = 0.0

@@ -27,11 +27,11 @@ struct TopologyReader {
     let file: String
     /// Returns the text of another file, or nil if it cannot be read.
     let read: (String) -> String?
-    /// All times in the topology file must be before this one. It is the length of the run, or the length that the file
-    /// gives if that is greater.
+    /// The limit for all times in the topology file: the length of the run or the length in the file, whichever is
+    /// greater.
     private(set) var end = Duration.zero
-    /// Draws values from ranges and places. Each group draws from a generator of its own, which is split off from this
-    /// one.
+    /// The random generator for places and for values from ranges. Each group gets a generator of its own, which is
+    /// split off from this one.
     var generator: SeededGenerator
     /// The positions of nodes, by the names of nodes and groups.
     var nodes: [String: [Int]] = [:]
@@ -48,7 +48,7 @@ struct TopologyReader {
         self.file = file
         self.read = read
         topology.seed = seed
-        // Changes the seed, so that this generator and that of the run draw different numbers.
+        // Alters the seed, so that this generator and the run's generator draw different numbers.
         generator = SeededGenerator(seed: SeededGenerator.mix(seed ^ 0x706f_746c_7563_6b21))
     }
 

@@ -2,8 +2,8 @@ internal import Primitives
 
 /// Parses the values of a topology file, which have the same formats as in `node.yaml`. Unreadable text gives nil.
 enum TopologyValueParsers {
-    /// A kind of value, such as a size or a duration. The error message for an unreadable text is that text in quotes,
-    /// followed by `wanted`: the expected kind of value, with an example.
+    /// A kind of value, such as a size or a duration. The error message for unreadable text quotes the text and adds
+    /// `wanted`, which names the expected kind of value and gives an example.
     struct Unit<Value>: Sendable {
         let wanted: String
         let read: @Sendable (String) -> Value?
@@ -153,7 +153,7 @@ enum TopologyValueParsers {
         return String(rest)
     }
 
-    /// Digits with at most one point, so that neither `nan` nor `1e9` counts as a number.
+    /// Accepts only digits and at most one decimal point, so that neither `nan` nor `1e9` counts as a number.
     static func number(_ text: String) -> Double? {
         guard text.utf8.count <= 20, text.utf8.allSatisfy({ (48...57).contains($0) || $0 == 46 }) else { return nil }
         return Double(text)

@@ -1,7 +1,8 @@
 internal import Primitives
 internal import Yams
 
-/// A value in a topology file and its position. Values are read strictly, and errors contain the line.
+/// A value in a topology file, with its position in the file. Values are read strictly, and errors give the line
+/// number.
 struct YAMLValue {
     let node: Yams.Node
     let file: String
@@ -43,7 +44,7 @@ struct YAMLValue {
         return value
     }
 
-    /// Text for people, on one line.
+    /// Reads one line of printable text, of at most `limit` bytes.
     func words(limit: Int) throws(TopologyError) -> String {
         let text = try text()
         guard text.isPrintable, text.utf8.count <= limit else {
