@@ -7,22 +7,22 @@ internal import Synchronization
 /// recorded on disk as spent before they are sent. This class keeps the leases behind a lock, and a list of callers
 /// that wait for the next lease.
 ///
-/// Calls callbacks outside the lock. `onLow` is called once for each lease, when the lease has to be renewed. The
-/// waiting callers are called back after the lease was extended or a new period began, and then try again.
+/// Callbacks run outside the lock. `onLow` is called once for each lease, when the lease has to be renewed. The waiting
+/// callers are called back after the lease was extended or a new period began, and then try again.
 public final class LockedAllowance: Sendable {
     /// Why this node sends nothing to clients, even if allowance is left.
     public enum SuspensionReason: Sendable {
         /// Another process runs with this node's identity, and spends the same allowance.
         case twin
         /// By the clock, the next month or day of the allowance has begun. But the clock may be ahead, so it is not
-        /// known whether the old or the new allowance has to pay.
+        /// known whether sent bytes would count towards the old or the new allowance.
         case clock
     }
 
     private struct State {
         var meter: AllowanceMeter
         /// The callbacks that wait for the next lease, oldest first, so that each gets its turn. Each response has at
-        /// most one, so the servers' limits on connections also limit the number of callbacks.
+        /// most one callback, so their number is bounded by the servers' connection limits.
         var waiters: [@Sendable () -> Void] = []
         /// The current reasons to send nothing to clients.
         var suspensions: Set<SuspensionReason> = [] {
@@ -72,8 +72,8 @@ public final class LockedAllowance: Sendable {
         }
     }
 
-    /// Counts the periods (months or days of the allowance) since the node started. Read the number when a response
-    /// begins, since `credit` needs the number of the period in which the bytes were debited.
+    /// The number of the current period (a month or day of the allowance), counted since the node started. Read the
+    /// number when a response begins, since `credit` needs the number of the period in which the bytes were debited.
     public var periodNumber: UInt32 { state.withLock(\.meter.periodNumber) }
 
     // MARK: Spending
@@ -91,16 +91,16 @@ public final class LockedAllowance: Sendable {
     /// limit than this node's own requests.
     public var canAnswerRequests: Bool { state.withLock(\.meter.canAnswerRequests) }
 
-    /// Counts a refusal that is about to be paid for and sent to a non-member. Returns false if non-members have used
-    /// up their part of the allowance.
+    /// Counts a refusal to a non-member, before the refusal is paid for and sent. Returns false if non-members have
+    /// used up their part of the allowance.
     public func admitAnswerToStranger(_ size: ByteCount) -> Bool {
         state.withLock { $0.meter.admitAnswerToStranger(size) }
     }
 
-    /// Nil while non-members get answers.
+    /// Nil unless non-members have used up their part of the allowance and get no answers.
     public var strangerShortage: StrangerShortage? { state.withLock(\.meter.strangerShortage) }
 
-    /// Reserves `size` for one response, if it fits. Nothing is spent yet.
+    /// Reserves `size` for one response, if the limits allow it. Nothing is spent yet.
     public func reserve(_ size: ByteCount, for traffic: TrafficClass) -> Bool {
         state.withLock { $0.meter.reserve(size, for: traffic) }
     }
@@ -226,8 +226,8 @@ public final class LockedAllowance: Sendable {
         }
     }
 
-    /// Lowers leases that are too high after a burst, since all leased bytes count as spent after a crash. Call this
-    /// regularly, even if little is sent.
+    /// Lowers leases that a burst has left too high, since a crash would waste all leased bytes that were not sent.
+    /// Call this regularly, even if little is sent.
     /// - Parameter elapsed: the time since the last call.
     public func review(after elapsed: Duration) {
         if let usage = state.withLock({ $0.meter.takeLeaseReduction(after: elapsed) }) { onLow(usage) }

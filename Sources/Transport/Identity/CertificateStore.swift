@@ -7,7 +7,7 @@ internal import Primitives
 /// tree of invites. So a member that certifies countless identities displaces only certificates of its own branch.
 struct CertificateStore {
     struct Limits {
-        /// All certificates.
+        /// The most certificates in the store.
         var total = StatementVerifier.limit
         /// The most certificates of one issuer other than the founder. At the limit, the issuer's oldest certificate
         /// that no member needs is removed. If there is none, the new certificate is refused.
@@ -19,9 +19,9 @@ struct CertificateStore {
 
     let founder: NodeID
     private let limits: Limits
-    /// By subject.
+    /// The certificates, by the node that each admits (its subject).
     private(set) var certificates: [NodeID: MembershipCertificate] = [:]
-    /// The admitted node of each short ID. If two nodes have the same short ID, this is the one admitted first.
+    /// Maps each short ID to an admitted node. If two nodes have the same short ID, the one admitted first keeps it.
     private(set) var names: [ShortID: NodeID]
     /// The nodes in the member table. Their certificates and those of their inviters are removed last.
     var members: Set<NodeID> = []
@@ -77,9 +77,9 @@ struct CertificateStore {
     // MARK: A full store
 
     /// The nodes to remove: a batch from the largest branch, each listed before its inviter. Members and their inviters
-    /// are spared if the other nodes fill a batch.
+    /// are spared if there are enough other nodes for a batch.
     private func expendable(sparing newcomer: NodeID) -> [NodeID] {
-        // A newcomer with very many inviters is not spared, since its chain may be what fills the store.
+        // A newcomer with a very long chain of inviters is not spared, since this chain may have filled the store.
         let chain = withInviters([newcomer])
         let recent = chain.count <= limits.batch ? chain : []
         let needed = withInviters(members).union(recent)
@@ -101,7 +101,8 @@ struct CertificateStore {
             .filter { certificates[$0] != nil }
     }
 
-    /// These nodes and all that they invited, level by level. Within a level, each issuer's oldest invitee comes last.
+    /// These nodes and all that they invited, directly or through others, level by level. Within a level, each issuer's
+    /// oldest invitee comes last.
     private func descendants(of heads: [NodeID]) -> [NodeID] {
         var (nodes, next) = (Array(heads.reversed()), 0)
         while next < nodes.count {

@@ -8,7 +8,7 @@ internal import Primitives
 /// are forgotten. A look-up copies a statement from the old set to the young one, so statements in use stay.
 struct SignatureCache {
     /// The most statements in a generation. This is enough for the statuses and cards of 4,000 members. Each statement
-    /// takes 32 bytes and the set's overhead.
+    /// takes 32 bytes plus the set's overhead.
     static let generationLimit = 8_192
 
     private var young: Set<Bytes32> = []

@@ -4,9 +4,10 @@ internal import Synchronization
 
 /// Knows the members of this node's network and their keys. All signatures of statements are verified here.
 ///
-/// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates have
-/// no expiry date. They outlast forgotten cards, so that statements of a departed publisher can still be verified. All
-/// servers and clients of a node share one verifier. Its lock is never held while a signature is verified.
+/// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates have no
+/// expiry date. They stay when a node's card is forgotten, so that statements of a departed publisher can still be
+/// verified. All servers and clients of a node share one verifier. Its lock is never held while a signature is
+/// verified.
 public final class StatementVerifier: Sendable {
     /// The most certificates remembered: twice the number of members in the largest network. See `CertificateStore`.
     public static let limit = 20_000
@@ -39,7 +40,7 @@ public final class StatementVerifier: Sendable {
         }
     }
 
-    /// Notes that a node is no longer in the member table. Its certificate may now make room for others.
+    /// Notes that a node is no longer in the member table. Its certificate may now be removed to make room.
     public func noteForgotten(_ id: NodeID) { state.withLock { _ = $0.store.members.remove(id) } }
 
     /// Whether the members would accept a certificate of this issuer for the node.
@@ -90,7 +91,7 @@ public final class StatementVerifier: Sendable {
     }
 
     /// Returns the valid entries of a table of member news, in their order. The others are dropped and counted, so that
-    /// a statement of one unknown node does not make a table of thousands useless.
+    /// one statement of an unknown node does not invalidate a table with thousands of entries.
     public func verifying(_ table: [MemberNews]) -> [Verified<MemberNews>] {
         let failed = Set(failures(among: table.map(\.statements), stoppingAtFirst: false).map(\.index))
         if !failed.isEmpty { state.withLock { $0.rejections &+= failed.count } }

@@ -22,13 +22,13 @@ struct DNSReply {
     }
 
     private static let headerLength = 12
-    /// Marks a reference to a name that is earlier in the message, here in the question (RFC 1035, section 4.1.4).
+    /// The bits that mark a pointer to an earlier name in the message, here in the question (RFC 1035, section 4.1.4).
     private static let pointer: UInt16 = 0xC000
     private static let internet: UInt16 = 1
 
     private(set) var bytes: [UInt8]
 
-    /// Nil if the datagram is not a question.
+    /// Nil if the datagram is not a DNS query.
     /// - Parameters:
     ///   - name: in lower case.
     ///   - addresses: the name's addresses. Most readers will use the first one.
@@ -55,8 +55,8 @@ struct DNSReply {
         let hasAuthority = isQuery && isKnown && answers.isEmpty
         let isAskedForAuthority = hasAuthority && isName && type == RecordType.authority.rawValue
 
-        // Marks the answer as authoritative. Copies the question's bit that asks for recursion, as the RFC demands,
-        // although this server offers none.
+        // Marks the answer as authoritative. Copies the "recursion desired" bit of the query, as the RFC demands,
+        // although this server offers no recursion.
         bytes = [query[0], query[1], 0x84 | query[2] & 0x79, code.rawValue]
         let counts = isAskedForAuthority ? [1, 1, 0, 0] : [1, answers.count, hasAuthority ? 1 : 0, 0]
         for count in counts { append(UInt16(count)) }

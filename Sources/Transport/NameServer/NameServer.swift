@@ -53,10 +53,11 @@ public final class NameServer: Sendable {
     }
 }
 
-/// The name, and the limits on the answers about it.
+/// Answers the questions about the name, and limits the rate of answers and the number of connections.
 private final class NameServerZone: Sendable {
-    /// Limits the rate of answers. Even a popular name gets fewer questions, since resolvers remember the answer. The
-    /// limit is for questions with a forged source address, whose answers would go to an uninvolved host.
+    /// The highest rate of answers. Even a popular name gets fewer questions than this, since resolvers cache the
+    /// answer. The limit protects other hosts, which would receive the answers to questions with a forged source
+    /// address.
     private static let rate = TokenRate(burst: 200, every: .milliseconds(10))
 
     private let name: String

@@ -1,8 +1,8 @@
 public import Primitives
 
-/// A member's answer to a certificate authority that checks the network's name (RFC 8555, section 8.3). In the DNS,
-/// this name has the addresses of several members, and the authority might contact any of them. So the member passes
-/// its answer to the others first.
+/// A member's answer to a certificate authority that validates the network's domain name (RFC 8555, section 8.3). In
+/// the DNS, this name has the addresses of several members, and the authority might contact any of them. So the member
+/// that requests the certificate first passes its answer to the others.
 public struct ACMEChallengeResponse: Hashable, Sendable {
     public let host: String
     public let token: String

@@ -1,6 +1,7 @@
 public import Primitives
 
-/// A member's report of a file to the nodes that have it: the file is illegal, harmful or not what it claims to be.
+/// A member's report that a file is illegal, harmful or not what it claims to be. It goes to the nodes that have the
+/// file.
 ///
 /// The report itself names neither its sender nor a time. Both come from the signature of the enclosing request, so no
 /// member can report a file in another member's name.

@@ -16,8 +16,8 @@ extension PeerClient {
         HeaderField(name: "Accept-Encoding", value: "identity"),
     ]
 
-    /// Downloads a block from a holder with an unsigned request for the file's link, and verifies it. Sends nothing if
-    /// the proof of the block is false.
+    /// Downloads a block from a holder, and verifies the block. The request is unsigned and uses the file's link. Sends
+    /// nothing if the block's Merkle proof is invalid.
     /// - Parameter via: the value of the link's `via` parameter.
     public func audit(_ audit: AuditRequest, at card: ContactCard, via: String) async -> AuditOutcome {
         let (posting, proof) = (audit.posting, audit.proof)

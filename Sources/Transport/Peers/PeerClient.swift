@@ -15,12 +15,13 @@ public struct PeerClient: Sendable {
     /// The time limit for joining. The answer may contain the cards of 10,000 members, which take long over a slow
     /// line.
     private static let joinLimit: Duration = .seconds(60)
-    /// A slower download from a holder is ended, since other holders have the same pieces.
+    /// The lowest speed of a download from a holder. A slower one is ended, since other holders have the same pieces.
     private static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
     private static let headSize = ByteCount.kibibytes(1)
-    /// The size of most answers. Receiving an answer costs allowance too, since this node sends acknowledgements. Those
-    /// for an answer of this size are paid in advance; further ones are paid while the answer arrives.
+    /// Most answers are no larger than this. Receiving an answer costs allowance too, since this node sends TCP
+    /// acknowledgements. The acknowledgements for this many bytes are paid in advance; further ones are paid while the
+    /// answer arrives.
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
     private let httpClient: HTTPClient
@@ -100,7 +101,7 @@ public struct PeerClient: Sendable {
         return (outcome, url)
     }
 
-    /// Whether the member itself answers at this URL. Over HTTPS, it also needs a valid certificate for the host.
+    /// Whether the member itself answers at this URL. Over HTTPS, the host's certificate must be valid too.
     public func answers(_ card: ContactCard, at url: String) async -> Bool {
         await prove(card, at: url).outcome == .answered
     }
@@ -159,8 +160,8 @@ public struct PeerClient: Sendable {
         }
     }
 
-    /// Calls `send` with the name (`RunID`) that the receiver took when it started, or with nil if that is unknown. If
-    /// the receiver was restarted, its answer contains the new name, and the request is signed and sent again.
+    /// Calls `send` with the name of the receiver's current run (`RunID`), or with nil if that name is unknown. If the
+    /// receiver was restarted, its answer contains the new name, and the request is signed and sent again.
     private func signingAgain<Outcome>(
         for receiver: NodeID?, _ send: (_ run: String?) async -> (outcome: Outcome, answer: AnswerHead?)
     ) async -> Outcome {
@@ -235,7 +236,7 @@ public struct PeerClient: Sendable {
         }
     }
 
-    /// If the holder answers with something other than the requested range, also returns the head of its answer. The
+    /// Downloads a range. If the holder answers with anything else, the result includes the head of that answer. The
     /// head may show that the holder was restarted.
     func download(
         _ path: String, _ expectation: RangeExpectation, from card: ContactCard, fields: [HeaderField],
@@ -317,7 +318,7 @@ public struct PeerClient: Sendable {
         return try Joined(joinAnswer, for: identity, inviter: invite?.inviter, network: invite?.network)
     }
 
-    /// The sentence in a node's refusal, if it can be shown in a terminal; nil if another kind of server answered.
+    /// The sentence in a node's refusal. Nil if it cannot be shown in a terminal, or if the server is not a node.
     private static func sentence(of answer: HTTPClientResponse) -> String? {
         guard answer.head.fields.value(of: PeerProtocol.refusalField) != nil,
             answer.body.count <= PeerProtocol.refusalLimit,

@@ -4,7 +4,7 @@ public import Primitives
 /// The paths and limits of the HTTP protocol between nodes. Bodies are in the binary wire format, which includes its
 /// version.
 public enum PeerProtocol {
-    /// Every request, except one for a file's bytes, is a POST to this prefix, followed by the request's name.
+    /// Every request, except one for a file's bytes, is a POST whose path is this prefix plus the request's name.
     public static let prefix = "/peer/v1/"
     /// The name of the request to join, the only one that nodes outside the network may send. Its body is a
     /// `JoinRequest`.
@@ -13,9 +13,9 @@ public enum PeerProtocol {
     public static let certificateCheckName = "certificate-check"
     /// The name of the request with which a member reports a file (`FileReport`). Older nodes refuse it.
     public static let fileReportName = "file-report"
-    /// The requests that this node accepts from unknown senders. Besides the request to join, these are the
-    /// introduction and the request for a proof that this node answers: a new member can send both before this node has
-    /// heard of it.
+    /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
+    /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
+    /// that member.
     public static let requestsFromUnknownNodes: Set<String> = [joinName, PeerRequest.introduction, PeerRequest.proof]
     /// The requests that this node accepts even from banned members, so that they learn of the ban and of its end.
     public static let requestsFromBannedMembers: Set<String> = [PeerRequest.proof, PeerRequest.rules]
@@ -23,14 +23,14 @@ public enum PeerProtocol {
     /// The field that marks an answer as the refusal of a Potluck node. The body of such an answer is one sentence. If
     /// the address is wrong, another kind of server may answer, but without this field.
     public static let refusalField = "potluck-refusal"
-    /// The field with a node's HTTPS URL. The node sends it with its proof that it answers at the URL of its card. The
-    /// receiver still has to check the HTTPS URL (`PeerClient.answers`).
+    /// The field with a node's HTTPS URL. A node sends this field when it proves that it answers at the URL of its
+    /// card. The receiver still has to check the HTTPS URL (`PeerClient.answers`).
     public static let secureURLField = "potluck-secure-url"
     /// The longest refusal that is shown, in bytes.
     static let refusalLimit = 500
 
-    /// The longest body of a request: 256 announcements, 64 withdrawals, and 64 postings with the longest names and
-    /// lists of holders take 235 kB.
+    /// The longest body of a request. A body takes 235 kB if it has 256 announcements, 64 withdrawals, and 64 postings
+    /// with the longest names and lists of holders.
     public static let requestLimit = ByteCount.kibibytes(256)
     /// The longest body of an answer. An answer may contain the news about all members, and the certificates of
     /// departed ones.
@@ -47,8 +47,8 @@ public enum PeerProtocol {
     }
 
     /// The path from which members download a file's bytes. The FileID identifies the file. The file's name is left
-    /// out: a proxy may encode it differently, and the signature, which covers the path, would then be invalid. Older
-    /// nodes expect a name, so a fixed word takes its place.
+    /// out, because a proxy may encode it differently. This would invalidate the signature, which covers the path.
+    /// Older nodes expect a name, so a fixed word takes its place.
     public static func path(of file: FileID) -> String { path(of: file, name: "copy") }
 
     /// Reads a request from the body of a POST. Its kind must match the name in the path.

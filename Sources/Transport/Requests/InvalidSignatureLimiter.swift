@@ -4,8 +4,8 @@ internal import Primitives
 /// member's name with an invalid signature, and checking the signature takes processor time. So the number of such
 /// requests from each prefix is limited.
 ///
-/// Prefixes share counters. So while a thousand prefixes are over the limit, about 0.2 % of all other prefixes are
-/// refused too, although they did nothing wrong.
+/// Several prefixes use the same counters. So while a thousand prefixes are over the limit, about 0.2 % of all other
+/// prefixes are refused too, although they did nothing wrong.
 struct InvalidSignatureLimiter {
     /// The most invalid signatures of a prefix in a minute: on average one a second. Honest nodes send none. A check
     /// takes some 0.1 ms, so this is 0.01 % of a core.

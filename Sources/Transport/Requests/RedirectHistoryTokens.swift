@@ -2,9 +2,9 @@ internal import Crypto
 internal import Foundation
 public import Primitives
 
-/// The `via` parameter of a redirect. It lists the nodes to which a download was already redirected, so that no client
-/// is redirected in a circle, or more than twice. Only members can make and read it. A token is ignored if it was
-/// altered, is for another file, or is more than a minute old.
+/// Makes and reads the tokens in the `via` parameter of redirects. A token lists the nodes to which a download was
+/// already redirected, so that no client is redirected in a circle, or more than twice. Only members can make and
+/// verify tokens. A token is ignored if it was altered, is for another file, or is more than a minute old.
 public struct RedirectHistoryTokens: Sendable {
     /// The maximum number of nodes in a token. No download is redirected more often than this.
     public static let limit = 2

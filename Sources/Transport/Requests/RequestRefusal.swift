@@ -11,7 +11,7 @@ public enum RequestRefusal: Error, Hashable, Sendable {
     case outsideWindow
     /// It is signed by a node that is not known to belong to this network.
     case stranger
-    /// It is signed by the node that received it. The signature is valid.
+    /// It is signed with the receiver's own key. The signature is valid.
     case itself
     /// It is signed by a node that is banned from the network. The signature is valid.
     case banned(by: NodeID, name: String, reason: String)

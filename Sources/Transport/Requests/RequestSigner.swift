@@ -13,7 +13,7 @@ enum RequestSignatureFormat {
     /// The field with the random name that the receiver chose when it started (`RunID`). It proves that the request
     /// was signed after that start.
     static let runField = "potluck-run"
-    /// Takes the place of the receiver's NodeID if a newcomer knows only the receiver's address.
+    /// The text that replaces the receiver's NodeID if a newcomer knows only the receiver's address.
     static let anyReceiver = "any"
     static let nonceLength = 16
     /// How far the signer's clock may differ from the verifier's, in either direction.

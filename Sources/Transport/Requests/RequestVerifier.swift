@@ -12,15 +12,15 @@ public final class RequestVerifier: Sendable {
     public enum Signers: Hashable, Sendable {
         case members
         /// Also accepts nodes that are not known to belong to this network. Used only for the requests in
-        /// `PeerProtocol.requestsFromUnknownNodes`. Their nonces are remembered in a small memory of their own, so that
-        /// these nodes cannot use up the memory for the members' nonces.
+        /// `PeerProtocol.requestsFromUnknownNodes`. The nonces of these nodes are kept in a separate, small memory, so
+        /// that they cannot use up the memory for the members' nonces.
         case anyone
     }
 
     private let own: NodeID
     private let statementVerifier: StatementVerifier
-    /// This node's current run, which began with its last start. If a request lacks the run's name, the refusal
-    /// contains it.
+    /// This node's current run, which began with its last start. If a request lacks the run's name, the refusal tells
+    /// the sender this name.
     public let run: RunID?
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)
@@ -33,8 +33,8 @@ public final class RequestVerifier: Sendable {
         self.run = run
     }
 
-    /// Verifies the signature of a head and returns its signer. If there is a body, check it with the result's `covers`
-    /// before using it.
+    /// Verifies the signature of a head and returns its signer. Before you use a body, check it with
+    /// `SignedRequest.covers`.
     /// - Parameters:
     ///   - acceptsBanned: whether the request is accepted even if its signer is banned.
     ///   - prefix: the address prefix that the request comes from; nil if it is not known. Invalid signatures count
@@ -67,7 +67,7 @@ public final class RequestVerifier: Sendable {
         try withNonces(isMember) { nonces throws(RequestRefusal) in
             try nonces.accept(claim.nonce, of: claim.signer, created: claim.created, at: now)
         }
-        // These checks come last, since their refusals say who has signed the request.
+        // These checks come last, since their refusals are true only if the claimed signer has really signed.
         guard claim.signer != own else { throw .itself }
         if !acceptsBanned, let ban = statementVerifier.ban(of: claim.signer) {
             let issuer = statementVerifier.card(of: ban.issuer)?.name ?? ""

@@ -34,10 +34,10 @@ public struct RunID: Hashable, Sendable {
     }
 }
 
-/// The run name that each other node sent last. Requests to that node contain it.
+/// Remembers the latest run name of each other node, so that requests to that node can contain the name.
 final class KnownRunIDs: Sendable {
-    /// The most names remembered: as many as there are members in the largest network. If there is one more, all are
-    /// forgotten and learned again.
+    /// The most names remembered: as many as there are members in the largest network. When a further node would exceed
+    /// the limit, all names are forgotten and learned again.
     static let limit = 10_000
 
     private let names = Mutex<[NodeID: String]>([:])

@@ -41,8 +41,9 @@ struct FileVersion: Equatable, Sendable {
         return .nanoseconds(Self.nanoseconds(now) - changed)
     }
 
-    /// Two writes within this time may leave the same timestamps. Linux takes timestamps from a clock that ticks at
-    /// least a hundred times a second; some file systems, such as FAT, have a resolution of two seconds.
+    /// The resolution of the file's timestamps: two writes within this time may get the same timestamp. Linux takes
+    /// timestamps from a clock that ticks at least a hundred times a second; some file systems, such as FAT, have a
+    /// resolution of two seconds.
     var resolution: Duration {
         let isCoarse = modified % 1_000_000_000 == 0 && changed % 1_000_000_000 == 0
         return isCoarse ? .seconds(2) : .milliseconds(20)

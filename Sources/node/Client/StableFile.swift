@@ -5,12 +5,12 @@ import Primitives
 import Synchronization
 
 /// A file to be posted. It is read from start to end. Its last bytes are sent to the node only if the file did not
-/// change in the meantime. Otherwise, it is not posted.
+/// change in the meantime. A file that has changed is not posted.
 ///
-/// Writing to a file changes its timestamps, so these are compared. In two cases they are not reliable. First, a
-/// program may have the file open for writing: it may have mapped the file into memory, or be in the middle of one long
-/// write. Second, another machine may write to the file. In both cases, the bytes are read twice. If both readings are
-/// equal, the file had this content at the moment between the two readings.
+/// Changes are detected by the file's timestamps, but these are not reliable in two cases. First, a program that has
+/// the file open for writing may have mapped it into memory, or be in the middle of one long write. Second, another
+/// machine may write to the file. In both cases, the bytes are read twice. If both readings are equal, the file had
+/// this content at the moment between the two readings.
 final class StableFile: Sendable {
     let version: FileVersion
     private let path: String
@@ -27,8 +27,8 @@ final class StableFile: Sendable {
 
     /// How many times a changing file is read before the command gives up.
     static let attempts = 4
-    /// A file that changed while it was read must stay unchanged for this time before it is read again (a guess: if the
-    /// file is being downloaded, the download rarely pauses for so long).
+    /// If a file changed while it was read, it must stay unchanged for this time before the next attempt. The value is
+    /// a guess: a download into the file rarely pauses for so long.
     static let rest = Duration.seconds(1)
     /// How long to wait for a changing file to stay unchanged (a guess: what a person is willing to wait).
     static let patience = Duration.seconds(10)
@@ -126,7 +126,7 @@ final class StableFile: Sendable {
         return true
     }
 
-    /// Uses the standard library's hash, which differs in each process, but is much faster than a digest.
+    /// Uses the standard library's hash, which differs in each process, but is much faster than a cryptographic one.
     private static func hash(_ bytes: UnsafeRawBufferPointer) -> Int {
         var hasher = Hasher()
         hasher.combine(bytes: bytes)

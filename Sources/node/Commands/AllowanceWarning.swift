@@ -33,8 +33,8 @@ struct AllowanceWarning {
             + "until \(end), \(consequence); \(remedy)."
     }
 
-    /// Advice if the limits do not even allow redirects, for example because a limit was set below the number of bytes
-    /// already sent.
+    /// Advice if the node may not even send redirects, for example because the operator set a limit below the number of
+    /// bytes already sent.
     private var silence: String? {
         let least = outlook.leastToAnswer.map(Self.roundedUp)
         let leastToday = today?.leastToAnswer.map(Self.roundedUp)
@@ -55,7 +55,8 @@ struct AllowanceWarning {
             + "\(options.joined(separator: " "))` or a higher limit."
     }
 
-    /// Rounds up to two significant digits, because the node keeps sending until the operator sets the limit.
+    /// Rounds a suggested limit up to two significant digits. This leaves a margin for the bytes that the node sends
+    /// until the operator sets the limit.
     private static func roundedUp(_ size: ByteCount) -> ByteCount {
         var step: Int64 = 1
         while size.bytes / step >= 100 { step *= 10 }

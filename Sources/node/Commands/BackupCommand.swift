@@ -46,7 +46,7 @@ struct BackupCommand: AsyncParsableCommand {
         guard descriptor >= 0 else {
             throw CommandError("\(draft) cannot be written: \(String(cString: strerror(errno))).")
         }
-        // If the command runs with `sudo`, the file gets the user who typed the command as its owner, not root.
+        // With `sudo`, the file belongs to the user who typed the command, not to root.
         let environment = ProcessInfo.processInfo.environment
         if geteuid() == 0, let user = environment["SUDO_UID"].flatMap({ UInt32($0) }),
             let group = environment["SUDO_GID"].flatMap({ UInt32($0) })

@@ -75,8 +75,8 @@ enum CommandAdvice {
     /// similar to each other.
     private static let guessedLength = 4
 
-    /// If the user asks for help on a command that does not exist, returns the name of this command. Without this
-    /// check, the parser would print the general help instead of an error.
+    /// If the user asks for help on a command that does not exist, returns the name that was typed. Without this check,
+    /// the parser would print the general help instead of an error.
     static func unknownTopic(in arguments: [String], commands: [String]) -> String? {
         let isHelp = arguments.first == "help"
         guard isHelp || arguments.contains(where: ["-h", "-help", "--help"].contains) else { return nil }

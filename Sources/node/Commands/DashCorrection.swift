@@ -16,8 +16,8 @@ enum DashCorrection {
         return dashes.contains { $0 != "-" }
     }
 
-    /// The existing flag that the argument stands for, with the value after its equals sign. Other arguments, such as
-    /// names of files, stay as they are.
+    /// If the argument stands for an existing flag, returns this flag, followed by any `=value` of the argument. Other
+    /// arguments, such as names of files, stay as they are.
     private static func flag(_ argument: String, among flags: Set<String>) -> String {
         let name = argument.prefix { $0 != "=" }
         let word = String(name).asciiFolded.drop { $0 == "-" }

@@ -33,7 +33,7 @@ struct JoinCommand: AsyncParsableCommand {
 
     /// The most bytes of an invite or address. All real ones are shorter.
     static let peerLimit = 4096
-    /// The most bytes that are read from standard input: more than a mail with an invite has.
+    /// The most bytes that are read from standard input. A mail with an invite is shorter.
     private static let inputLimit = 1 << 16
 
     mutating func run() async throws {
@@ -98,7 +98,7 @@ struct JoinCommand: AsyncParsableCommand {
                 + "such as 192.0.2.1:8080.")
     }
 
-    /// Tells whether the flags for an existing node were saved in its `node.yaml`.
+    /// The message that says whether the flags for an existing node were saved in its `node.yaml`.
     static func sentence(on overrides: [String: String], in data: String, isSaved: Bool) -> String {
         let file = "\(data.printable)/node.yaml"
         let lines = overrides.sorted { $0.key < $1.key }.map { "'\($0.key): \($0.value)'" }.joined(separator: ", ")

@@ -43,7 +43,7 @@ struct LeaveCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     static let pollInterval = Duration.milliseconds(250)
-    /// Time added to --within for telling the members and for ending downloads.
+    /// The extra time after --within in which the node tells the members that it leaves, and ends its downloads.
     static let grace = Duration.seconds(60)
 
     func run() async throws {
@@ -59,8 +59,8 @@ struct LeaveCommand: AsyncParsableCommand {
         let status: StatusView = try await daemon.ask(AdminAPI.Path.status)
         let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         let posted = files.filter { $0.isPostedHere }
-        // A node without other members cannot leave, and a founder must withdraw its files first. In these cases the
-        // node refuses the later request to leave, so no warning is needed.
+        // A node without other members cannot leave, and a founder must withdraw its files first. In these cases no
+        // warning is needed, because the node will refuse the request to leave.
         if status.members.known > 0, !status.isFounder || posted.isEmpty {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),

@@ -36,7 +36,7 @@ struct ListCommand: AsyncParsableCommand {
         }
     }
 
-    /// Says when more copies will follow, if a file has too few although every responsive member has one.
+    /// Says when more copies will follow. Nil unless a file lacks copies although every responsive member has one.
     static func remark(on files: [FileView], _ members: MemberCounts) -> String? {
         // `replicasPossible` also counts members that are slow to answer, but `replicas` does not count their copies.
         // So the number of these members is added to `replicas`.
@@ -62,7 +62,7 @@ struct ListCommand: AsyncParsableCommand {
                 file.withdrawnAt == nil ? HumanReadable.time(file.postedAt) : "–",
             ]
             if haveEnds { cells.append(file.expires.map { HumanReadable.time($0) } ?? "–") }
-            // The links with other names have a line each.
+            // Each link to the file under another name gets its own line.
             let blanks = [String](repeating: "", count: cells.count - 1)
             return [cells + [file.link.isEmpty ? "–" : file.link]]
                 + file.otherLinks.map { ["also \($0.name)"] + blanks + [$0.description] }
@@ -100,7 +100,8 @@ extension FileView {
     /// Whether the file can be withdrawn here.
     var isPostedHere: Bool { isOwn && isOffered }
 
-    /// The IDs by whose first letters a user can name the file. A private file has a second ID, the one in its link.
+    /// The file's IDs. A user can name the file by the first letters of any of them. A private file has a second ID,
+    /// the one in its link.
     var idTexts: [String] {
         let linked = isPrivate == true ? FileLink(link)?.file.description : nil
         return [id.description] + (linked.map { [$0] } ?? [])

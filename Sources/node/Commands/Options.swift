@@ -21,13 +21,13 @@ struct DataOption: ParsableArguments {
         try Settings.dataDirectory(override: data, environment: ProcessInfo.processInfo.environment)
     }
 
-    /// The option as text, with the absolute path of the directory; an empty text if the option was not given. Messages
-    /// add it to the commands that they suggest, so that these commands find the same node.
+    /// The `--data` option with the absolute path of the directory; empty if the option was not given. It is added to
+    /// the commands that messages suggest, so that these commands find the same node.
     func option() throws -> String { data == nil ? "" : " --data \(Self.quoted(try directory()))" }
 
     /// Corrects the commands in a message from the node, so that the user can copy them. Adds the `--data` option, and
-    /// replaces `node` by the name with which the user called this program. The node does not know either of them.
-    /// `node invite` without an option stays as it is, since it is for the operator of another node.
+    /// replaces `node` by the name with which the user called this program. The node knows neither the option nor this
+    /// name. `node invite` without an option stays as it is, since it is for the operator of another node.
     static func adding(_ option: String, to sentence: String) -> String {
         guard !option.isEmpty || program != "node" else { return sentence }
         let commands =

@@ -61,8 +61,9 @@ struct PeersCommand: AsyncParsableCommand {
     }
 
     /// The member's share and its period, such as "8 GB/month". If the member has a daily limit, this shows the limit,
-    /// such as "500 MB/day". Such a member reports the limit as its share, with a period long enough not to overstate
-    /// its real share. For example, 8 GB a month with 500 MB a day is reported as 500 MB in two days.
+    /// such as "500 MB/day". Such a member reports the daily limit as its share. It reports a period so long that the
+    /// resulting rate does not exceed the rate of its real share. For example, 8 GB a month with 500 MB a day is
+    /// reported as 500 MB in two days.
     static func share(_ peer: PeerView) -> String {
         let (day, week, month) = (86_400, 604_800, Int(Duration.month.components.seconds))
         let isDaily = peer.periodSeconds > day && peer.periodSeconds != week && peer.periodSeconds < month
@@ -98,7 +99,7 @@ struct PeersCommand: AsyncParsableCommand {
             })
     }
 
-    /// Who invited whom. This has a table of its own, which fits on a narrow terminal.
+    /// The table of members and their inviters. It is separate from the main table, to fit on a narrow terminal.
     static func inviters(_ peers: [PeerView]) -> Table {
         Table(
             [.flexible("NAME"), .flexible("INVITED BY"), "STATE", "ID"],

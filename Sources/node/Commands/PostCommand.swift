@@ -185,7 +185,7 @@ struct PostCommand: AsyncParsableCommand {
         let total = sources.reduce(ByteCount.zero) { $0 + $1.length }
         var parameters = postingOptions
         parameters["length"] = "\(total.bytes)"
-        // A private file that gets a new link is a new file for the nodes.
+        // If a private file gets a new link, the nodes treat it as a new file.
         let known = known.filter { ($0.isPrivate == true) == isPrivate && !(isPrivate && replace) }
         if sources.count == 1, !replace {
             parameters["earlier"] = known.first { $0.isPostedHere && $0.length == total }.map { "\($0.id)" }
@@ -203,8 +203,8 @@ struct PostCommand: AsyncParsableCommand {
         for line in Self.lines(estimate, of: what, mayHaveCopies: mayHaveCopies) { Terminal.remark(line) }
     }
 
-    /// - Parameter mayHaveCopies: whether a known file of the same length has copies. Whether it is the same file is
-    ///   known only once the node has read the new one.
+    /// - Parameter mayHaveCopies: whether a known file of the same length has copies. The node can tell whether the two
+    ///   files are the same only after it has read the new one.
     static func lines(_ estimate: EstimateView, of what: String, mayHaveCopies: Bool = false) -> [String] {
         var lines = ["\(what): \(estimate.length) of the \(estimate.freeDisk) that can still be stored here."]
         guard estimate.replicas > 0 else { return lines + ["No copies on other nodes."] }
@@ -366,7 +366,7 @@ enum ExpiryParser {
             return now + .milliseconds(milliseconds)
         }
         let style = Date.ISO8601FormatStyle(timeZone: zone).year().month().day()
-        // The parser reads 30 February as 2 March. So the date is written as text again, and must give the same text.
+        // The parser reads 30 February as 2 March. So the date is formatted again, and must equal the input.
         guard let date = try? Date(text, strategy: style), date.formatted(style) == text else { return nil }
         return WallTime(milliseconds: Int64(date.timeIntervalSince1970 * 1000))
     }

@@ -42,7 +42,7 @@ struct PostSource: Equatable, Sendable {
         length = ByteCount(Int64(status.st_size))
         let handle = try open()
         defer { try? handle.close() }
-        // Files that the system generates when a program reads them, as in /proc, report a length of zero. So a file of
+        // Generated files, such as those in /proc, report a length of zero although they have content. So a file of
         // length zero is refused if a byte can be read from it.
         var byte: UInt8 = 0
         guard length > .zero || read(handle.fileDescriptor, &byte, 1) <= 0 || isLonger(handle) else {

@@ -109,8 +109,8 @@ struct PostedFileArgument: ParsableArguments {
                 + "http://<host>/f/<52 characters>/<name>.")
     }
 
-    /// The files with this name or ID; if there are none, the files with this name among their other names. If some of
-    /// these files are preferred, returns only those.
+    /// The files with this name or ID. If there are none, the files that were also posted under this name. If some of
+    /// the matches satisfy `isPreferred`, returns only those.
     static func files(
         named text: String, among files: [FileView], preferring isPreferred: (FileView) -> Bool = { _ in true }
     ) -> [FileView] {

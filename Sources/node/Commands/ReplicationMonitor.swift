@@ -6,8 +6,8 @@ struct ReplicationMonitor {
     let file: PostedView
     /// Bytes that this node had sent for copies before the file was posted.
     let spentBefore: ByteCount
-    /// Whether the user set the number of copies with --replicas. If so, fewer copies count as a failure, even if the
-    /// network has too few members.
+    /// Whether the user set the number of copies with --replicas. If so, the command fails unless this number is
+    /// reached, even if the network has too few members.
     let isStrict: Bool
     let daemon: DaemonClient
 
@@ -140,8 +140,8 @@ struct ReplicationMonitor {
             + "node.yaml. You can stop waiting: the node goes on making copies, and `\(program) show\(option)` shows the progress."
     }
 
-    /// Estimates how many bytes of all copies together are done. Holders pass pieces on to each other, so their copies
-    /// become complete at about the same time, after this node has sent about one copy. Until then, the progress of
+    /// Estimates how many bytes all holders together have received. Holders pass pieces on to each other. So all copies
+    /// become complete at about the same time, when this node has sent the file about once. Until then, the progress of
     /// every copy is taken as sent / length.
     static func done(copies: Int, wanted: Int, sent: ByteCount, length: ByteCount) -> ByteCount {
         let complete = length * Int64(copies)

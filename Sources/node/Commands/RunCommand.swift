@@ -23,7 +23,7 @@ struct RunCommand: AsyncParsableCommand {
         try await options.data.addingOptionToErrors { try await LocalNode.run(settings) }
     }
 
-    /// Explains how to keep the settings of the command line that differ from `node.yaml`. Nil if none differ.
+    /// Explains how to save the flags whose values differ from `node.yaml`. Nil if none differ.
     static func reminder(of overrides: [String: String], _ settings: Settings) -> String? {
         let new = Settings.unsaved(overrides, in: settings.data)
         guard !new.isEmpty else { return nil }

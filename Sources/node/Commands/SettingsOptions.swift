@@ -3,7 +3,7 @@ import Console
 import Foundation
 import Runtime
 
-/// The flags that set configuration; each overrides its environment variable, which overrides `node.yaml`.
+/// The flags for the node's settings. Each flag overrides its environment variable, which overrides `node.yaml`.
 struct SettingsOptions: ParsableArguments {
     @OptionGroup var data: DataOption
 

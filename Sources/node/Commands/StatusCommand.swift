@@ -21,7 +21,7 @@ struct StatusCommand: AsyncParsableCommand {
         }
     }
 
-    /// A summary, what needs attention, and the details.
+    /// The output: a summary, the problems that need attention, and the details.
     static func lines(_ status: StatusView, option: String = "") -> [String] {
         let attention = attention(status, option)
         let head =
@@ -143,7 +143,7 @@ struct StatusCommand: AsyncParsableCommand {
         return sheet
     }
 
-    /// Says which nodes answer to the network's name, and which nodes could be added to the DNS.
+    /// Says which nodes answer at the network's domain name, and which nodes could be added to the DNS.
     private static func links(_ name: NetworkNameView) -> String {
         let working = name.addresses.filter { $0.answer == .secure }
         let nodes = working.map { "\(($0.node?.name ?? "").printable) (\($0.address))" }

@@ -16,8 +16,8 @@ struct UnpostArguments: ParsableArguments {
         var meant: [(text: String, file: FileView)] = []
         for text in texts {
             if let id = FileLink.file(in: text) {
-                // If the node does not know this file, and no other file was given, the node is asked to withdraw it
-                // all the same. The node's error message says more than this command could.
+                // If the node does not know this file, and no other file was given, the command still sends the
+                // request. The node's error message says more than this command could.
                 guard let file = files.first(where: { $0.id == id }) else {
                     guard texts.count > 1 else { return [id] }
                     throw complaint(about: text, option)
@@ -68,8 +68,8 @@ struct UnpostArguments: ParsableArguments {
     }
 
     /// A file that was posted under several names has a link for each name. Withdrawing the file ends all these links,
-    /// but the user may know only one of them. So if the user gives one of the file's other names, but not its current
-    /// name, this throws an error that mentions the current name.
+    /// but the user may know only one of them. So this function throws if the user gives one of the file's other names,
+    /// but not its current name. The error mentions the current name.
     private static func checkLinks(_ meant: [(text: String, file: FileView)], _ option: String) throws(CommandError) {
         for (text, file) in meant where file.isPostedHere {
             guard let other = PostedFileArgument.otherName(of: file, in: text),

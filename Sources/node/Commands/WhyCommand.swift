@@ -93,8 +93,7 @@ struct WhyCommand: AsyncParsableCommand {
     }
 
     private static func candidates(_ candidates: [CandidateView]) -> Table {
-        // The answer lists the chosen node first, even if others have a slightly better score. The table is sorted by
-        // score.
+        // Sorts by score, because the node's answer lists the chosen node first, even if others score slightly better.
         let rows = candidates.sorted { $0.score > $1.score }.map { candidate in
             [
                 candidate.node.shown + (candidate.isThisNode ? " (this node)" : ""),

@@ -13,8 +13,8 @@ final class Download: Sendable {
         var received: ByteCount
         var lastArrival: Instant
         var lastRefresh: Instant
-        /// The query of the last redirect that failed, by the URL of the holder that sent the redirect. It is added to
-        /// the next request, so that the holder redirects to another node.
+        /// For each holder's URL, the query string of its last redirect that led to a failure. The next request to this
+        /// holder repeats the query, so that the holder redirects to another node.
         var detours: [String: String] = [:]
         /// How often each holder's redirects have led to wrong data.
         var wrongDetours: [String: Int] = [:]
@@ -39,14 +39,15 @@ final class Download: Sendable {
 
     /// How many runs of pieces are fetched in parallel.
     static let parallelism = 6
-    /// The download fails after this time without a byte. The part that was received is kept.
+    /// The download fails if no byte arrives for this time. The part that was received is kept.
     static let patience = Duration.seconds(60)
     /// If a holder sends more slowly than this, the pieces are requested from another holder.
     static let slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(16), over: .seconds(10))
     /// The most redirects that are followed for one request. Nodes redirect a client no more often than this. A holder
-    /// redirects to another one when it has spent its allowance.
+    /// that has spent its allowance redirects to another holder.
     static let redirects = 2
-    /// How often a holder's redirects may lead to wrong data. All runs that are fetched in parallel may fail at once.
+    /// How often a holder's redirects may lead to wrong data before the holder is excluded. This is a multiple of
+    /// `parallelism`, because all parallel requests may fail at once.
     static let wrongDetourLimit = 3 * parallelism
     static let refreshInterval = Duration.seconds(10)
     static let idleInterval = Duration.milliseconds(200)
@@ -76,7 +77,7 @@ final class Download: Sendable {
         }
     }
 
-    /// Updates the list of holders. If the link's node does not name any, the node itself is used.
+    /// Updates the list of holders. If the node in the link names none, that node itself is used as a holder.
     private func refresh() async {
         let mirrors = await FileMetadataClient(link, httpClient).mirrors()
         state.withLock { state in

@@ -13,7 +13,7 @@ struct FileMetadataClient: Sendable {
     static let manifestLimit = ByteCount.mebibytes(3)
     static let mirrorsLimit = ByteCount.mebibytes(1)
     static let timeLimit = Duration.seconds(30)
-    /// Replaces an empty name in a link. A name is needed because the URL of a document is the file's link with an
+    /// The name to use if the link has none. A name is needed because the URL of a document is the file's link with an
     /// ending: `…/<name>.manifest`.
     static let placeholderName = "file"
 

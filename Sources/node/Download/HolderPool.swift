@@ -29,8 +29,8 @@ struct HolderPool: Equatable {
         }
     }
 
-    /// Takes the next holder to ask: the one with the fewest requests in flight, then with the fewest failures in a
-    /// row, then the first in the list.
+    /// Takes the next holder to ask: the one with the fewest requests in flight. Ties are broken by the fewest failures
+    /// in a row, then by the order of the list.
     mutating func take(at now: Instant) -> String? {
         let index = holders.indices
             .filter { !holders[$0].isExcluded && holders[$0].restsUntil <= now }

@@ -21,8 +21,8 @@ enum LocalFileName {
         return names.first(where: isAccepted) ?? name
     }
 
-    /// Replaces what Windows and its file systems refuse: some characters, a dot or a space at the end, and names of
-    /// devices.
+    /// Changes a name so that Windows and its file systems accept it. They refuse some characters, a dot or a space at
+    /// the end, and names of devices.
     static func portable(_ name: String) -> String {
         var text = String(name.map { "<>:\"\\|?*".contains($0) ? "_" : $0 })
         while let last = text.last, last == "." || last == " " { text.removeLast() }
@@ -46,8 +46,8 @@ enum LocalFileName {
         return stem + ending
     }
 
-    /// Whether the file system accepts the name. Other reasons why the file cannot be created are reported when the
-    /// download starts.
+    /// Whether the file system accepts the name. If the file cannot be created for another reason, this is reported
+    /// when the download starts.
     private static func isAccepted(_ path: String) -> Bool {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { return !isRefusal(errno) }

@@ -8,7 +8,7 @@ struct PiecesToFetch {
     /// Runs of consecutive pieces that are still to be fetched, in reverse order.
     private var waiting: [Range<Int>]
 
-    /// Small pieces are requested together, up to this many bytes: many short requests would cost more.
+    /// Small pieces are requested together, up to this many bytes: many short requests would have more overhead.
     static let runSize = ByteCount.mebibytes(4)
 
     init(_ geometry: PieceGeometry, present: Bitfield) {

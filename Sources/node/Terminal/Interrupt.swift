@@ -15,8 +15,7 @@ final class Interrupt: @unchecked Sendable {
         self.standing = Mutex(standing)
         let queue = DispatchQueue(label: "potluck.interrupt")
         let numbers = [SIGINT, SIGTERM].filter { number in
-            // If a signal is already ignored, the command runs in the background or with nohup. So the signal stays
-            // ignored.
+            // An ignored signal stays ignored, since the command then runs in the background or with nohup.
             var current = sigaction()
             sigaction(number, nil, &current)
             let handler = unsafeBitCast(current.__sigaction_handler.sa_handler, to: Int.self)

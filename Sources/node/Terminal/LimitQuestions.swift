@@ -4,7 +4,7 @@ import Runtime
 
 /// Asks the operator of a new node how much the node may send, since Potluck cannot decide this by itself.
 enum LimitQuestions {
-    /// The answers as settings. Empty if they are not needed, or if no person could answer.
+    /// Returns the answers as settings. Empty if the limits are already set, or if there is no terminal to ask on.
     /// - Parameter given: the settings from the command line.
     static func ask(_ given: [String: String], in data: String) -> [String: String] {
         let environment = ProcessInfo.processInfo.environment

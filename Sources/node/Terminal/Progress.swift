@@ -13,8 +13,8 @@ struct Progress: Equatable, Sendable {
     enum Unit: Equatable, Sendable {
         /// The bytes done and in total, the rate, and the time left.
         case bytes
-        /// A count of named items, such as "worlds". One item takes `each` steps, so the line divides `done` and
-        /// `total` by `each`. For example, a simulated world that runs twice takes two steps.
+        /// A count of items, with the word for them, such as "worlds". One item takes `each` steps, so the line divides
+        /// `done` and `total` by `each`. For example, a simulated world that runs twice takes two steps.
         case items(String, each: Int64 = 1)
         /// How many copies are complete, and how many there will be. The percentage also counts the bytes of incomplete
         /// copies.

@@ -48,7 +48,7 @@ enum Terminal {
                 + "send it to another place.")
     }
 
-    /// The error number of the last result that could not be written, or 0.
+    /// The error number of the last failed write to standard output, or 0.
     private static let problem = Atomic<Int32>(0)
 
     /// Prints a table.
@@ -77,7 +77,7 @@ enum Terminal {
         return ["y", "yes"].contains(ask("\(question) [y/N]")?.trimmingCharacters(in: .whitespaces).lowercased())
     }
 
-    /// Replaces the current line, whose text is `columns` wide.
+    /// Overwrites the current line. `columns` is the width of the old text.
     static func rewrite(_ text: String, over columns: Int) {
         // Spaces erase the old text on every terminal, also on those that know no escape sequences.
         write("\r" + DisplayWidth.pad(text.printable, to: columns, .left), to: STDERR_FILENO)
