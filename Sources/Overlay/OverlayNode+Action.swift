@@ -72,7 +72,7 @@ public enum Notice: Equatable, Sendable {
     case memberLied(NodeID, name: String, Misbehaviour, FileID, times: Int)
     /// Several nodes that this member has invited sent wrong bytes, so it and all its invitees are excluded.
     case memberInvitedLiars(NodeID, name: String)
-    /// A publisher's files fill the part of this disk that one publisher may use, which is this many bytes. Further
-    /// files of the publisher were therefore declined. Reported again only after another of its files was accepted.
+    /// A publisher has reached its quota on this disk (the given number of bytes), so its further files were declined.
+    /// Reported again only after another of its files was accepted.
     case shareTaken(NodeID, name: String, ByteCount)
 }

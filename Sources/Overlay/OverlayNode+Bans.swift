@@ -10,7 +10,7 @@ extension OverlayNode {
         catalogue.handle(.ban(nodes.map(\.node), revoked: revoked.map(\.node)), at: now, into: &catalogueActions)
     }
 
-    /// While this node was banned, the trackers refused its announcements, so it repeats them after the ban.
+    /// Repeats this node's announcements when a ban against it ends, because the trackers refused them during the ban.
     mutating func noteOwnBan(at now: Instant) {
         let wasBanned = isBanned
         isBanned = membership.ownBan != nil

@@ -22,8 +22,8 @@ extension OverlayNode {
         case day(Period, AllowanceSnapshot)
         /// The operator has changed how much this node may send. Bytes that were already sent still count.
         case limitsChanged(AllowanceLimits)
-        /// Before the node sends bytes, it records them on disk as spent. Such a record is called a lease. Nearly all
-        /// bytes of the current lease have now been sent. The usage is the result of `AllowanceMeter.takeRenewal`.
+        /// Nearly all bytes of the current lease have been sent. A lease records bytes on disk as spent before the node
+        /// sends them. The usage is the result of `AllowanceMeter.takeRenewal`.
         case leaseLow(AllowanceSnapshot)
         /// The bytes left for new responses to clients. Reported now and then, because the number can also rise: a
         /// response that ends early gives back its reserved bytes.

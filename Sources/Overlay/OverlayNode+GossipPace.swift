@@ -15,7 +15,7 @@ extension OverlayNode {
         membership.handle(.gossipPace(monthly: pace), at: now, into: &membershipActions)
     }
 
-    /// The bytes that a node sends in a month if it sends this many in this time.
+    /// Converts `size` bytes per `time` into bytes per month.
     private static func monthly(_ size: ByteCount, in time: Duration) -> ByteCount {
         let bytes = Double(size.bytes) * (Duration.month / max(time, .seconds(1)))
         return ByteCount(Int64(min(bytes, Double(AllowanceLimits.largestShare.bytes))))

@@ -4,7 +4,7 @@ import Primitives
 
 /// Collects evidence of whether members answer over HTTP.
 extension OverlayNode {
-    /// Calls a member or fetches from it, and remembers which member it was.
+    /// Calls a member or fetches from it, and records the member for when the call or fetch ends.
     mutating func dispatch(_ action: Action, into actions: inout [Action]) {
         switch action {
         case .call(let call, _, let member): called[call] = member
@@ -55,8 +55,8 @@ extension OverlayNode {
         _ id: NodeID, unlessHeardSince moment: Instant, isDoubted: Bool = true, at now: Instant,
         into actions: inout [Action]
     ) {
-        // A node that is stopping is not asked. Each missing answer would lengthen the pause until it is asked again,
-        // so its return would be noticed late.
+        // A member that is stopping is not asked. Each missing answer would lengthen the pause before the next check,
+        // so the member's return would be noticed late.
         guard let member = membership[id], member.condition == .alive, !member.hasStopped else { return }
         proofs.want(member.card.value, at: now)
         let before = proofs.trustedUntil(id)

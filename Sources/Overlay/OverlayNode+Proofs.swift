@@ -120,7 +120,7 @@ extension OverlayNode {
         (id == membership.own.id ? membership.own : membership[id]).map(routingNode)
     }
 
-    /// Since when the member's URL does not answer; nil if it answers or was not asked.
+    /// When the member's URL stopped answering; nil if it answers or was not asked.
     public func urlSilence(of id: NodeID) -> UnansweredURL? { proofs.silence(of: id) }
 
     func publishRoute(_ member: Member, into actions: inout [Action]) {

@@ -1,11 +1,12 @@
 import Membership
 import Primitives
 
-/// Tells members of revoked keys.
+/// Tells members that keys were revoked.
 extension OverlayNode {
     /// Passes the revocation of this node's previous key on to the neighbours. This is done after each start, because
-    /// the node does not know whether it has reached a member before. It waits for the first comparison of statements:
-    /// by then, the holders of this node's files have the postings of the new key, and keep their copies.
+    /// the node does not know whether any member has received the revocation. The node waits until its first comparison
+    /// of statements. By then, the holders of its files have the postings signed with the new key, and so keep their
+    /// copies.
     mutating func spreadOwnRevocation(at now: Instant, into actions: inout [Action]) {
         let revocations = membership.rules.revocations(naming: membership.own.id)
         spread(revocations.map(NetworkStatement.revocation), at: now, into: &actions)

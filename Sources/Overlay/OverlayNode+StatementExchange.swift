@@ -1,8 +1,8 @@
 import Membership
 import Primitives
 
-/// Spreads the statements about the network: bans and charters. Neighbours pass on statements by the founder or a
-/// deputy at once. Other statements, and missed ones, spread through comparisons with random members.
+/// Spreads the statements about the network: bans and charters. Neighbours immediately pass on the statements of the
+/// founder and the deputies. Other statements, and missed ones, spread through comparisons with random members.
 extension OverlayNode {
     mutating func compareStatementsIfDue(at now: Instant, into actions: inout [Action]) {
         guard let due = exchange?.due, due <= now else { return }

@@ -7,8 +7,8 @@ import Routing
 extension OverlayNode {
     /// The most files whose clients wait for a holder's proof. The clients of any further file are answered at once.
     private static let heldFilesLimit = 1_024
-    /// How long clients wait for nearer holders once one holder can serve them. An answer takes less time than this
-    /// from anywhere on Earth.
+    /// How long clients wait for nearer holders once one holder can serve them. A holder anywhere on Earth can answer
+    /// within this time.
     static let nearerPatience = Duration.milliseconds(500)
     /// How long clients wait if no holder answers at present. In this time, a holder that has just stopped answering
     /// datagrams is asked again at least twice. So clients are not refused because of a few lost datagrams.
@@ -141,7 +141,7 @@ extension OverlayNode {
 /// A file that was looked up, and that clients wait for.
 struct AwaitedFile: Sendable {
     let file: FileID
-    /// Whether the file is complete on this disk, the public server knows it, and there is allowance to send it.
+    /// Whether the file is complete on this disk, the public server knows this, and there is allowance to send it.
     var isHere: Bool
     /// The time until which clients wait for holders that may be nearer, or that do not answer at present. Nil while no
     /// holder can serve the file and one is being asked: clients then wait for that holder's answer.

@@ -275,8 +275,8 @@ public struct OverlayNode: Sendable {
         if let notice = conditions.notice(of: member, isNew: isNew) { actions.append(.notice(notice)) }
     }
 
-    /// Passes on the tree of invites if it has changed. It goes before the news of members, because the choice of a
-    /// file's trackers depends on both.
+    /// Passes on the tree of invites if it has changed. The tree is passed on before the news of members, because the
+    /// choice of a file's trackers depends on both.
     private mutating func publishInvitations(at now: Instant, into actions: inout [Action]) {
         let tree = membership.invitations
         guard tree != publishedInvitations else { return }

@@ -20,7 +20,7 @@ public enum PeerRequest: Hashable, Sendable {
     /// request.
     case audit(AuditRequest)
 
-    /// The names of the requests in their paths, except those of the catalogue.
+    /// The last part of each request's path. The catalogue names its own requests.
     public static let introduction = "introduce"
     public static let proof = "prove"
     public static let callBack = "call-back"

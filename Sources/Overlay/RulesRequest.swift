@@ -3,7 +3,8 @@ public import Primitives
 
 /// A question about the statements that all members of a network keep: bans and charters.
 public enum RulesRequest: Hashable, Sendable {
-    /// Carries one digest over all the asker's statements. If the receiver's differs, it lists each statement's digest.
+    /// Carries one digest over all the asker's statements. If the receiver's own digest differs, the receiver answers
+    /// with the digest of each of its statements.
     case compare(digest: UInt64)
     /// Passes statements on, and asks for those with the wanted digests.
     case exchange([NetworkStatement], wanted: [UInt64] = [])

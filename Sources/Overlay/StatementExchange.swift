@@ -9,7 +9,7 @@ struct StatementExchange: Sendable {
     /// The usual time between two comparisons. Each is shortened or lengthened at random by up to a half.
     static let interval = Duration.seconds(3_600)
     /// The pause before the first comparison, and after one that failed or found a difference. It doubles each time,
-    /// until two nodes have the same statements.
+    /// until a comparison finds no difference.
     static let firstPause = Duration.seconds(5)
     /// A request refused with 403 can mean that this node is banned without knowing it. The node therefore compares
     /// after `firstPause`, unless it has compared within this time.
@@ -17,8 +17,8 @@ struct StatementExchange: Sendable {
     /// After a start, the pause grows to `interval` only after this many comparisons found no difference. One is not
     /// enough: the other member might have just started too, and know as little as this node.
     static let firstAgreements = 3
-    /// Nodes with a smaller monthly share compare less often, and are chosen less often, in proportion. Hourly requests
-    /// would use up their allowance for answers.
+    /// If a node's monthly share is smaller than this, it compares and is chosen as a partner proportionally less
+    /// often. Hourly requests would use up its allowance for answers.
     static let fullShare = ByteCount.gigabytes(2)
     /// The longest usual time between two comparisons.
     static let longestInterval = interval * 8
@@ -29,7 +29,7 @@ struct StatementExchange: Sendable {
     enum Origin: Equatable, Sendable {
         /// The operator of this node.
         case here
-        /// A member passed them on because they were new to it.
+        /// A member passed the statements on because it had just learnt them.
         case neighbour(NodeID)
         /// A comparison. The other members probably have these statements already.
         case comparison
@@ -106,7 +106,7 @@ struct StatementExchange: Sendable {
         return other ?? small
     }
 
-    /// Whether the member answers, and is not known to be of an older version.
+    /// Whether the member answers, and is not known to run an older version of Potluck.
     func mayKnow(_ member: Member) -> Bool {
         member.condition == .alive && !member.hasStopped
             && older[member.id].map { $0 < member.card.value.version } ?? true
@@ -131,8 +131,8 @@ struct StatementExchange: Sendable {
 }
 
 extension CallID {
-    /// Distinguishes the calls that older nodes refuse, which are exchanges of statements and audits, from the
-    /// catalogue's calls.
+    /// Distinguishes audits and exchanges of statements from the catalogue's calls. Nodes of older versions refuse the
+    /// first two.
     private static let exchangeMark: UInt64 = 1 << 62
 
     static func exchange(_ number: UInt64) -> CallID { CallID(exchangeMark | number) }

@@ -2,8 +2,8 @@ public import Membership
 public import Primitives
 
 /// A node's signed statement that it answers at a URL. Another node requests the statement at that URL, with a random
-/// number that the signature covers. The proof shows that the URL leads to the node. Without it, a node could put the
-/// URL of a third party on its card, and other nodes would send their clients there.
+/// number that the signature covers. The proof shows that the URL leads to the node. Without the proof, a node could
+/// put the URL of a third party on its card, and other nodes would send their clients there.
 public struct URLProof: Statement {
     public static let context = "potluck address proof 1"
 
@@ -67,7 +67,7 @@ public struct DialBackResult: Hashable, Sendable {
     /// The result by datagram, for each endpoint of the card.
     public var endpoints: [EndpointResult]
     /// Set if the asked node already has a newer card of the asker than the one that the asker sent. Either another
-    /// node uses the same key, or the node has lost its data. No address was called in this case.
+    /// node uses the asker's key, or the asker has lost its data. No address was called in this case.
     public var newer: ContactCard?
 
     /// The most endpoints in a result: as many as a card can contain.

@@ -6,8 +6,8 @@ public import Primitives
 ///
 /// A member is asked in two cases. First, clients are about to be sent to it, and it has not answered recently. Second,
 /// there is a sign of trouble: a failed call, or a client that came back. An idle holder therefore costs nothing. As
-/// soon as a member does not answer, no more clients are sent to it. It is asked again after growing pauses, of at most
-/// a minute for the first quarter of an hour.
+/// soon as a member does not answer, no more clients are sent to it. The member is asked again after growing pauses.
+/// For the first quarter of an hour, they last at most a minute.
 extension URLProofs {
     /// After an answer, clients are sent to a member for this long without asking it again.
     static let trust = Duration.seconds(10)
@@ -18,13 +18,13 @@ extension URLProofs {
     static let answerPatience = Duration.seconds(2)
     /// The approximate cost of a check in bytes.
     private static let checkBytes: Int64 = 3_000
-    /// The highest rate of checks. They then cost 26 MB a month: a third of the allowance for gossip of a node with a
-    /// share of 8 GB.
+    /// The highest rate of checks. At this rate, they cost 26 MB a month. With a share of 8 GB, that is a third of the
+    /// allowance for gossip.
     static let highestRate = TokenRate(burst: 30, every: .seconds(300))
     /// Whenever redirected clients have requested this many bytes, one more check is allowed. It costs less than a
     /// thousandth of these bytes.
     static let bytesPerCheck = ByteCount.mebibytes(8)
-    /// If a member does not answer now but did within this time, it is asked again after at most `shortPause`.
+    /// If a silent member last answered within this time, it is asked again after at most `shortPause`.
     static let memory = Duration.seconds(900)
     static let shortPause = Duration.seconds(60)
 
@@ -70,8 +70,8 @@ extension URLProofs {
         }
     }
 
-    /// Asks a member whether it still answers. Does nothing if it has answered since `moment`, is being asked already,
-    /// or does not answer and was asked a moment ago.
+    /// Asks a member whether it still answers. Does nothing if the member has answered since `moment`, or is being
+    /// asked already, or if the pause after its last failure has not ended.
     /// - Parameter isDoubted: whether there is a sign of trouble. Half of the budget is reserved for this case.
     mutating func check(_ id: NodeID, unlessHeardSince moment: Instant, isDoubted: Bool, at now: Instant) {
         guard let entry = entries[id], entry.proven != nil, !entry.isUnderWay, !entry.isQueued else { return }
@@ -86,8 +86,8 @@ extension URLProofs {
         enqueue(id, at: now)
     }
 
-    /// The member has answered a call. The call may have used an open connection, so it does not show that new
-    /// connections work. If the member's URL did not answer before, the member is therefore asked at once.
+    /// Called when the member has answered a call. If its URL counts as silent, the member is asked at once. The answer
+    /// alone does not show that new connections work, because the call may have used an open connection.
     mutating func noteAnsweredCall(_ id: NodeID, at now: Instant) {
         guard let entry = entries[id], entry.silentSince != nil, !entry.isUnderWay, !entry.isQueued else { return }
         entries[id]?.notBefore = min(entry.notBefore, entry.earliest(at: now))

@@ -4,9 +4,9 @@ import Primitives
 /// Records which members have proven their URLs, and holds the actions that wait for a proof.
 ///
 /// A member is asked for a proof when its URL first matters here: when this node wants to call the member or fetch from
-/// it, or when the member holds a file that is offered here. Its card could name the URL of a third party that has
-/// nothing to do with Potluck. So this node sends no clients to the URL until the member has proven it. Meanwhile it
-/// only asks for a proof, and waits longer after each failure. A card with another URL needs a new proof.
+/// it, or when the member holds a file that is offered here. The member's card could name the URL of a third party that
+/// has nothing to do with Potluck. So this node sends no clients to the URL until the member has proven it. Meanwhile
+/// this node only asks for a proof, and waits longer after each failure. A card with another URL needs a new proof.
 ///
 /// A proven URL may stop answering later, while the member's datagrams still arrive: see `check`.
 struct URLProofs: Sendable {
@@ -55,7 +55,7 @@ struct URLProofs: Sendable {
         /// The time until which clients are sent to the member without asking it again.
         var trustedUntil = Instant(nanoseconds: .min)
         var failures = 0
-        /// Questions in a row that were not sent or met a busy server.
+        /// The number of consecutive questions that were not sent, or that a busy server declined.
         var postponements = 0
         /// The URL to which the last question was sent, and when.
         var asked: (url: String, at: Instant)?
@@ -154,14 +154,15 @@ struct URLProofs: Sendable {
     /// The budget for checks, and the rate at which it refills.
     var checks = TokenBucket()
     var rate = highestRate
-    /// Bytes requested by redirected clients, counted towards the next extra check. A check costs `bytesPerCheck`.
+    /// Bytes requested by redirected clients, counted towards the next extra check. Every `bytesPerCheck` of them allow
+    /// one check.
     var earned = ByteCount.zero
     /// The monthly budget for these extra checks.
     var earnings = TokenBucket()
-    /// When all entries must be reviewed, or a little earlier.
+    /// When the next review of all entries is due. This time may be a little too early.
     private(set) var reviewDue: Instant?
 
-    /// When the next time limit ends, or a little earlier.
+    /// When the next time limit ends. This time may be a little too early.
     var nextDeadline: Instant? {
         var next = reviewDue
         next.bringForward(to: pending.first?.lateAt)
@@ -330,8 +331,8 @@ struct URLProofs: Sendable {
             entries[id]?.isQueued = false
             entries[id]?.isUnderWay = true
             entries[id]?.asked = (entry.url, now)
-            // The limit for questions in a minute does not apply to members that answer: clients may need such checks
-            // often.
+            // `askedPerMinute` does not apply to members that answer, because redirects may need frequent checks of
+            // them.
             if entry.proven == nil || entry.failures > 0 {
                 if let minute = entry.minute, now - minute.from < .seconds(60) {
                     entries[id]?.minute = (minute.from, minute.count + 1)

@@ -1,4 +1,4 @@
-/// A table with one place for each country, which represents its population. The countries have two-letter codes (ISO
+/// A table with one place for each country, near the centre of its population. The countries have two-letter codes (ISO
 /// 3166-1).
 public enum CountryPlaces {
     /// The approximate centre of a country's population; nil if `code` is unknown. The code may be in lower case.
@@ -21,8 +21,8 @@ public enum CountryPlaces {
 
     /// Each entry is a code, degrees north and degrees east. The place of a large country is its centre of population,
     /// estimated from the positions and sizes of large cities. The place of a small country is its capital or its
-    /// middle. Some other codes are included because tables of countries by IP address use them: `EU` (Europe), `AP`
-    /// (Asia and the Pacific), `UK`, and `AN` and `CS` for countries that no longer exist.
+    /// middle. Some other codes are included because IP geolocation tables use them: `EU` (Europe), `AP` (Asia and the
+    /// Pacific), `UK`, and `AN` and `CS` for countries that no longer exist.
     private static let centroids = """
         AD 42.51 1.54; AE 24.90 55.00; AF 34.60 68.50; AG 17.10 -61.82; AI 18.22 -63.06; AL 41.20 19.90
         AM 40.20 44.60; AO -10.50 14.80; AQ -77.85 166.67; AR -34.00 -60.50; AS -14.30 -170.70; AT 47.90 15.00

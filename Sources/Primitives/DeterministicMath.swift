@@ -1,6 +1,6 @@
 /// The mathematical functions that a node's decisions need, computed with basic arithmetic only. The functions of a
-/// system library can differ in the last bit from one processor to another. Decisions that depend on them could not be
-/// replayed on another machine.
+/// system library can differ in the last bit from one processor to another. Decisions that depended on those functions
+/// could not be replayed on another machine.
 public enum DeterministicMath {
     /// e to the power of x, for |x| ≤ 700; relative error below 1e-12.
     public static func exp(_ x: Double) -> Double {

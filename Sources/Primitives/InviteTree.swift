@@ -45,9 +45,9 @@ public struct InviteTree: Equatable, Sendable {
 
     /// The root of the branch that `node` belongs to; nil if it belongs to none.
     ///
-    /// The observer forms a branch by itself, and so does each node in its chain of inviters. Any other node that they
-    /// invited is the root of a branch. So nodes with the same inviter see each other as separate branches, while
-    /// outsiders see them as one.
+    /// The observer forms a branch by itself, and so does each node in its chain of inviters. Every other node that one
+    /// of these nodes invited is the root of a branch. So nodes with the same inviter see each other as separate
+    /// branches, while outsiders see them as one.
     public func branch(of node: NodeID, seenFrom observer: NodeID) -> NodeID? {
         guard inviters[node] != nil else { return node }
         let trusted = lineage(of: observer) ?? [observer]

@@ -28,8 +28,9 @@ public struct NetworkCoordinate: Hashable, Sendable, WireCodable {
             error: UInt8((min(max(error, 0), 1) * 255).rounded()))
     }
 
-    /// Compares two coordinates of the same node: the straight line between them plus the difference of their heights,
-    /// in milliseconds. If the node moves from one to the other, its round trips change by at most this much.
+    /// The distance between two coordinates of the same node, in milliseconds: the straight line between them plus the
+    /// difference of their heights. If the node moves from one to the other, its round trips change by at most this
+    /// much.
     public func distance(to other: NetworkCoordinate) -> Double {
         line(to: other) + Double(abs(Int(height) - Int(other.height))) / 10
     }

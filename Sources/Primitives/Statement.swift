@@ -41,6 +41,6 @@ public protocol StatementContainer: Hashable, Sendable {
 
 /// A container that is still useful without some of its statements.
 public protocol PartiallyVerifiable: StatementContainer {
-    /// Calls `holds` with each statement's index, and drops the rejected ones, unless the container needs them.
+    /// Drops each statement that `holds` rejects, unless the container needs it. `holds` gets the statement's index.
     func keeping(_ holds: (Int) -> Bool) -> Self
 }

@@ -31,8 +31,8 @@ extension Unicode.Scalar {
         return number + (words.first.map("aeio".contains) == true ? ", an " : ", a ") + words
     }
 
-    /// The ASCII character that the user probably meant. Nil if the character is invisible; the character itself if no
-    /// ASCII character stands for it.
+    /// The ASCII character that the user probably meant. Nil if the character is invisible; the character itself if it
+    /// has no ASCII equivalent.
     fileprivate var folded: Unicode.Scalar? {
         switch value {
         case 0..<0x80: return self
@@ -55,8 +55,9 @@ extension Unicode.Scalar {
 }
 
 extension StringProtocol {
-    /// The text without invisible characters, and with ASCII in place of full-width letters, typographic dashes, quotes
-    /// and spaces, and digits of other scripts. Use it for amounts, addresses and known words, never for names.
+    /// The text without invisible characters, and with ASCII in place of look-alikes. These are full-width letters,
+    /// digits of other scripts, and typographic dashes, quotes and spaces. Use it for amounts, addresses and known
+    /// words, never for names.
     public var asciiFolded: String {
         guard !utf8.allSatisfy({ $0 < 0x80 }) else { return String(self) }
         var folded = String.UnicodeScalarView()

@@ -11,8 +11,8 @@ import Primitives
 struct ClientCoordinateEstimator: Sendable {
     /// The size of a cell in hundredths of a degree. From south to north, this is 550 km.
     static let cell = 500
-    /// In milliseconds. If a node's coordinate is further than this from the one expected for its place, the coordinate
-    /// or the place is wrong, and the node is ignored.
+    /// The largest accepted distance, in milliseconds, between a node's coordinate and the one expected for its place.
+    /// Beyond it, the coordinate or the place is wrong, and the node is ignored.
     static let mostAstray = 120.0
 
     private struct Cell {

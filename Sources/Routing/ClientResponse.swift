@@ -50,7 +50,7 @@ extension Decision {
 
     /// The holders that the caller should now check over HTTP, even if the client need not wait for the result. These
     /// are the holders that the client was redirected to, but has apparently not reached. If the client has to wait for
-    /// a check, the best holders are added, unless they have answered lately.
+    /// a check, the list also contains the best holders that have not answered lately.
     public func holdersToCheck(for query: RoutingQuery, at now: Instant) -> [NodeID] {
         let avoided = candidates.filter { query.avoided.contains($0.node.id.short) }
         let next = mustCheckHolders(for: query, at: now) ? candidates.prefix(Self.checkLimit) : []

@@ -20,9 +20,9 @@ struct CopyQuotas: Sendable {
 
     /// A whole copy costs this many tokens. A file has fewer pieces than this, so rounding costs little.
     private static let tokensPerCopy = 1 << 18
-    /// Four copies at once, and one more each week. The numbers are a guess.
+    /// A branch may get four copies at once, and one more each week. The numbers are a guess.
     private static let rate = TokenRate(burst: 4 * tokensPerCopy, every: .seconds(7 * 86_400) / tokensPerCopy)
-    /// The most quotas, each for one file and one branch. At this limit, the less used half is forgotten.
+    /// The most quotas, each for one file and one branch. At this limit, the half that is least used is forgotten.
     static let limit = 16_384
 
     private var buckets: [Key: TokenBucket] = [:]

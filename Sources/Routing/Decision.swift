@@ -83,12 +83,13 @@ public enum Unavailability: Comparable, Sendable {
     /// A holder does not answer now (`passedOver` or `silent` in `Exclusion.Reason`), and is asked again until it does.
     case passedOver
     /// A holder is still receiving the file, and the client should retry in a moment. Copying has its own part of the
-    /// allowance, so it goes on when everything else is spent.
+    /// allowance, so it continues even when the other parts are spent.
     case filling
     /// All permitted holders of the file have spent their allowance. The client should retry when a new period begins,
     /// or earlier if `Router.untilServed` gives a time.
     case exhausted
-    /// Another holder could serve the client, but the client was redirected too often. A new request can reach it.
+    /// Another holder could serve the client, but the client was redirected too often. A new request can reach that
+    /// holder.
     case redirectedEnough
     /// The client uses HTTPS, and the holders that could serve it have no valid certificate.
     case withoutHTTPS
@@ -144,8 +145,8 @@ public struct Exclusion: Equatable, Sendable {
         /// The holder is not in this node's table of members.
         case notMember
         case dead
-        /// The holder does not answer this node's probes and is asked again until it does, or it has reported that it
-        /// is stopping.
+        /// The holder has reported that it is stopping, or does not answer this node's probes. In the second case, it
+        /// is probed until it answers.
         case passedOver
         /// The holder's datagrams arrive, but it does not answer at its URL. It is asked again until it does.
         case silent

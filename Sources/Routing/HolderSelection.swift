@@ -5,8 +5,8 @@ import Primitives
 /// - A redirected client is served by this node if possible: another redirect costs more than it gains, and two nodes
 ///   with different data could send the client back and forth.
 /// - A small response is sent by this node if possible.
-/// - If the client's place is known, the highest score wins. Holders close to the best one
-///   (`Router.onePlaceKilometres`) with almost the same score (`Router.nearTie`) are its near-equals.
+/// - If the client's place is known, the highest score wins. A holder is a "near-equal" of the best one if it is close
+///   to it (`Router.onePlaceKilometres`) and has almost the same score (`Router.nearTie`).
 /// - If the client's place is unknown, all candidates are near-equals: only load and remaining allowance decide.
 /// - Each holder has a load class, from 0 (idle) to 7 (busiest). Among near-equals in one place, the lowest class wins.
 ///   If several holders have this class, one is drawn at random, with a probability in proportion to its remaining
@@ -70,7 +70,7 @@ struct HolderSelection {
             return estimatedCoordinate.milliseconds(to: other)
         }
         // No signal is faster than light, so there is a shortest possible round trip for each distance. If the
-        // coordinates predict a shorter one, they are wrong, and the shortest possible one is used.
+        // coordinates predict less, they are wrong, and this minimum is used.
         if let estimatedCoordinate, let other = entry.estimatedCoordinate {
             return max(estimatedCoordinate.milliseconds(to: other), RoundTripPrediction.least(kilometres: kilometres))
         }

@@ -17,7 +17,8 @@ public struct Router: Sendable {
     private var invitations: InviteTree?
     private var copyQuotas = CopyQuotas()
 
-    /// Smaller responses are served by the node that was asked, if it has the file: a redirect costs about as much.
+    /// Responses below this size are served by the node that was asked, if it has the file: a redirect would cost about
+    /// as much as the response.
     public static let smallResponse = ByteCount.kibibytes(64)
     /// The most redirects for one request of a client.
     public static let mostRedirects = 2

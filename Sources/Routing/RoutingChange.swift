@@ -20,7 +20,7 @@ public struct AddressFamilies: OptionSet, Hashable, Sendable {
     }
 }
 
-/// The router's data about a node, which may also be the router's own node.
+/// The router's data about a member, or about the router's own node.
 public struct RoutingNode: Equatable, Sendable {
     public let id: NodeID
     /// The URL that clients are sent to, without a trailing slash: `"http://192.0.2.1:8080"`.
@@ -48,8 +48,8 @@ public struct RoutingNode: Equatable, Sendable {
     /// The node's datagrams arrive, but it does not answer at `url`. Until it does, clients are sent to other nodes.
     public let isSilent: Bool
     /// Until this time, clients are sent to `url` without another check, because the node answered there recently. Nil
-    /// for the router's own node, which needs no check, and for nodes that clients are not sent to, because `url` is
-    /// unproven or does not answer.
+    /// for the router's own node, which needs no check. Also nil if the node gets no clients because `url` is unproven
+    /// or does not answer.
     public let trustedUntil: Instant?
     public let families: AddressFamilies
     /// The version of the status that `remaining` and `load` come from.
@@ -113,7 +113,7 @@ public struct RoutingFile: Equatable, Sendable {
     public let own: OwnCopy
     /// The SHA-256 of the whole file, if it was verified here.
     public let sha256: Bytes32?
-    /// When the file was posted, according to the publisher's posting. So `Last-Modified` is the same at all holders.
+    /// When the file was posted. The time comes from the posting, so `Last-Modified` is the same at all holders.
     public let postedAt: WallTime?
 
     /// The nodes that the publisher permits to serve the file to ordinary browsers. The publisher itself is always

@@ -10,14 +10,14 @@ enum Score {
     /// Assumed for a node without a known place: the round trip over about a quarter of the Earth's circumference.
     static let unplacedMilliseconds = 155.0
 
-    /// v: the value of a holder by its round trip.
+    /// v: the value of a round trip. A shorter round trip has a higher value.
     static func value(roundTripMilliseconds: Double) -> Double {
         max(smallestValue, 1 - 0.5 * roundTripMilliseconds / slowMilliseconds)
     }
 
     /// The part of its score that a holder loses by spending its whole allowance. A round trip that is 16 ms longer
-    /// lowers the score by the same amount. With a higher value, readers would be sent to more distant holders. That is
-    /// not needed, since new copies are made before a holder's allowance is spent.
+    /// lowers the score by the same amount. If this constant were higher, readers would be sent to more distant
+    /// holders. That is not needed, since new copies are made before a holder's allowance is spent.
     static let scarcity = 0.02
 
     /// The factor for a node that has spent the fraction x of its allowance. If two holders are about equally far away,

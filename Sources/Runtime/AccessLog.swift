@@ -12,7 +12,7 @@ final class AccessLog: Sendable {
     private let alerts: ActiveAlerts
     private let queue = DispatchQueue(label: "potluck.access-log")
     private let waiting = Mutex(PendingLines())
-    /// Used only on `queue`, so locking it never takes time.
+    /// Used only on `queue`, so no thread ever waits for the lock.
     private let file = Mutex(RotatedFile())
     /// How many lines could not be written so far.
     private let missing = Atomic(0)

@@ -17,8 +17,8 @@ struct AdvertisedAddresses: Equatable {
 
     /// - Parameters:
     ///   - joinsAtStart: whether this node is about to join a network. If so, a private address is accepted for now.
-    ///     After a member has admitted this node, `AdvertisedAddressSnapshot` compares the address with the one from which
-    ///     the member received the request.
+    ///     After a member has admitted this node, `AdvertisedAddressSnapshot` compares this address with the source
+    ///     address that the member saw.
     ///   - last: this node's latest contact card. If the host has several addresses, those on the card are preferred.
     /// - Throws: a sentence for the operator, if there is a problem that does not go away by waiting.
     init(_ settings: Settings, joinsAtStart: Bool = false, last: ContactCard? = nil) throws(SettingsError) {

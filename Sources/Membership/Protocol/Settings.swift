@@ -8,8 +8,8 @@ extension MembershipProtocol {
         /// The number of neighbours that a node chooses (Sources/README.md, *Views*): a third near members, a third
         /// distant ones, a third random ones.
         public var viewLimit = 6
-        /// Members that choose this node as a neighbour get pulses in return, up to this many. On average, a node is
-        /// chosen by as many members as it chooses.
+        /// The most members that get pulses from this node because they have chosen it as a neighbour. On average, a
+        /// node is chosen by as many members as it chooses.
         public var chooserLimit = 32
         /// The number of random members that are examined to choose a neighbour, or to take a sample.
         public var sampleSize = 16
@@ -23,7 +23,8 @@ extension MembershipProtocol {
         /// The votes that make a member dead (Sources/README.md, *Liveness*). If fewer members can vote, all of them
         /// must vote.
         public var quorum = 3
-        /// The most votes kept against one member. Some may be about a version that no other member knows.
+        /// The most votes kept against one member. Some votes may name a version of the member's statements that no
+        /// other member knows.
         public var voteLimit = 8
         /// If a member that is not a neighbour was heard within this time, it is not considered dead, whatever the
         /// votes.
@@ -37,16 +38,17 @@ extension MembershipProtocol {
         /// The number of unanswered datagrams to a member before this node votes against it. Datagrams from helpers do
         /// not count.
         public var voteProbes = 6
-        /// The time without an answer before this node votes against a member, in percent of the pulse interval. Before
-        /// the first unanswered pulse, up to one interval and a short random time pass. So a death is known within
-        /// three intervals.
+        /// The time without an answer before this node votes against a member, in percent of the pulse interval. The
+        /// first unanswered pulse follows a death within one interval plus a short random delay. So a death is known
+        /// within three intervals.
         public var votePercent = 175
         /// For members that were never heard since this node started, the time until the vote is multiplied by this.
         /// When many members join at once, their cards take that long to reach all members.
         public var strangerPatience = 4
-        /// A node answers each suspicion. If they continue for `interval / answerDivisor`, the node also signs a new
-        /// status. About four suspicions arrive in this time, and one answer usually gets through. Before a member
-        /// votes, it sends about a dozen suspicions, or three if the interval is hardly longer than a round trip.
+        /// A node answers each suspicion. If suspicions continue for `interval / answerDivisor`, the node also signs a
+        /// new status. About four suspicions arrive in this time, and one answer usually gets through. Before a member
+        /// votes against the node, that member sends about a dozen suspicions, or three if the interval is hardly
+        /// longer than a round trip.
         public var answerDivisor = 2
         /// After a pause of this length, suspicions count as new ones. The pause is at least two pulse intervals.
         public var suspicionPause: Duration = .seconds(1_200)
@@ -63,19 +65,19 @@ extension MembershipProtocol {
         /// The shortest time between two broadcasts of urgent news, so that a burst is sent together.
         public var urgentSpacing: Duration = .milliseconds(50)
 
-        /// To how many neighbours a node sends each item of news in full. The other neighbours get a mention, and the
-        /// item if they ask for it. If each node sends an item to two neighbours in full, four of five members receive
-        /// it in this way, and the others ask for it.
+        /// The number of neighbours to which a node sends each item of news in full. The other neighbours get only the
+        /// item's digest, and can ask for the item. If each node sends an item to two neighbours in full, four of five
+        /// members receive it in this way, and the others ask for it.
         public var fullSends = 2
         /// If the tables of two members differ, digests of single members are sent in at most this many datagrams at a
         /// time.
         public var rowDatagramLimit = 8
 
-        /// News older than this is quiet: it should have reached all members, and is compared (Sources/README.md,
-        /// *Pulse*).
+        /// News older than this is quiet: it should have reached all members, and neighbours compare their hashes of it
+        /// (Sources/README.md, *Pulse*).
         public var quietAge: Duration = .seconds(600)
-        /// Two neighbours compare hashes of single buckets of members after their hashes over all quiet news have
-        /// differed this many times in a row.
+        /// If two neighbours' hashes of all quiet news differ this many times in a row, the neighbours compare a hash
+        /// for each bucket of members.
         public var mismatches = 3
         /// The fewest pulse intervals between two comparisons of single buckets with the same neighbour. Each
         /// comparison costs a kilobyte.
@@ -85,10 +87,11 @@ extension MembershipProtocol {
         /// present.
         public var statusAge: Duration = .seconds(7 * 86_400)
         /// A status is renewed at this age if the node's coordinate has since moved by more than a fifth of its mean
-        /// round trip. Round trips that others predict from the old status are then wrong by about as much. The age
-        /// limits the renewals in a day, because coordinates keep moving where many datagrams are lost.
+        /// round trip. Round trips that others predict from the old status are then wrong by about as much. Without
+        /// this minimum age, renewals would be frequent wherever many datagrams are lost, because coordinates keep
+        /// moving there.
         public var movedAge: Duration = .seconds(3 * 3_600)
-        /// After a start, a status is renewed at this age, and then each time at twice the last age, up to `movedAge`.
+        /// Used instead of `movedAge` just after a start. The age then doubles with each renewal, up to `movedAge`.
         public var firstMovedAge: Duration = .seconds(600)
         /// The time between probes of random members that are not neighbours. Their round trips improve the coordinate,
         /// because the neighbours may all be in similar places (Sources/README.md, *Coordinates*).
@@ -111,7 +114,7 @@ extension MembershipProtocol {
         /// The most pending probes on behalf of others. A new one replaces the oldest.
         public var indirectProbeLimit = 64
         /// In a network with up to this many members, all members are told of a new member at once. In a larger
-        /// network, this would cost each member as much as a day of its statuses, and the news is not urgent.
+        /// network, this would cost each member as much as sending its statuses for a day, and the news is not urgent.
         public var smallNetworkLimit = 100
         /// The number of members that are asked for their table after a start, one by one. If none of them has
         /// answered, more are asked.
@@ -123,21 +126,22 @@ extension MembershipProtocol {
         // answered, or not passed on at once. A comparison of quiet news finds their content later. The allowance
         // limits the gossip traffic as a whole.
 
-        /// Answers without news. A burst answers 1,024 pulses in a row, which can bring this node a megabyte of news
-        /// that it missed.
+        /// Limits the answers without news. One burst covers 1,024 pulses in a row, which can bring this node a
+        /// megabyte of news that it missed.
         public func answers(_ pulse: Duration) -> TokenRate { TokenRate(burst: 1024, every: pulse / 64) }
-        /// Answers to probes. A member that redirects many clients here sends two a second, or eight if many are lost.
+        /// Limits the answers to probes. A member that redirects many clients here sends two probes a second, or eight
+        /// if many are lost.
         public var probes = TokenRate(burst: 64, every: .milliseconds(125))
-        /// Answers with news.
+        /// Limits the answers with news.
         public func answersWithNews(_ pulse: Duration) -> TokenRate { TokenRate(burst: 256, every: pulse / 16) }
         /// Limits the costly events that one member causes: urgent news, new cards, restarts and new suspicions. After
         /// a burst, only one of these events is allowed in each pulse interval. News above the limit waits for the
         /// regular exchange, which comes within an interval.
         public func urgentTraffic(_ pulse: Duration) -> TokenRate { TokenRate(burst: 32, every: pulse) }
-        /// Bans that are stored although their issuer is neither the founder nor a deputy. The burst equals the most
-        /// such bans that a node keeps.
+        /// Limits how fast this node stores bans by members other than the founder and its deputies. The burst equals
+        /// the number of such bans that a node can keep.
         public var statementsWithoutEffect = TokenRate(burst: 256, every: .seconds(60))
-        /// Statuses that this node signs because any member suspects it or considers it dead.
+        /// Limits how often this node signs a status because members suspect it or consider it dead.
         public func refutations(_ pulse: Duration) -> TokenRate { TokenRate(burst: 64, every: pulse / 8) }
 
         public init(pulse: Duration? = nil, followsBans: Bool = true) {

@@ -2,12 +2,13 @@ public import Primitives
 
 /// Keys that have revoked themselves, and the nodes that are excluded with them.
 ///
-/// A revocation needs no authority, so it applies on every member, even if its operator follows no bans. Whoever has
-/// stolen a key can sign one too. So if a key names two successors, both are excluded until the founder or a deputy
-/// confirms one, by lifting its ban.
+/// A revocation needs no authority, so it applies on every member, even if its operator follows no bans. A thief who
+/// has stolen a key can sign its revocation too. So if a key names two successors, both are excluded until the founder
+/// or a deputy confirms one of them with a pardon.
 extension NetworkRules {
-    /// The revocations that are kept of one key. Two prove that its successor is disputed. Further ones are ignored, and
-    /// none is ever replaced: otherwise a thief could make all members write to their disks again and again.
+    /// The most revocations that are kept for one key. Two prove that the key's successor is disputed. Further ones are
+    /// ignored, and none is ever replaced: otherwise a thief could make all members write to their disks again and
+    /// again.
     static let revocationsPerKey = 2
 
     public func isRevoked(_ node: NodeID) -> Bool { revokedKeys.contains(node) }
@@ -22,7 +23,7 @@ extension NetworkRules {
         revokedKeys.isEmpty ? [] : statements(about: successor).compactMap(\.value.revocation)
     }
 
-    /// Whether the issuer of this certificate has named its subject as its successor.
+    /// Whether the certificate's subject is the successor that the issuer has named in a revocation.
     func isSuccession(_ admission: MembershipCertificate) -> Bool {
         revocations(naming: admission.subject).contains { $0.node == admission.issuer }
     }
@@ -35,7 +36,7 @@ extension NetworkRules {
         return known.count < Self.revocationsPerKey && !known.contains { $0.successor == revocation.successor }
     }
 
-    /// Adds all revoked keys, and those of `members` that are excluded with one, to a list in ascending order.
+    /// Returns `banned` plus all revoked keys and the `members` that a revocation excludes, in ascending order.
     /// - Parameter certificate: returns the certificate of a member or a former one; nil if it is not known.
     func addingRevoked(
         to banned: [BannedNode], among members: [NodeID], certificate: (NodeID) -> MembershipCertificate?
@@ -46,7 +47,7 @@ extension NetworkRules {
         return (banned + nodes.compactMap { revoked.exclusion(of: $0, certificate) }).sorted { $0.node < $1.node }
     }
 
-    /// The revocation because of which other members exclude this node itself; nil if there is none.
+    /// The revocation that makes other members exclude this node; nil if there is none.
     func ownRevocation(certificate: (NodeID) -> MembershipCertificate?) -> BannedNode? {
         revokedKeys.isEmpty ? nil : RevokedKeys(self, certificate).exclusion(of: own, certificate)
     }
@@ -76,8 +77,8 @@ private struct RevokedKeys {
         confirmed = Set(deputies + pardons.map(\.subject))
         cutoffs = revocations.compactMapValues { $0.map(\.at).min() }
         inviterLimit = rules.limits.inviters
-        // A thief may date its revocation back, to exclude the members that the owner invited. They return when the
-        // owner's successor is confirmed, since its certificate is later than theirs.
+        // A thief may backdate a revocation, to exclude the members that the key's owner invited. These members return
+        // when the owner's successor is confirmed, since the successor's certificate is later than theirs.
         for admission in confirmed.compactMap(certificate) {
             guard let cutoff = cutoffs[admission.issuer] else { continue }
             cutoffs[admission.issuer] = max(cutoff, admission.issuedAt)

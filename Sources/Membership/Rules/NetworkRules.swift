@@ -58,7 +58,7 @@ public struct NetworkRules: Equatable, Sendable {
         }
     }
 
-    /// Whether the statement is a revocation, or by the founder or a deputy, and so concerns all members.
+    /// Whether the statement concerns all members: it is a revocation, or the founder or a deputy has signed it.
     public func isBinding(_ statement: NetworkStatement) -> Bool {
         statement.revocation != nil || statement.key.issuer == founder || deputies.contains(statement.key.issuer)
     }
@@ -125,7 +125,7 @@ public struct NetworkRules: Equatable, Sendable {
         return Array(statements[start...].prefix { $0.value.key.subject == subject })
     }
 
-    /// How a new statement has changed what is kept.
+    /// The effect of a new statement on the kept statements.
     struct Change: Equatable {
         /// Whether the statement is new here, and was kept.
         let isKept: Bool
@@ -182,7 +182,7 @@ public struct NetworkRules: Equatable, Sendable {
         return removed
     }
 
-    /// Forgets the least useful of these bans if there are more than `limit`. All members choose the same.
+    /// Forgets the least useful of these bans if there are more than `limit`. All members forget the same bans.
     private mutating func forgetExcess(
         _ limit: Int, of isCounted: (Ban) -> Bool
     ) -> [NetworkStatement.Key] {

@@ -1,7 +1,7 @@
 public import Primitives
 
-/// A node's signed statement that its key is no longer valid, and that another key takes its place. It cannot be undone.
-/// The successor is a member because of an ordinary certificate by the revoked key.
+/// A node's signed statement that its key is no longer valid, and that another key takes its place. A revocation cannot
+/// be undone. The revoked key admits the successor with an ordinary membership certificate.
 public struct KeyRevocation: Statement {
     public static let context = "potluck revocation 1"
 
@@ -10,7 +10,7 @@ public struct KeyRevocation: Statement {
     public let successor: NodeID
     /// The founder's ID, which identifies the network.
     public let network: NodeID
-    /// Certificates that the revoked key issued later have no effect, except that of the successor.
+    /// Certificates that the revoked key issued after this time have no effect, except the successor's.
     public let at: WallTime
     public var signature: Signature
 

@@ -54,7 +54,7 @@ extension NetworkStatement {
         switch self {
         case .ban(let ban): ban.sequence
         case .charter(let charter): charter.version
-        // No ban with the same key can replace it.
+        // The highest version, so that no ban with the same `key` can replace a revocation.
         case .revocation: .max
         }
     }

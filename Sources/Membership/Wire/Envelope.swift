@@ -16,8 +16,8 @@ public struct Envelope: Hashable, Sendable {
         self.news = news
     }
 
-    /// The same envelope with only the news that can be verified here. If the card of a news item's author is not known
-    /// yet, only that item is dropped, because it will be sent again.
+    /// The same envelope with only the news that can be verified here. An item is dropped if its author's card is not
+    /// known yet. That item will be sent again.
     public func keeping(_ isKnown: (MemberNews) -> Bool) -> Envelope {
         Envelope(message, news: news.filter(isKnown))
     }

@@ -4,7 +4,7 @@ public import Primitives
 public enum Message: Hashable, Sendable {
     /// Starts an exchange, with the news that the receiver has not acknowledged.
     case pulse(Pulse)
-    /// Ends an exchange, with the number of its pulse.
+    /// Ends an exchange, and repeats the number of the pulse that it answers.
     case pulseReply(Pulse)
     /// Only asks whether the receiver answers.
     case probe(number: UInt32)
@@ -17,13 +17,13 @@ public enum Message: Hashable, Sendable {
     /// Reports that the other member has not answered the indirect probe so far. The receiver learns at least that its
     /// own datagrams arrive.
     case indirectFailure(number: UInt32)
-    /// Tells the receiver that the sender suspects it, because it did not answer. `version` is the version of the
+    /// Tells the receiver that it is suspected, because it did not answer the sender. `version` is the version of the
     /// receiver's newest statement that the sender knows. The receiver answers as it answers a probe. If suspicions
     /// continue, it refutes them with a status of a higher version.
     case suspicion(number: UInt32, version: UInt64)
-    /// Sent when the tables of two members differ. Contains the sender's hashes of the news that was quiet (older than
-    /// `Settings.quietAge`) at this minute: one for each bucket. A bucket contains the members whose IDs begin with the
-    /// same byte.
+    /// Sent when the tables of two members differ. Contains one hash for each bucket, over the sender's news that was
+    /// quiet (older than `Settings.quietAge`) at `minute`. A bucket contains the members whose IDs begin with the same
+    /// byte.
     case buckets(minute: UInt32, hashes: [UInt32])
     /// Contains the sender's digests of the members in the buckets that differ.
     case rows(MemberDigests)

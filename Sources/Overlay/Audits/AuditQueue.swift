@@ -17,7 +17,7 @@ struct AuditQueue: Sendable {
     static let limit = 256
     /// The most waiting audits of one branch.
     static let branchLimit = 64
-    /// How many audits that find nothing one branch may ask for.
+    /// Limits how often one branch may ask for audits that find nothing.
     static let fruitlessRate = TokenRate(burst: 8, every: .seconds(3_600))
     /// The most passed audits that are remembered. Beyond it, the oldest is forgotten.
     static let passedLimit = 1_024
@@ -27,7 +27,7 @@ struct AuditQueue: Sendable {
     private(set) var running: Entry?
     private var waiting: [Entry] = []
     private var fruitless: [NodeID?: TokenBucket] = [:]
-    /// Holders that have passed an audit, and until when the branch that asked for it cannot have it repeated.
+    /// Holders that have passed an audit. Before `until`, the branch that asked cannot have the holder audited again.
     private var passed: [(holder: NodeID, branch: NodeID?, until: Instant)] = []
     private var accusations = TokenBucket()
 
@@ -54,7 +54,7 @@ struct AuditQueue: Sendable {
     }
 
     /// Ends the running audit.
-    /// - Parameter pause: how long the same branch cannot have the holder audited again if it has passed.
+    /// - Parameter pause: if the holder has passed, how long the same branch must wait for another audit of it.
     mutating func end(_ outcome: AuditOutcome, pause: Duration, at now: Instant) {
         guard let entry = running else { return }
         running = nil

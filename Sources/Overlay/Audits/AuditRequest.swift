@@ -12,7 +12,8 @@ public struct AuditRequest: Hashable, Sendable {
     /// Whether the sender has received wrong bytes for this block.
     public var isAccusation: Bool
 
-    /// The most bytes that are downloaded before and after the block, so that the range looks like any other.
+    /// The most bytes that are downloaded before and after the block, so that the requested range looks like a
+    /// reader's.
     public static let margin = ByteCount.kibibytes(4)
 
     /// Returns nil if the parts are not about the same file, or the file is not for the whole network.

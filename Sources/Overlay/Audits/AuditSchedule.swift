@@ -11,14 +11,15 @@ struct AuditSchedule: Sendable {
     static let firstPause = Duration.seconds(120)...Duration.seconds(240)
     /// The pause between audits while further holders are due.
     static let shortPause = Duration.seconds(5)...Duration.seconds(15)
-    /// The pause after no holder was due.
+    /// The pause if no holder is due for an audit.
     static let longPause = Duration.seconds(1_800)...Duration.seconds(5_400)
     /// The shortest time between two audits of one holder.
     static let shortestInterval = Duration.seconds(12 * 3_600)
-    /// A node begins one audit a month for each of these parts of its share. An audit costs about 30 kB in all: 0.4 %.
+    /// A node begins one audit a month for every 8 MB of its share. An audit costs about 30 kB in all, or 0.4 % of
+    /// that.
     static let sharePerAudit = ByteCount.megabytes(8)
-    /// At most a day's audits begin at once. Otherwise a small publisher would spend two weeks' audits on the holders
-    /// that one flash crowd has brought.
+    /// Limits a burst of audits to one day's budget. Otherwise a small publisher would spend two weeks' budget on the
+    /// new holders that one flash crowd causes.
     static let burstsPerMonth = 30
     /// The usual number of nodes that audit a holder: the publisher and the other holders of a file.
     static let auditors: Int64 = 4

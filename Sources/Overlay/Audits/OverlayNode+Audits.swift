@@ -6,12 +6,12 @@ import Primitives
 struct Audits: Sendable {
     var schedule: AuditSchedule
     var queue = AuditQueue()
-    /// The audits that other members were asked for, until the members answer.
+    /// The audits that this node has requested from other members, and that they have not answered yet.
     var delegated: [CallID: AuditRequest] = [:]
 
-    /// An excluded holder is audited again in this last part of its exclusion, so that a liar stays excluded.
+    /// An excluded holder may be audited again once its exclusion ends within this time, so that a liar stays excluded.
     static let renewalWindow = Duration.seconds(3 * 86_400)
-    /// All nodes together audit a holder at most this many times in its interval at the request of one branch.
+    /// The most audits of one holder that one branch can cause on all nodes together, per `AuditSchedule.interval`.
     static let auditsPerBranch = 20
 }
 

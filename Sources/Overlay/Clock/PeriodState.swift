@@ -5,8 +5,8 @@ public import Primitives
 /// too, the end of a day counts like the end of a period.
 public enum PeriodState: Equatable, Sendable {
     /// The period ends after this duration; bytes sent later belong to the next period. Nil if the start of the next
-    /// period is not known yet. This happens if the operator has changed the periods, and the calendar's current period
-    /// ends before the period in the allowance record.
+    /// period is not known yet. This happens if the operator has changed the length of the periods, and the calendar's
+    /// current period ends before the recorded one does.
     case running(Duration?)
     /// The period is certainly over. Nothing is sent until the overlay has started the next one.
     case over

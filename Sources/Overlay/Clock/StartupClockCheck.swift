@@ -22,7 +22,7 @@ public struct StartupClockCheck: Sendable {
         /// Too few neighbours have sent their time yet.
         case open
         /// `gap` is how far the wall clock is ahead of the median of the neighbours' clocks; it is negative if the wall
-        /// clock is behind. `by` is the number of these neighbours.
+        /// clock is behind. `by` is the number of neighbours that sent their time.
         case doubted(gap: Duration, by: Int)
     }
 

@@ -33,8 +33,8 @@ public struct TrustedClock: Sendable {
         }
 
         /// The earliest possible true time; nil if it is not known. A new period of the allowance begins only when this
-        /// time has reached the period's start. It is known even after the wall clock has jumped: `time` never exceeds
-        /// the last believed reading plus the elapsed uptime, so it is as reliable as before.
+        /// time has reached the period's start. A jump of the wall clock does not make this value less reliable,
+        /// because `time` never exceeds the last believed reading plus the elapsed uptime.
         public var certain: WallTime? {
             switch doubt {
             case nil, .jump: isConfirmed ? time + (.zero - lead) : nil

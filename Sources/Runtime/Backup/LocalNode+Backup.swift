@@ -77,7 +77,7 @@ extension LocalNode {
                 let identity = try Identity(source.identity())
                 let settings = try Settings(environment: environment, data: temporary)
                 let ledger = try count(used, in: Database(at: source.databasePath), SendingLimits.Values(settings))
-                // A directory without an identity is not a node yet. So the identity comes last: if the process is
+                // A directory without an identity is not a node yet. So the identity is moved last: if the process is
                 // killed earlier, no incomplete node is left.
                 for name in [
                     "files", "certificates", "potluck.sqlite", "potluck.sqlite-account", "node.yaml", "identity.key",

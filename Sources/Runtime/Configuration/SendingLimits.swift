@@ -28,7 +28,7 @@ final class SendingLimits: Sendable {
         /// The period that contains a moment.
         func period(containing now: WallTime) -> Period { quota.period.period(containing: now) }
 
-        /// The day that contains a moment. It has 23 to 25 hours where clocks change twice a year.
+        /// The day that contains a moment. In time zones with daylight saving time, it has 23 to 25 hours.
         func day(containing now: WallTime) -> Period {
             var calendar = Calendar(identifier: .gregorian)
             calendar.timeZone = timeZone
@@ -63,8 +63,8 @@ final class SendingLimits: Sendable {
 
     func set(_ new: Values) { values.withLock { $0 = new } }
 
-    /// How long clients have to wait until this many bytes may be sent to them. If only the daily limit is in the way,
-    /// they wait until midnight, otherwise until the next allowance period.
+    /// How long clients have to wait until this many bytes may be sent to them. If only the daily limit prevents
+    /// sending, they wait until midnight, otherwise until the next allowance period.
     func pause(until size: ByteCount, _ usage: AllowanceSnapshot, at now: WallTime) -> Duration {
         let (values, used) = (current, usage.spent + usage.reserved)
         let isOfDay =
