@@ -88,9 +88,9 @@ public struct AllowanceLimits: Hashable, Sendable {
     /// The part of `used` that was sent today; nil until the current day is known.
     public func usedToday(of used: ClassTotals) -> ClassTotals? { day.map { (used - $0.before).max(.zero) } }
 
-    /// Bytes that were counted as spent, but were not sent, are usually given back. Returns true if the change from the
-    /// older limits ends such refunds: there is a daily limit now, and either the limit or the day is new. A refund of
-    /// bytes from an earlier day would enlarge today's limit.
+    /// Whether the change from the older limits prevents refunds of bytes that were counted as spent but not sent. This
+    /// is so if there is a daily limit now, and either the limit or the day is new. A refund of bytes from an earlier
+    /// day would enlarge today's limit.
     func invalidatesRefunds(from older: AllowanceLimits) -> Bool {
         guard daily != nil, let day else { return false }
         return older.daily == nil || older.day?.period != day.period

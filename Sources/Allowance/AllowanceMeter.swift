@@ -3,8 +3,8 @@ public import Primitives
 /// The allowance in memory: bytes spent, bytes reserved for responses in progress, and the leases recorded on disk. All
 /// event loops share it, and one lock protects it. No method waits for the disk, so the lock is never held for long.
 ///
-/// A response first reserves all the bytes it will send. Before it sends a part of them, it debits this part: the bytes
-/// then count as spent. A debit needs a lease: bytes that are already recorded on disk as spent. If a debit fails or a
+/// A response first reserves all the bytes it will send. It then debits each part before sending it, and the debited
+/// bytes count as spent. A debit needs a lease: bytes that are already recorded on disk as spent. If a debit fails or a
 /// lease runs low, the caller passes the result of `takeRenewal` to the `Ledger`. A failed debit is tried again after
 /// the next call of `extend`.
 public struct AllowanceMeter: Sendable {
@@ -12,14 +12,14 @@ public struct AllowanceMeter: Sendable {
     private var spent: ClassTotals
     private var reserved: ClassTotals = .zero
     private var durable: ClassTotals
-    /// The size of each class's last lease: all bytes leased in this period (`durable`) minus those that were already
-    /// spent when the lease was requested. A lease runs low when less than half of it is left.
+    /// The size of each class's last lease. It is the total leased in this period (`durable`) minus the bytes that were
+    /// already spent when the lease was requested. A lease runs low when less than half of it is left.
     private var granted: ClassTotals = .zero
     /// The bytes that were spent when the last renewal was requested.
     private var asked: ClassTotals
     /// The bytes that were spent at the last call of `takeLeaseReduction`.
     private var reviewed: ClassTotals
-    /// For each class, the largest debit that the lease did not cover, since the last renewal.
+    /// For each class, the largest debit since the last renewal that the lease did not cover.
     private var wanted: ClassTotals = .zero
     /// The value of `wanted.answers` when the last renewal was requested. `extend` reduces `errorReserve`, down to zero
     /// if necessary, to leave room in the lease for an answer of this size.
@@ -35,7 +35,7 @@ public struct AllowanceMeter: Sendable {
     private var overlayBeforeRun: ByteCount
     /// The bytes spent on questions in this period before today.
     private var questionsBeforeToday = ByteCount.zero
-    /// The answers to nodes that are not members.
+    /// The budget for answers to nodes that are not members.
     private var strangers: StrangerBudget
     /// For each class, the highest value of `spent` in this period. Updated only when bytes are given back, because
     /// only then does `spent` fall.
@@ -54,9 +54,9 @@ public struct AllowanceMeter: Sendable {
     /// Whether leases cannot be written to disk at the moment. While this is true, a response may begin only if the
     /// last leases cover it. The bytes kept for error responses can then be used.
     public var cannotLease = false
-    /// While this is true, clients get no files, however much allowance is left, and serving gets no lease. This is
-    /// necessary if another process spends the same allowance, or if it is uncertain whether the next period has begun.
-    /// Each change of this value causes a renewal at once, which passes the value to the ledger.
+    /// Whether serving is suspended: clients get no files, however much allowance is left, and serving gets no lease.
+    /// Suspension is necessary if another process spends the same allowance, or if it is uncertain whether the next
+    /// period has begun. Each change of this value immediately causes a renewal, which passes the value to the ledger.
     public var isSuspended = false
     /// Whether the period has ended according to the clock, and `begin` has not been called for the next one. While
     /// this is true, nothing is spent, even if `end` is called late.
@@ -82,8 +82,8 @@ public struct AllowanceMeter: Sendable {
 
     // MARK: Responses
 
-    /// Reserves bytes for a response that is about to start. Returns false, and changes nothing, if they do not fit in
-    /// addition to all that is spent and reserved.
+    /// Reserves bytes for a response that is about to start. Returns false, and changes nothing, if the limits have no
+    /// room for them in addition to the bytes already spent and reserved.
     public mutating func reserve(_ size: ByteCount, for kind: TrafficClass) -> Bool {
         precondition(size >= .zero, "a reservation is not negative")
         guard !isClosed, limits.fits(size, for: kind, beside: spent + reserved) else { return false }
@@ -156,18 +156,19 @@ public struct AllowanceMeter: Sendable {
     // MARK: The overlay
 
     /// Whether the overlay's class has bytes left for HTTP requests to other nodes. These requests, and the responses
-    /// to requests of other nodes, get at most half of the bytes that the class had left when the node started or the
-    /// period began. The rest is kept for datagrams: a node that sends no datagrams counts as dead, even if it could
-    /// still serve files.
+    /// to requests of other nodes, may together use at most half of the bytes that the class had left when the node
+    /// started or the period began. The rest is kept for datagrams: a node that sends no datagrams counts as dead, even
+    /// if it could still serve files.
     public var canSendRequests: Bool { hasForQuestions(eighths: 4) }
 
-    /// Whether the overlay's class has bytes left for responses to HTTP requests of other nodes. This limit is lower
-    /// than the one for the node's own requests, so that a publisher that gets many requests can still announce that it
-    /// withdraws a file.
+    /// Whether the overlay's class has bytes left for responses to HTTP requests of other nodes. The limit for
+    /// responses is lower than the one for the node's own requests. So a publisher that gets many requests can still
+    /// announce a withdrawal.
     public var canAnswerRequests: Bool { hasForQuestions(eighths: 3) }
 
-    /// Whether the overlay's class has bytes left for announcements over HTTP. This limit is the highest, so that a
-    /// publisher can still announce a withdrawal when it has no bytes left for other requests.
+    /// Whether the overlay's class has bytes left for announcements over HTTP. Their limit is higher than those for
+    /// requests and responses, so that a publisher can still announce a withdrawal when it has no bytes left for other
+    /// requests.
     public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
 
     private func hasForQuestions(eighths: Int64) -> Bool {
@@ -196,8 +197,8 @@ public struct AllowanceMeter: Sendable {
 
     // MARK: Strangers
 
-    /// Counts an answer that refuses a node which is not a member. Call this before the answer is paid from `answers`.
-    /// Returns false if these nodes have used up their part of the class: then they get no answer.
+    /// Counts a refusal that is sent to a node that is not a member. Call this before the answer is paid from
+    /// `answers`. Returns false if such nodes have used up their part of that class: then they get no answer.
     public mutating func admitAnswerToStranger(_ size: ByteCount) -> Bool { strangers.use(size, within: limits) }
 
     /// Nil while nodes that are not members get answers.
@@ -237,7 +238,7 @@ public struct AllowanceMeter: Sendable {
         return isLower ? renew() : nil
     }
 
-    /// Takes over leases that are now recorded on disk. Never lowers a lease.
+    /// Applies leases that are now recorded on disk. Never lowers a lease.
     public mutating func extend(to totals: ClassTotals) {
         guard !isClosed, phase != .ended else { return }
         durable = durable.max(totals)
@@ -275,7 +276,7 @@ public struct AllowanceMeter: Sendable {
         self = next
     }
 
-    /// Takes new limits or a new day within the same period. The bytes spent so far still count.
+    /// Applies new limits or a new day within the same period. The bytes spent so far still count.
     public mutating func amend(_ limits: AllowanceLimits) {
         let invalidatesRefunds = limits.invalidatesRefunds(from: self.limits)
         let areNew = limits.share != self.limits.share || limits.daily != self.limits.daily

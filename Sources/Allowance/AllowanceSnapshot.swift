@@ -52,7 +52,7 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     /// The part of `spent` that was spent today; nil until the current day is known.
     public var today: ClassTotals? { limits.usedToday(of: spent) }
 
-    /// The bytes that may still be sent to clients now: the rest for the period or for today, whichever is less.
+    /// The bytes that may still be sent to clients now: those left for the period or for today, whichever is less.
     public var remaining: ByteCount { remaining(for: .serving) }
 
     /// The bytes that may be promised to clients now. The router reads this number before it decides to serve a file

@@ -29,8 +29,8 @@ struct ClassBudgets: Hashable, Sendable {
     /// use the guarantees of other classes. Within its guarantee, a class may send as long as any of the total is left.
     /// So a node that has spent everything else can still tell clients that its allowance is exhausted.
     /// - Parameter isNew: whether the bytes are for a response that has not begun. New responses to readers may not use
-    ///   the bytes kept for future copies (`aheadPercent`). These bytes are kept even if many copies were already made,
-    ///   so that files posted later still reach other nodes, which can serve them.
+    ///   the bytes kept for future copies (`aheadPercent`). Those bytes are kept even if many copies were already made,
+    ///   so that files posted later can still be copied to other nodes and served from there.
     func room(for kind: TrafficClass, beside used: ClassTotals, isNew: Bool = true) -> ByteCount {
         let unused = total - used.sum
         var kept = used.max(guarantees)
@@ -53,8 +53,8 @@ struct ClassBudgets: Hashable, Sendable {
     /// spent `used`. Nil while the current total is enough.
     func leastToAnswer(beside used: ClassTotals) -> ByteCount? {
         guard room(for: .answers, beside: used) < Self.fewestAnswers else { return nil }
-        // When the total grows, the guarantees take only a part of the growth. So if a total is enough, every larger
-        // total is enough too, and a binary search finds the smallest one.
+        // The guarantees grow more slowly than the total. So if a total is enough, every larger total is enough too,
+        // and a binary search finds the smallest one.
         var (tooLittle, enough) = (ByteCount.zero, AllowanceLimits.largestShare)
         while enough - tooLittle > ByteCount(1 as Int64) {
             let middle = tooLittle + (enough - tooLittle) / 2

@@ -3,9 +3,9 @@ import Primitives
 /// Decides how many bytes each traffic class leases at once: about as many as it sends in a second. Leased bytes are
 /// recorded on disk as spent before they are sent.
 ///
-/// The weight of sent bytes halves every second. This does not depend on how often `learn` is called. So after a burst,
-/// a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the leased bytes
-/// that were not sent are lost. The loss is usually at most what the node sent in the last second.
+/// The rate is a moving average: the weight of sent bytes halves every second, however often `learn` is called. So
+/// after a burst, a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the
+/// leased bytes that were not sent are lost. The loss is usually at most what the node sent in the last second.
 struct LeaseSizer: Sendable {
     /// The time over which sending is averaged. A lease lasts for about this time.
     static let memory = Duration.seconds(1)
@@ -31,8 +31,8 @@ struct LeaseSizer: Sendable {
             let sent = min(max(.zero, usage.spent[kind] - spent[kind]), AllowanceLimits.largestShare)
             let recently = Double(recent[kind].bytes) * kept + Double(sent.bytes) * counted
             recent[kind] = min(ByteCount(Int64(recently)), AllowanceLimits.largestShare)
-            // If sending had to wait until a lease was on disk, the node sent less than it was asked for. So leases
-            // grow as long as sending has to wait: about twofold a second, and at most twofold per call.
+            // If sending had to wait until a lease was on disk, the node sent less than was requested. So leases grow
+            // as long as sending has to wait: about twofold a second, and at most twofold per call.
             let growth = 1 + min(elapsed / memory, 1)
             let grown =
                 usage.wanted[kind] > .zero

@@ -4,8 +4,8 @@ public import Primitives
 /// are recorded as spent before they are sent.
 ///
 /// The driver passes the result of `AllowanceMeter.takeRenewal` to the ledger, and performs the ledger's actions in
-/// order. The actions inside a `persist` are performed after its record is durable. Between a renewal and its `extend`,
-/// the event loops go on spending the old lease.
+/// order. A `persist` action contains further actions, which are performed once its record is durable. Between a
+/// renewal and its `extend`, the event loops go on spending the old lease.
 public struct Ledger: Sendable {
     /// The record on disk once every action so far has been performed.
     public private(set) var state: LedgerState
@@ -101,8 +101,8 @@ public struct Ledger: Sendable {
         actions.append(.remaining(usage.promise))
     }
 
-    /// Begins a period. If it starts before the stored one ends, the clock went back or the calendar changed, and
-    /// nothing happens.
+    /// Begins a period. Does nothing if the period starts before the stored one ends, which means that the clock went
+    /// back or the calendar changed.
     private mutating func turn(to period: Period, into actions: inout [Action]) {
         guard period.starts >= state.period.ends else { return }
         state = state.next(period)
@@ -118,9 +118,9 @@ public struct Ledger: Sendable {
         day.starts <= state.period.starts ? .zero : spent
     }
 
-    /// Begins a day. Bytes sent earlier count towards the period, but not towards this day. If the day starts before
-    /// the last one has ended, the clock went back, and nothing changes. The only exception is a change of the time
-    /// zone.
+    /// Begins a day. Bytes sent earlier count towards the period, but not towards this day. Does nothing if the day
+    /// starts before the last one has ended, which means that the clock went back. The only exception is a change of
+    /// the time zone.
     private mutating func begin(_ day: Period, after usage: AllowanceSnapshot, into actions: inout [Action]) {
         // If a new period has begun since `usage` was read, nothing is spent in it yet.
         var before = usage.periodNumber == periodNumber ? spent(before: day, usage.spent) : .zero
@@ -153,10 +153,11 @@ public struct Ledger: Sendable {
         actions.append(.persist(state, then: []))
     }
 
-    /// Leases each class more bytes than it has spent. Bytes that the class has already reserved can always be leased.
-    /// More bytes are leased only if the allowance has room for them in addition to the leases of the other classes.
-    /// While the allowance is suspended, clients get no files, so serving gets no lease. The allowance is suspended if
-    /// another process spends it too, or while it is uncertain whether the next period has begun.
+    /// Computes each class's new lease, which covers more bytes than the class has spent. Bytes that the class has
+    /// already reserved can always be leased. More bytes are leased only if the allowance has room for them in addition
+    /// to the leases of the other classes. While the allowance is suspended, clients get no files, so serving gets no
+    /// lease. The allowance is suspended if another process spends it too, or while it is uncertain whether the next
+    /// period has begun.
     private func grant(to usage: AllowanceSnapshot) -> ClassTotals {
         var leased = usage.durable
         let claims = usage.spent + usage.reserved

@@ -14,7 +14,7 @@ public struct Period: Hashable, Sendable {
 
     /// When the next period begins: normally at `ends`. If the operator has changed the periods, the calendar's period
     /// can overlap this one. The next period then begins when the calendar's period ends. Nil if the calendar's period
-    /// ends before this one: the answer is known only when the calendar reaches a later period.
+    /// ends before this one. The time is then unknown until the calendar reaches a later period.
     /// - Parameter current: the calendar's current period.
     public func end(beside current: Period) -> WallTime? {
         if current.starts >= ends { return current.starts }
@@ -31,8 +31,8 @@ public struct LedgerDay: Hashable, Sendable {
     public let period: Period
     /// The bytes that each class of traffic had spent in the allowance's period when the day began. The number may have
     /// been read shortly before, and is then slightly too low. To get the bytes sent today, subtract this value from
-    /// the bytes spent in the period. If the period began in the middle of the day, the value can be negative, so that
-    /// the bytes sent earlier that day still count towards the day.
+    /// the bytes spent in the period. If the period began in the middle of the day, the value can be negative. The
+    /// bytes sent earlier that day then still count towards the day.
     public let before: ClassTotals
 
     public init(_ period: Period, before: ClassTotals) {
@@ -54,8 +54,8 @@ public struct LedgerState: Hashable, Sendable {
         self.day = day
     }
 
-    /// The record of the next period. Bytes sent today still count towards the day, unless the day begins with the next
-    /// period.
+    /// The record of the next period. Bytes sent today still count towards the day, unless the day and the next period
+    /// begin together.
     func next(_ period: Period) -> LedgerState {
         let day = day.map { day in
             LedgerDay(day.period, before: day.period.starts >= period.starts ? .zero : day.before - leased)

@@ -2,7 +2,7 @@ public import Primitives
 
 /// Limits what the node spends on answers to *strangers*: nodes that are not members, and whose requests it refuses.
 /// Anybody can send such requests. So all these answers together get only a small part of the class `answers`, and
-/// nothing of the class `overlay`. The part is renewed each period, and each day that has a limit.
+/// nothing of the class `overlay`. The part is renewed with each period, and with each day if there is a daily limit.
 ///
 /// The part is 1/`divisor` of what the class had left when the node started. So strangers cannot use up the class,
 /// however often the node restarts.
@@ -70,6 +70,6 @@ struct StrangerBudget: Sendable {
 public struct StrangerShortage: Hashable, Sendable {
     /// The size of the part.
     public let part: ByteCount
-    /// True if the part is renewed with the next day, false if with the next period.
+    /// True if the part is renewed when the next day begins; false if it is renewed only in the next period.
     public let endsWithDay: Bool
 }

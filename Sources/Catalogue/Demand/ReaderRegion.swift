@@ -1,7 +1,7 @@
 public import Primitives
 
 /// The location of readers, rounded to a grid of five degrees. This is precise enough to place copies near the readers.
-/// Other nodes learn nothing more precise.
+/// Other nodes never learn a more precise location.
 public struct ReaderRegion: Hashable, Comparable, Sendable {
     /// The number of the grid cell: rows from south to north, columns from west to east.
     private let code: UInt16

@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Counts the bytes of one file that this node sent to readers, and remembers what it last reported about them to the
-/// file's tracker.
+/// Counts the bytes of one file that this node sent to readers, and remembers the last report of them to the file's
+/// tracker.
 struct ServedBytes: Sendable {
     private(set) var taken: RecentBytes
     /// The regions whose readers took the most bytes, sorted by region. The byte counts decay like `taken`.
@@ -43,9 +43,9 @@ struct ServedBytes: Sendable {
     /// Notes that a reader was told to come back later, because no holder had enough allowance left to send the file.
     mutating func turnAway(at now: Instant) { turnedAwayAt = now }
 
-    /// Whether to ask the trackers now for holders that this node does not know. If this node has used up its allowance
-    /// for answering requests, it also refuses the trackers' messages about new holders, so it has to ask. The first
-    /// question is due at once. The pauses before further questions grow.
+    /// Whether to ask the trackers now for holders that this node does not know. A node that has used up its allowance
+    /// for answering requests also refuses the trackers' messages about new holders. So it has to ask for them. The
+    /// first question is due at once. The pauses before further questions grow.
     mutating func shouldAskForHolders(at now: Instant) -> Bool {
         guard let (askedAt, pause) = news, now - askedAt < Self.longestNewsPause * 2 else {
             news = (now, Self.waitingPause)
@@ -67,9 +67,9 @@ struct ServedBytes: Sendable {
 
     private static let waitingPause = Duration.seconds(10)
 
-    /// Whether to send the tracker a new report. Another copy may be needed if readers have downloaded much more since
-    /// the last report, or if this node can now send much less. Each doubling of demand causes only a few reports,
-    /// however many readers there are.
+    /// Whether to send the tracker a new report. Another copy may be needed if, since the last report, readers have
+    /// downloaded many bytes or this node's remaining allowance has halved. Each doubling of demand causes only a few
+    /// reports, however many readers there are.
     func isWorthReporting(length: ByteCount, remaining: ByteCount, at now: Instant) -> Bool {
         if areReadersWaiting(at: now) { return true }
         let (taken, reported) = (taken.amount(at: now), reported.amount(at: now))

@@ -31,10 +31,12 @@ extension FileCatalogue {
         /// trackers, this costs 1.5 MB a month. A tracker that has restarted is told at once, so the repetition only
         /// repairs other failures.
         public static let refresh = Duration.seconds(24 * 3600)
-        /// How long a holder that is back may take to announce its files again. Then the trackers ask it about the rest.
+        /// How long a holder may take to announce its files again after an absence or a restart. After that, the
+        /// trackers ask it about the files that it has not announced.
         public static let renewalPatience = Duration.seconds(30)
-        /// After a tracker has died, announcements are repeated during this many pauses. Together they are longer than
-        /// ten pulse intervals of ten minutes, within which each member begins to check a death.
+        /// After a tracker has died, holders repeat their announcements for `repetitions * repetitionPause`. A member
+        /// may take ten pulse intervals of ten minutes before it checks whether the tracker is dead, so this time is
+        /// longer than that.
         public static let repetitions = 16
         public static let repetitionPause = Duration.seconds(600)
         /// The pause before a failed request is repeated. It doubles with each further failure, up to `longestPause`.
@@ -58,8 +60,8 @@ extension FileCatalogue {
         /// a new file to other members at once.
         public static let change = Duration.seconds(60)
         /// If a new posting takes longer than this to reach a tracker, another tracker may already be offering the file
-        /// to members. So the tracker first waits for `latePause`. During this pause, the members that the other
-        /// tracker chose can announce themselves to this tracker, even if one or two answers are lost.
+        /// to members. So the tracker first waits for `latePause`. This pause is long enough for the members chosen by
+        /// the other tracker to announce themselves, even if one or two answers are lost.
         public static let lateness = Duration.seconds(3)
         public static let latePause = Duration.seconds(5)
         /// When a tracker first hears of a file that is not new, it waits this long for holders to announce themselves.
@@ -89,15 +91,15 @@ extension FileCatalogue {
         public static let declinedRest = Duration.seconds(600)
         /// The pause before a file is offered again to a member that did not answer.
         public static let unansweredRest = Duration.seconds(60)
-        /// If a member declines a file because the publisher has used up its share of the member's disk, the member is
-        /// offered only shorter files of that publisher for this time. If the disks of a thousand members are full,
-        /// asking all of them once costs 1.2 MB. This pause limits the cost to 5 MB a day, however many files need
-        /// copies.
+        /// If a member declines a file because the publisher has used up its share of the member's disk, then for this
+        /// time the member is offered only shorter files of that publisher. If the disks of a thousand members are
+        /// full, asking all of them once costs 1.2 MB. This pause limits the cost to 5 MB a day, however many files
+        /// need copies.
         public static let shareDeclineRest = Duration.seconds(6 * 3600)
         /// The shortest pause after an offer that could not be sent, for example because the member has not proven its
         /// URL, or because this node has no allowance for requests. Either cause can end at any moment, so the pause is
-        /// short. If no offer can be sent for some time, the pause grows to half of that time, but at most to
-        /// `declinedRest`.
+        /// short. If offers keep failing in this way, the pause is half of the time since the first failure, but at
+        /// most `declinedRest`.
         public static let untriedRest = Duration.seconds(5)
         /// The shortest pause between two attempts to place copies of a file for which there are too few members. Each
         /// attempt goes through all members, so the pause grows: it is an eighth of the time that the shortage has
@@ -107,18 +109,19 @@ extension FileCatalogue {
         /// When a member gets more allowance or disk space, files that still lack copies are offered again after this
         /// pause.
         public static let roomPause = Duration.seconds(10)
-        /// If a file lacks copies and its first tracker does not act, the second tracker waits for this time before it
-        /// tells the first one what it knows of the file. After the same time again, the second tracker offers the file
+        /// If a file lacks copies and its first tracker does not act, the second tracker waits for this time, and then
+        /// sends its knowledge of the file to the first. After the same time again, the second tracker offers the file
         /// to members itself. The third tracker waits twice as long each time.
         public static let nudgeDelay = Duration.seconds(15)
-        /// The pause before a tracker tells the first tracker again what it knows of the file.
+        /// The pause before another tracker sends its knowledge of the file to the first tracker again.
         public static let nudgePause = Duration.seconds(600)
         /// How long a node that is no longer a tracker of a file still remembers the file. After this time, all members
         /// should know the new trackers.
         public static let retirement = Duration.seconds(10)
         /// Copies farther apart than this are in different regions: about the width of a continent.
         public static let regionKilometres = 4000
-        /// The pause before a withdrawal is sent again to holders that have not announced giving the file up.
+        /// The pause before a withdrawal is sent again to holders that have not yet announced that they gave the file
+        /// up.
         public static let recallPause = Duration.seconds(60)
         /// If postings of a file state different lengths, a tracker asks a holder for the piece hashes, which prove the
         /// true length. This is the pause before it asks the next holder.
@@ -155,8 +158,8 @@ extension FileCatalogue {
 
         /// How long a tracker continues to report that a file has expired.
         public static let endedLifetime = Duration.seconds(3600)
-        /// Timers are set only for postings and withdrawals that end within this time. Later ends are noticed when the
-        /// wall clock is read again.
+        /// Timers are set only for postings and withdrawals that end within this time. Those that end later are handled
+        /// when the wall clock is read again.
         public static let expiryTimerReach = Duration.seconds(60)
         /// When the table of files is full, this node counts the files of each publisher. The result is used for this
         /// time, because counting goes through the whole table.
@@ -171,15 +174,15 @@ extension FileCatalogue {
         /// confirmation. The time is long enough for a tracker to restart or recover. The value is a guess.
         public static let confirmationPatience = Duration.seconds(600)
         public static let confirmationTries = 3
-        /// How long a copy is kept after its publisher has renewed its identity, until the successor's posting is known.
-        /// The posting usually reaches the trackers within a second.
+        /// How long a holder keeps its copy while it waits for a posting by the publisher's successor, after the
+        /// publisher has renewed its identity. The posting usually reaches the trackers within a second.
         public static let successionPatience = Duration.seconds(60)
         /// When the trackers are asked for that posting, counted from the beginning of the wait.
         public static let successionLookUps: [Duration] = [.zero, .seconds(5), .seconds(45)]
         /// How often a leaving node checks whether other members hold its files.
         public static let leavingPause = Duration.milliseconds(200)
-        /// How many files a leaving node checks each time. It does not check all at once, because with ten thousand
-        /// members, a single file may take ten thousand comparisons.
+        /// How many files a leaving node checks each time. It does not check all at once, because the check of a single
+        /// file may go through all members, up to ten thousand.
         public static let leavingLooks = 64
         /// A member that holds a leaving node's files counts as a holder only if it has answered within this time.
         /// Otherwise it may have died unnoticed.

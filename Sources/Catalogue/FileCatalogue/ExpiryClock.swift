@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// The last reading of the wall clock, and the time at which the next posting or withdrawal ends. A posting ends when
-/// it expires, and a withdrawal when nodes may forget it.
+/// it expires. A withdrawal ends when nodes may forget it.
 struct ExpiryClock: Sendable {
     private var reading: (wall: WallTime, at: Instant)?
     /// Whether another member confirmed the wall clock. Also true if there is no other member to ask.

@@ -22,8 +22,8 @@ extension FileCatalogue {
             withdrawals.toSign[file] = draft
             withdrawals.audiencesToSign[file] = replaced.audience
         }
-        // The new posting and the withdrawal of the replaced one are written in one transaction. If a crash lost only
-        // the withdrawal, the replaced posting, which ends later, could stay valid at other nodes.
+        // The new posting and the withdrawal of the replaced one are written in one transaction. Otherwise a crash
+        // could lose the withdrawal alone, and the replaced posting, which ends later, could stay valid at other nodes.
         keep([.holding(holding)] + (draft.map { [.withdrawalToSign($0)] } ?? []), of: file)
         insert(manifest.part(\.posting), into: file)
         review(file)
@@ -42,13 +42,13 @@ extension FileCatalogue {
         if let draft = draft(file) { turn.actions.append(.sign(draft)) }
     }
 
-    /// The next announcement of this file, unsigned. Versions follow the wall clock, so that they keep rising across
-    /// restarts.
+    /// The next announcement of this file, unsigned. Its version is taken from the wall clock, so that versions keep
+    /// rising across restarts.
     mutating func draft(_ file: FileID) -> HolderAnnouncement? {
         guard let wall, var entry = files[file] else { return nil }
         let state: HolderAnnouncement.State
         switch entry.holding {
-        // This node has the file, but sends it to nobody.
+        // This node has the file, but does not serve it.
         case .some where rules.isBlocked(file): state = .gone
         case .some(let holding) where holding.isComplete:
             switch leaving?.stage {
@@ -76,7 +76,7 @@ extension FileCatalogue {
             if isWithdrawalDurable { tellWithdrawal(of: file) }
             return
         }
-        // The announcement was signed only after its content was durable.
+        // The announcement was signed only after the state that it announces was durable.
         files[file]?.isUnsaved = false
         let change = insert(announcement, into: file)
         tellTrackers(of: file, onlyNew: false)
@@ -145,7 +145,7 @@ extension FileCatalogue {
     }
 
     /// Passes a publisher's changed posting on to the holders. The audience, the expiry or the name may have changed.
-    /// Repeated changes are passed on only at intervals, because each makes the holders write to their disks.
+    /// Repeated changes are passed on only at intervals, because each change makes the holders write to their disks.
     mutating func relayPosting(of file: FileID) {
         guard let entry = files[file] else { return }
         guard entry.relaysAt <= now else {
@@ -167,8 +167,9 @@ extension FileCatalogue {
         send(file, to: holder, everything: true)
     }
 
-    /// Sends a holder its own announcements that it has not renewed since it came back. It may have given up these
-    /// files just before a crash or during a partition. If so, it corrects the announcements when it sees them.
+    /// Sends a holder those of its announcements that it has not renewed since its return. The holder may have given up
+    /// these files just before a crash or during a partition. If so, it corrects the announcements when it receives
+    /// them.
     mutating func checkAnnouncements(of holder: NodeID, heardBefore moment: Instant) {
         guard members.isAlive(holder) else { return }
         for file in files.ids where files[file]?.placement != nil {
@@ -268,7 +269,7 @@ extension FileCatalogue {
             timers.add(.deliver(receiver), at: outbox.restsUntil)
         }
         outboxes[receiver] = outbox
-        // Repeated less and less often, since the next tracker rarely loses what it was told.
+        // The refused announcements go to the next tracker less and less often, since that tracker rarely loses them.
         if !isTaken, members.exhausted.contains(receiver), outbox.failures.nonzeroBitCount == 1 {
             handOff(outbox.files.map { Outbox.Item(file: $0.key, part: $0.value) }, refusedBy: receiver)
         }

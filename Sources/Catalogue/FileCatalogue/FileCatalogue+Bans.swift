@@ -19,7 +19,7 @@ extension FileCatalogue {
     }
 
     /// Called when other members accept this node's requests again. Announces its files with new versions, as after a
-    /// start. Members that have given up their copies in the meantime then say so.
+    /// start. Members that have given up their copies in the meantime then tell this node so.
     mutating func readmitted() {
         for tracker in outboxes.keys {
             outboxes[tracker]?.restsUntil = now

@@ -11,9 +11,9 @@ extension FileCatalogue {
         case start(WallTime, isConfirmed: Bool = true)
         /// The time `nextDeadline` has been reached.
         case wake
-        /// A reading of the wall clock. A clock that no other member has confirmed may be ahead, so the catalogue
-        /// deletes no files that have expired by this clock.
-        /// `lead` is how far even a confirmed clock can be ahead of the true time.
+        /// A reading of the wall clock. A clock that no other member has confirmed may be ahead, so the catalogue does
+        /// not delete files that have expired only by such a clock. `lead` is how far even a confirmed clock can be
+        /// ahead of the true time.
         case wallClock(WallTime, isConfirmed: Bool = true, lead: Duration = .zero)
         /// A member is new, or its facts have changed. Also sent for this node itself.
         case member(MemberFacts)
@@ -22,7 +22,8 @@ extension FileCatalogue {
         /// All nodes that are banned from the network. Replaces the earlier list. Banned members must also be reported
         /// as not alive. `revoked` lists those of them that have named a successor.
         case ban([NodeID], revoked: [NodeID] = [])
-        /// Which member invited which. Replaces the earlier tree, and comes before the facts of new members.
+        /// The tree of members and their inviters. It replaces the earlier tree, and must arrive before the `member`
+        /// events for new members.
         case invitations(InviteTree)
         /// In an audit, this node has received wrong bytes of the file from this holder.
         case wrongBytes(from: NodeID, FileID)
@@ -110,16 +111,16 @@ extension FileCatalogue {
         case unroute(FileID)
         /// The result of `wanted`.
         case resolved(FileID, LookUpOutcome)
-        /// For the operator: a member was caught misbehaving. Includes how often the member was caught at this kind so
-        /// far.
+        /// For the operator: a member was caught misbehaving. `times` is how often the member has been caught at this
+        /// kind of misbehaviour.
         case caught(NodeID, Misbehaviour, FileID, times: Int)
         /// For the operator: this member and its invitees are excluded, since several of them sent wrong bytes.
         case invitedLiars(NodeID)
         /// For the operator: a file was declined because its publisher has used up its share of the disk. Includes the
         /// size of that publisher's files. Reported once, and again only after a file of this publisher was accepted.
         case shareTaken(NodeID, ByteCount)
-        /// This node can leave the network. Either other members hold its files and know that this node no longer does,
-        /// or the deadline has passed.
+        /// This node can leave the network. Either the deadline has passed, or other members hold this node's files and
+        /// know that this node no longer holds them.
         case left
     }
 }

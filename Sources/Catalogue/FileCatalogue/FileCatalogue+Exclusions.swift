@@ -1,14 +1,15 @@
 internal import OrderedCollections
 public import Primitives
 
-/// Members that have sent wrong bytes get no readers and no files, because browsers verify nothing.
+/// Excludes members that have sent wrong bytes: no readers are sent to them, and no files are offered to them. This is
+/// necessary because browsers do not verify the bytes.
 extension FileCatalogue {
-    /// If this many nodes among a member and its invitees have sent wrong bytes, its whole branch is excluded. One or
-    /// two can have faulty machines.
+    /// If this many nodes among a member and its direct invitees have sent wrong bytes, the member's whole branch is
+    /// excluded. One or two such nodes may just have faulty machines.
     public static let liarsPerInviter = 3
 
-    /// Whether the member gets no readers and no files: it has sent wrong bytes, or it or one of its inviters has
-    /// invited too many nodes that did.
+    /// Whether the member gets no readers and no files. This is so if it has sent wrong bytes, or if it belongs to the
+    /// branch of a member that has invited too many such senders.
     public func isExcluded(_ id: NodeID) -> Bool {
         if misbehaviourLog.hasSentWrongBytes(id) { return true }
         guard !invitersOfLiars.isEmpty, let lineage = members.invitations?.lineage(of: id) else { return false }
@@ -24,15 +25,15 @@ extension FileCatalogue {
     /// Whether clients can be sent to this member's copy, so that it counts as one of the wanted copies.
     func isUsable(_ id: NodeID, of entry: FileEntry) -> Bool { isBelieved(id, of: entry) && !isExcluded(id) }
 
-    /// Applies the beginning or the end of a member's own exclusion.
+    /// Updates routes and copy counts when a member's exclusion for its own wrong bytes begins or ends.
     mutating func exclusionChanged(of member: NodeID) {
         for file in files.ids where files[file]?.heard(from: member) != nil { markRouteChanged(file) }
         recount(member)
         findInvitersOfLiars()
     }
 
-    /// Must be called when the caught members or the tree of invites have changed. As in a branch, this node and its
-    /// own inviters do not answer for their invitees.
+    /// Updates `invitersOfLiars`. Must be called when the caught members or the tree of invites have changed. This node
+    /// and its own inviters are never blamed for their invitees.
     mutating func findInvitersOfLiars() {
         guard let tree = members.invitations, !(misbehaviourLog.caught.isEmpty && invitersOfLiars.isEmpty) else {
             return
@@ -52,8 +53,8 @@ extension FileCatalogue {
         }
     }
 
-    /// Other members' complete copies of the files that this node has too. Only files for the whole network are
-    /// included, because any member may be asked to audit a copy.
+    /// The copies that can be audited: other members' complete copies of files that this node has too. Only files for
+    /// the whole network are included, because any member may be asked to audit a copy.
     public var auditableCopies: [(posting: Posting, announcement: HolderAnnouncement)] {
         files.ids.flatMap { file -> [(posting: Posting, announcement: HolderAnnouncement)] in
             guard let route = route(of: file), route.isAuditable, let entry = files[file] else { return [] }

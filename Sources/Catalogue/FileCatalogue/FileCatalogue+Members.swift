@@ -81,7 +81,7 @@ extension FileCatalogue {
         for file in files.ids {
             guard let entry = files[file] else { continue }
             // First checks whether the file needs other copies, then tells the members that need to know. If the member
-            // has died, its copies are replaced only after a delay. Its work as a tracker is taken over after the same
+            // has died, its copies are replaced only after a delay. Another tracker takes over its work after the same
             // delay.
             if entry.placement != nil { reconsider(file, id, isAlive: isAlive) }
             if !isAlive, entry.freshUntil != nil { holderLost(file, id) }
@@ -104,8 +104,9 @@ extension FileCatalogue {
             audience(of: file).permits(id)
         else { return }
         tellTrackers(of: file, onlyNew: true)
-        // Unless the founder has invited all members, each may have to check a death by itself. A new tracker that has
-        // not done so yet forgets the file again.
+        // Unless the founder has invited all members, each member may have to check by itself that the old tracker is
+        // dead. A new tracker that does not know of the death yet forgets the file again. So the announcement is
+        // repeated.
         guard !isAlive, members.invitations?.isFlat == false, files[file]?.trackers != known else { return }
         files[file]?.repetitionsLeft = Constants.repetitions
         timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
@@ -121,8 +122,8 @@ extension FileCatalogue {
         markRouteChanged(file)
     }
 
-    /// Rechecks a tracked file when a member appears or disappears, if that can change the number of copies or the
-    /// tracker that places them.
+    /// Rechecks a tracked file when a member appears or disappears. Does nothing unless this can change the number of
+    /// copies or the tracker that places them.
     private mutating func reconsider(_ file: FileID, _ id: NodeID, isAlive: Bool) {
         guard var placement = files[file]?.placement, let entry = files[file] else { return }
         let isHolder = entry.heard(from: id).map { $0.state != .gone } ?? false

@@ -56,11 +56,11 @@ extension FileCatalogue {
         _ withdrawals: [Withdrawal], from asker: NodeID, _ id: IncomingRequestID
     ) {
         // First stores the postings that the request does not withdraw, then the withdrawals. In the opposite order,
-        // this node would give up a file although only one of two publishers withdrew it, or although its publisher has
-        // posted it again. The withdrawn postings come last, so that the withdrawals already apply to them.
+        // this node would give up a file that a second publisher still offers, or that the same publisher has posted
+        // again. The withdrawn postings come last, so that the withdrawals already apply to them.
         func isVoided(_ posting: Posting) -> Bool { withdrawals.contains { $0.voids(posting) } }
-        // The sender might have chosen this node because the usual trackers run versions without private files. This
-        // node passes the file on to them, and tracks it in their place if they refuse it.
+        // The sender might have chosen this node because the usual trackers run versions that do not support private
+        // files. This node passes the file on to the usual trackers, and tracks it in their place if they refuse it.
         let newPrivate = Set(
             postings.map(\.file).filter { file in
                 file.isPrivate && files[file]?.holding == nil && files[file]?.placement == nil
@@ -70,8 +70,8 @@ extension FileCatalogue {
         for withdrawal in withdrawals where isConcerned(with: withdrawal, from: asker) {
             guard keep(request.part { _ in withdrawal }) else { continue }
             isNews = true
-            // The holders need the successor's posting before the old key is revoked. Every tracker tells them, because
-            // the first one may be the old key.
+            // The holders need the successor's posting before the old key is revoked. Every tracker sends it to them,
+            // because the first tracker may be the node with the old key.
             if withdrawal.isForGood, files[withdrawal.file]?.placement != nil { relayPosting(of: withdrawal.file) }
         }
         if !take(postings.filter { isVoided($0) }, in: request) { isTaken = false }
@@ -101,8 +101,8 @@ extension FileCatalogue {
         turn.actions.append(isNews ? .persist([], then: [reply]) : reply)
     }
 
-    /// Another tracker has sent announcements of all holders that it knows. Returns whether this node is missing among
-    /// them although it holds the file. If so, the tracker may have restarted and forgotten this node's copy.
+    /// Whether this node holds the file, but is missing from the list of holders that a tracker has sent. If so, the
+    /// tracker may have restarted and forgotten this node's copy.
     private func isOverlooked(here file: FileID, among announcements: [HolderAnnouncement], from asker: NodeID) -> Bool
     {
         guard files[file]?.holding != nil, files[file]?.heard(from: own) != nil else { return false }
@@ -119,8 +119,8 @@ extension FileCatalogue {
         } ?? false
     }
 
-    /// Whether a posting that found no room among the file's postings can be stored now, because its publisher is now
-    /// known to hold the file.
+    /// Whether a posting that was ignored because the file had too many postings can be stored now. This is so once its
+    /// publisher is known to hold the file.
     private func isCrowdedOut(_ posting: Posting) -> Bool {
         guard let entry = files[posting.file], entry.postings.count >= limits.postings, isInForce(posting) else {
             return false
@@ -152,8 +152,8 @@ extension FileCatalogue {
             keepUnsolicited(file, under: posting)
             learn(request.part { _ in posting })
             // If this node holds the file, the sender may only want to tell it of the other holders. Otherwise the
-            // sender considers this node a tracker, and this node tracks the file, even if it is not a tracker
-            // according to its own list of members.
+            // sender considers this node a tracker. This node then tracks the file, even if its own list of members
+            // yields other trackers.
             if !isHeld || trackers(of: file).contains(own) { track(file) }
             if !wasTracked, files[file]?.placement != nil { turn.newlyTracked.append(file) }
             // If this node rejects all the postings, for example because they state a wrong length, it forgets the file
@@ -206,7 +206,7 @@ extension FileCatalogue {
         let known = files[file]?.postings.first { $0.value.publisher == publisher }?.value.sequence
         insert(posting, into: file)
         let kept = files[file]?.postings.first { $0.value.publisher == publisher }?.value.sequence
-        // Even if the publisher itself is the first tracker, this node tells the holders, because the publisher does
+        // If the publisher itself is the first tracker, the next tracker tells the holders, because the publisher does
         // not know them after a restart.
         if let known, let kept, known < kept, isFirstTracker(of: file, besides: publisher) {
             relayPosting(of: file)

@@ -20,10 +20,10 @@ extension FileCatalogue {
 
     func inForce(_ entry: FileEntry) -> [Verified<Posting>] { entry.postings.filter { isInForce($0.value) } }
 
-    /// The posting that represents the file where only one is needed. If this node holds the file, it is the posting
-    /// under which this node holds it. Otherwise, it is the valid posting that this node heard of first. Its publisher
-    /// is probably the original one, because others can post the file only later. Postings that were proved to state a
-    /// wrong length are no longer in the list. `nil` if no posting is valid.
+    /// The posting that represents the file where only one is needed. For a file held here, this is the posting under
+    /// which it is held. For other files, it is the valid posting that this node heard of first. That posting is
+    /// probably by the original publisher, because others can post the file only later. Postings that were proved to
+    /// state a wrong length are no longer in the list. `nil` if no posting is valid.
     func mainPosting(_ entry: FileEntry) -> Verified<Posting>? {
         if let holding = entry.holding { return holding.manifest.part(\.posting) }
         return inForce(entry).first

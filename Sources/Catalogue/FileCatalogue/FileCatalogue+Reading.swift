@@ -29,7 +29,7 @@ extension FileCatalogue {
     public func isWithdrawn(_ file: FileID) -> Bool { route(of: file) == nil && isWithdrawalKnown(file) }
 
     /// The files that are no longer offered and that were posted here or are denied here, in ascending order. Files
-    /// that this node has forgotten are missing.
+    /// that this node has forgotten are not included.
     public var ended: [DelistedFile] {
         let known = files.ids.compactMap { file -> DelistedFile? in
             guard let ending = ending(of: file) else { return nil }

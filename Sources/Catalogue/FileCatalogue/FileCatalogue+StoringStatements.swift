@@ -36,11 +36,10 @@ extension FileCatalogue {
         return true
     }
 
-    /// The index of the posting that a new one replaces if the file already has the most postings allowed
-    /// (`limits.postings`). `nil` if the new posting is ignored instead. An expired posting is replaced first. If none
-    /// has expired, the new posting must be by this node or by a holder of the file. It then replaces the last posting
-    /// whose publisher does not have the file. If all publishers have the file, a posting by this node replaces the
-    /// last one, and any other is ignored.
+    /// The index of the posting that a new one replaces when the file has reached `limits.postings`. `nil` if the new
+    /// posting is ignored instead. An expired posting is replaced first. If none has expired, the new posting must be
+    /// by this node or by a holder of the file. It then replaces the last posting whose publisher does not have the
+    /// file. If all publishers have the file, a posting by this node replaces the last one, and any other is ignored.
     private func displaceable(for posting: Posting, in entry: FileEntry) -> Int? {
         if let over = entry.postings.firstIndex(where: { isOver($0.value) }) { return over }
         func isHolder(_ id: NodeID) -> Bool { id == own || entry.heard(from: id)?.isWhole ?? false }
@@ -155,8 +154,9 @@ extension FileCatalogue {
         if files[file]?.freshUntil != nil { files[file]?.freshUntil = nil }
     }
 
-    /// Keeps a file that another member reported without being asked. If this node is not its tracker and knew nothing
-    /// of it, the trackers are asked before clients are told of the file, since one member's claim is not enough.
+    /// Keeps a file that another member reported without being asked. If the file is new to this node and this node is
+    /// not one of its trackers, the trackers are asked before clients are told of the file. One member's claim is not
+    /// enough.
     /// - Parameter posting: the posting that the member sent.
     mutating func keepUnsolicited(_ file: FileID, under posting: Posting) {
         let isNews = files[file].map { inForce($0).isEmpty } ?? true

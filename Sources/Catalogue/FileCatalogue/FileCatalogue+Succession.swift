@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Keeps the copies of a publisher that renews its identity. A holder can learn that the old posting has ended before
-/// it learns of the new one.
+/// Keeps the copies of a publisher's files while the publisher renews its identity. A holder can learn that the old
+/// posting has ended before it learns of the new one.
 extension FileCatalogue {
     /// Called when no posting allows this node to hold the file. Returns true if the copy stays for now, without being
     /// served, while the trackers are asked for a posting by the publisher's successor.

@@ -4,14 +4,14 @@ internal import Primitives
 /// tracked files displaces a file of a publisher with more. This continues until all publishers have equally many
 /// files, or as many as they want.
 ///
-/// If several publishers posted a file, the one with the fewest files decides whether the file can be displaced. So a
-/// publisher with many files cannot displace another publisher's file by posting it too. Two nodes gain nothing by
+/// If several publishers posted a file, the lowest of their file counts determines whether the file can be displaced.
+/// So a publisher with many files cannot displace another publisher's file by posting it too. Two nodes gain nothing by
 /// posting the same files, because each file counts for both. Files that this node holds, fetches or posted are never
 /// displaced.
 extension FileCatalogue {
     /// Makes room for one more file of this publisher. Returns false if no file can be displaced. A file can be
-    /// displaced only if it is neither held nor fetched here, and if its publisher has more files than this publisher,
-    /// counting the new one.
+    /// displaced only if it is neither held nor fetched here. Its publisher must also have more files than the given
+    /// publisher will have with the new file.
     mutating func makeTableRoom(for file: FileID, by publisher: NodeID?) -> Bool {
         if files[file] != nil || files.count < limits.files { return true }
         if forgetStalest() { return true }

@@ -2,8 +2,8 @@ internal import Primitives
 
 /// Decisions that depend on the wall clock. If no other member has confirmed this node's clock since the start, the
 /// clock may be ahead. This node then stops offering and serving the files that have expired by its clock, but deletes
-/// nothing, because the clock may be corrected within the hour. A confirmed clock without NTP may still be a few minutes
-/// ahead, so files are then deleted that much later.
+/// nothing, because the clock may be corrected within the hour. Without NTP, even a confirmed clock may be a few
+/// minutes ahead, so the deletion is delayed by that time.
 extension FileCatalogue {
     /// The current time by the last reading of the wall clock.
     var wall: WallTime? { clock.wall(at: now) }
@@ -46,8 +46,8 @@ extension FileCatalogue {
         arrangeExpiry()
     }
 
-    /// Sets a timer for the next posting or withdrawal that ends, if that is soon. Later ends are noticed when the
-    /// clock is read.
+    /// Sets a timer for the next posting or withdrawal that ends, if that is soon. Those that end later are handled
+    /// when the clock is read again.
     mutating func arrangeExpiry() {
         if let check = clock.nextCheck(at: now) { timers.addOnce(.expire, at: check) }
     }

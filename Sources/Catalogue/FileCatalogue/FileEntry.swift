@@ -36,7 +36,7 @@ struct FileEntry: Sendable {
     var ownVersion: UInt64 = 0
     /// The trackers to which this node sends its announcements of the file.
     var trackers: [NodeID] = []
-    /// Counts down the pauses during which this node repeats its announcement, after a tracker has died.
+    /// After a tracker has died, this node repeats its announcement for this many more intervals (`repetitionPause`).
     var repetitionsLeft = 0
     /// The earliest time for passing on the next changed posting to the holders.
     var relaysAt = Instant.zero
@@ -48,14 +48,14 @@ struct FileEntry: Sendable {
     var placement: PlacementState?
     /// The bytes of the file that this node sent to readers.
     var readership: ServedBytes?
-    /// Until when clients are told that the file is gone, after its publishers withdrew it and no tracker knew another
+    /// Until when clients are told that the file is gone. Set if its publishers withdrew it and no tracker knew another
     /// publisher.
     var goneUntil: Instant?
     /// Until when the result of a look-up is cached; `nil` for files that are held or tracked.
     var freshUntil: Instant?
-    /// Whether this node has yet to ask the trackers about the file. This is necessary if this node is not a tracker
-    /// and another member reported the file without being asked, if no known holder can serve it any more, or if its
-    /// publisher was banned.
+    /// Whether this node has yet to ask the trackers about the file. There are three causes: a member reported the file
+    /// unasked and this node is not one of its trackers; no known holder can serve the file any more; or its publisher
+    /// was banned.
     var awaitsTrackers = false
     /// Set while this node keeps its copy only because the successor of its publisher may have posted the file.
     var awaitsSuccessorUntil: Instant?
@@ -78,8 +78,8 @@ struct FileEntry: Sendable {
         return position < heard.count && heard[position].holder == holder ? heard[position] : nil
     }
 
-    /// Whether clients are not told of the file yet, because its trackers have yet to be asked. A file that this node
-    /// holds under a valid posting is never unconfirmed, because the file's first tracker keeps all holders informed.
+    /// Whether the file is hidden from clients until its trackers have been asked. A file that this node holds under a
+    /// valid posting is never unconfirmed, because the file's first tracker keeps all holders informed.
     var isUnconfirmed: Bool { awaitsTrackers && (holding == nil || awaitsSuccessorUntil != nil) }
 
     /// The holders that have not announced that they gave the file up, in ascending order.

@@ -84,8 +84,8 @@ public struct FileRoute: Equatable, Sendable {
     public let own: OwnCopy
     /// The SHA-256 of the whole file. `nil` unless this node has computed it.
     public let sha256: Bytes32?
-    /// Whether the operator denies the file for legal reasons, although it was posted here. This node then sends it to
-    /// nobody.
+    /// Whether the operator denies the file for legal reasons, although it was posted here. This node then does not
+    /// serve it.
     public let isBlocked: Bool
 
     /// - Parameter audience: the nodes that may serve the file. By default, these are the nodes that `posting` allows.

@@ -58,10 +58,10 @@ struct PolicyAndDenials: Sendable {
             || policy.denied.contains(posting.publisher) || banned.contains(posting.publisher)
     }
 
-    /// Whether the file is denied for legal reasons. Then this node sends it to nobody, even if it was posted here.
+    /// Whether the file is denied for legal reasons. Then this node does not serve it, even if it was posted here.
     func isBlocked(_ file: FileID) -> Bool { denials[.file(file)] == .legal }
 
-    /// The reason for denying a file with these postings: legal if any of the denials is.
+    /// The reason for denying a file with these postings. It is `legal` if any of the denials has that reason.
     func reason(against postings: [Verified<Posting>]) -> DenialReason {
         let isLegal = postings.contains { posting in
             isBlocked(posting.value.file) || denials[.publisher(posting.value.publisher)] == .legal

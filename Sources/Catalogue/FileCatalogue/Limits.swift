@@ -27,7 +27,7 @@ extension FileCatalogue {
         /// Holders of one file to which the first tracker forwards announcements. Beyond: the other holders have to
         /// look the file up.
         public var relays = 32
-        /// Files that are announced in one request.
+        /// The most files that are announced in one request.
         public var announced = 64
         /// Remembered withdrawals. Beyond: the publisher with the most withdrawals loses its oldest one. This node's
         /// own withdrawals are forgotten last.
@@ -35,8 +35,8 @@ extension FileCatalogue {
         /// Remembered withdrawals of one publisher other than this node. Beyond: its oldest is forgotten.
         public var withdrawalsPerPublisher = 1000
         /// Remembered withdrawals of one file. Beyond: a new withdrawal is ignored, unless it is this node's own or
-        /// voids a posting known here. Such a withdrawal displaces one that voided no posting known here, or else the
-        /// one that is needed for the shortest time. This node's own withdrawal is never displaced.
+        /// voids a posting known here. In these two cases, it displaces a withdrawal that voided no posting known here,
+        /// or else the one that may be forgotten soonest. This node's own withdrawal is never displaced.
         public var withdrawalsPerFile = 16
         /// Denied files and publishers. Beyond: a new denial is ignored.
         public var denials = 10_000
@@ -56,8 +56,8 @@ extension FileCatalogue {
         /// Remembered misbehaving members. Beyond: the one caught longest ago is forgotten, if possible one that sent
         /// no wrong piece.
         public var caught = 256
-        /// How often a member must be caught misbehaving before its copies no longer count. Being caught less often
-        /// proves nothing, because a disk may corrupt data now and then.
+        /// How often a member must be caught misbehaving before its copies no longer count. Fewer cases prove nothing,
+        /// because a disk may corrupt data now and then.
         public var misdeeds = 3
         /// A copy is given up when the whole file has been found damaged this many times.
         public var damages = 3

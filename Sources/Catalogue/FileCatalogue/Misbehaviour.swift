@@ -31,8 +31,8 @@ public struct MisbehaviourCounts: Equatable, Sendable {
     /// The sum over all kinds.
     public var total: Int { Misbehaviour.allCases.reduce(0) { $0 &+ self[$1] } }
 
-    /// Until when the member gets no readers: a week for each wrong piece, at most a year. The exclusion ends because
-    /// the cause can be a failing disk or line. Nil if it sent no wrong piece.
+    /// Until when no readers are sent to the member; nil if it sent no wrong piece. The exclusion lasts a week for each
+    /// wrong piece, and at most a year. It is not permanent, because the cause can be a failing disk or network link.
     public var excludedUntil: WallTime? {
         wrongPieces > 0 ? last + .seconds(7 * 86_400) * min(wrongPieces, 52) : nil
     }
@@ -71,8 +71,8 @@ struct MisbehaviourLog: Sendable {
     private let limits: FileCatalogue.Limits
     /// The member caught last is at the end.
     private(set) var caught: OrderedDictionary<NodeID, MisbehaviourCounts> = [:]
-    /// Postings that stated a false SHA-256: the highest sequence of such a posting for each file and publisher, the
-    /// oldest entry first.
+    /// For each file and publisher, the highest sequence of a posting that stated a false SHA-256. The oldest entry
+    /// comes first.
     private var refused: OrderedDictionary<PostingKey, UInt64> = [:]
 
     init(_ stored: [NodeID: MisbehaviourCounts], limits: FileCatalogue.Limits) {
@@ -134,7 +134,7 @@ extension FileCatalogue {
         if let excess = misbehaviourLog.excess { forgive(excess) }
     }
 
-    /// Sends readers again to the members whose exclusion has ended.
+    /// Lifts the exclusions that have expired, so that readers are sent to these members again.
     mutating func endExclusions(at wall: WallTime) {
         for (member, counts) in misbehaviourLog.caught where counts.excludedUntil.map({ $0 <= wall }) ?? false {
             forgive(member)
@@ -149,9 +149,9 @@ extension FileCatalogue {
         exclusionChanged(of: member)
     }
 
-    /// Whether a copy that this member claims to have counts as a copy. It does not if the member sent a wrong piece of
-    /// the file, if it was caught more often than a disk error would explain, or if no clients can be sent to it
-    /// because it never proved its URL.
+    /// Whether a copy that this member claims to have counts as a copy. The copy does not count if the member sent a
+    /// wrong piece of the file, or was caught more often than a disk error would explain. Nor does it count if the
+    /// member never proved its URL, since no clients can be sent there.
     func isBelieved(_ id: NodeID, of entry: FileEntry) -> Bool {
         !entry.liars.contains(id) && !misbehaviourLog.isDistrusted(id) && members[id]?.isUnproven != true
     }

@@ -6,7 +6,7 @@ struct TimerQueue: Sendable {
     enum Timer: Hashable, Sendable {
         /// Check whether a tracked file has enough copies.
         case updateCopies(FileID)
-        /// Check whether files that lack copies now find members to take them.
+        /// Check whether members now have room for the files that lack copies.
         case room
         /// Stop tracking a file.
         case retire(FileID)
@@ -19,7 +19,7 @@ struct TimerQueue: Sendable {
         /// Ask the next tracker too, because the previous one has not answered a look-up yet.
         case hedge(FileID)
         case deliver(NodeID)
-        /// Check whether a member that is back still holds the files that it announced before that time.
+        /// Check whether a member that has returned still holds the files that it announced before `heardBefore`.
         case checkHolder(NodeID, heardBefore: Instant)
         case overdue(CallID)
         /// Ask again whether a file is still offered.
@@ -33,7 +33,7 @@ struct TimerQueue: Sendable {
         case expire
         /// Check how far the handover has come.
         case leave
-        /// Announce the files again whose trackers have changed lately.
+        /// Repeat the announcements of files whose trackers have changed lately.
         case repeatAnnouncements
         /// Announce everything again.
         case refresh

@@ -8,7 +8,7 @@ public struct BlockProof: Hashable, Sendable {
     /// The siblings on the way from the leaf to the root of the Merkle tree, the lowest first.
     public let path: [Bytes32]
 
-    /// The longest path, which is that in the longest file.
+    /// The most hashes in a path: the height of the tree of the longest possible file.
     static let pathLimit = PieceGeometry(length: PieceGeometry.lengthLimit).treeHeight
 
     public init(block: Int, leaf: Bytes32, path: [Bytes32]) {
@@ -17,7 +17,7 @@ public struct BlockProof: Hashable, Sendable {
         self.path = path
     }
 
-    /// Whether the block and the length of the path are possible in such a file.
+    /// Whether the block and the length of the path are possible in a file with this geometry.
     public func fits(_ geometry: PieceGeometry) -> Bool {
         (0..<geometry.blockCount).contains(block) && path.count == geometry.treeHeight
     }
@@ -60,7 +60,7 @@ extension BlockProof {
             hasher.update(bytes) { leaves.append($0) }
         }
 
-        /// Returns nil if the bytes were not those of the piece.
+        /// Returns nil if the added bytes do not match the piece.
         public mutating func finish() -> BlockProof? {
             if let last = hasher.finish() { leaves.append(last) }
             let geometry = manifest.geometry
@@ -74,7 +74,7 @@ extension BlockProof {
             return proof.belongs(to: manifest.file, geometry) ? proof : nil
         }
 
-        /// The siblings of a node and of its ancestors. `row` is at the lowest of these heights.
+        /// The siblings of a node and of its ancestors. `row` contains the tree nodes at the lowest of these heights.
         private static func siblings(of index: Int, in row: [Bytes32], heights: Range<Int>) -> [Bytes32] {
             var row = row
             return heights.map { height in

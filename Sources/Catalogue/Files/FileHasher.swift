@@ -14,9 +14,9 @@ public struct FileDigests: Hashable, Sendable {
 }
 
 extension FileID {
-    /// SHA-256(length as 8 bytes, big-endian ‖ pieces root). The length prevents second preimages: other content with
-    /// the same ID. Without it, the two hashes below the root, read as a file of 64 bytes, would have the same ID as
-    /// the whole file.
+    /// SHA-256(length as 8 bytes, big-endian ‖ pieces root). Hashing the length prevents second preimages: other
+    /// content with the same ID. Without the length, a file of 64 bytes that consists of the two hashes below the root
+    /// would have the same ID as the whole file.
     public init(length: ByteCount, piecesRoot: Bytes32) {
         var hasher = SHA256()
         var bigEndian = UInt64(bitPattern: length.bytes).bigEndian

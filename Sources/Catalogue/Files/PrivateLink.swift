@@ -3,9 +3,9 @@ public import Primitives
 
 /// The parts of the link to a private file.
 ///
-/// The link has the hash of the content, like other links, and a key. The nodes know the file by another ID, which they
-/// compute from both. So a link with a wrong key, or without one, leads to an ID that no file has, and every node
-/// answers as for any file that does not exist. Having the same content reveals its hash, but not the ID.
+/// The link contains a key and, like other links, the hash of the content. The nodes know the file by another ID, which
+/// they compute from both. So a link with a wrong key, or without one, leads to an ID that no file has. Every node then
+/// answers that the file does not exist. Somebody who has the same content can compute its hash, but not the ID.
 public struct PrivateLink: Hashable, Sendable {
     /// The ID that the file would have if it were not private.
     public let content: FileID
@@ -24,7 +24,7 @@ extension PrivateLink: LosslessStringConvertible {
     /// The number of characters in `description`.
     public static let textLength = 53 + LinkKey.textLength
 
-    /// `<FileID>-<key>`, which links to private files have in place of the FileID.
+    /// `<FileID>-<key>`. In a link to a private file, this text replaces the FileID.
     public var description: String { "\(content)-\(key)" }
 
     public init?(_ description: String) {

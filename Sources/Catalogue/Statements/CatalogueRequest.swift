@@ -2,9 +2,9 @@ public import Primitives
 
 /// A question from one node's catalogue to that of another node.
 public enum CatalogueRequest: Hashable, Sendable {
-    /// Tells a tracker the state of some files' holders. The postings are for trackers that do not know a file yet, and
-    /// the withdrawals for trackers that do not know that a file is gone. A tracker also sends this request to a
-    /// holder, to tell it of the other holders.
+    /// Tells a tracker which members hold some files, and in which state. The postings are for trackers that do not
+    /// know a file yet, and the withdrawals for trackers that do not know that a file is gone. A tracker also sends
+    /// this request to a holder, to tell it of the other holders.
     case announce([HolderAnnouncement], [Posting], [Withdrawal] = [])
     /// Asks a tracker which nodes posted this file and which hold it.
     case lookUp(FileID)

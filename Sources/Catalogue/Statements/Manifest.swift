@@ -1,6 +1,7 @@
 public import Primitives
 
-/// A posting with the piece hashes. The FileID proves the piece hashes, and each piece hash proves its piece.
+/// A posting with the piece hashes. The piece hashes can be verified against the FileID, and each piece against its
+/// hash.
 public struct Manifest: Hashable, Sendable {
     public let posting: Posting
     public let pieces: [Bytes32]
@@ -20,14 +21,14 @@ public struct Manifest: Hashable, Sendable {
         return posting.file == posting.keyHash.map { FileID(of: content, withKey: $0) } ?? content
     }
 
-    /// The ID that the pieces alone prove, which is also the ID in links. There must be as many hashes as the geometry
-    /// has pieces.
+    /// The ID computed from the piece hashes alone, without a key. Links contain this ID. There must be as many hashes
+    /// as the geometry has pieces.
     private var content: FileID { FileID(geometry: geometry, pieces: pieces) }
 }
 
 extension Manifest {
     /// The manifest as downloaders get it: it has the ID from their link, and hides the permitted holders. The
-    /// publisher's signature no longer matches, so it is left out too. The piece hashes alone prove the file.
+    /// publisher's signature no longer matches, so it is left out too. The piece hashes are enough to verify the file.
     public var forDownloaders: Manifest {
         guard posting.audience != .network || posting.keyHash != nil else { return self }
         let hidden = Posting(

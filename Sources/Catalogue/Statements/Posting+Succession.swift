@@ -20,12 +20,13 @@ extension Posting {
 }
 
 extension Withdrawal {
-    /// Far above the sequences of postings, which follow the clock, and far from overflowing.
+    /// The sequence of a withdrawal for good. It is far above the sequences of postings, which are taken from the
+    /// clock, and far too low to overflow.
     private static let finalSequence: UInt64 = 1 << 62
 
-    /// A draft that withdraws all postings of the file by this posting's publisher, even those that a copy of its node
-    /// has signed. Nodes of older versions ignore revoked keys, and would otherwise offer the file under these postings
-    /// after the successor has withdrawn it.
+    /// A draft that withdraws all postings of the file by this posting's publisher, even those signed by a duplicate
+    /// node with the same key. Nodes of older versions ignore revoked keys, and would otherwise offer the file under
+    /// these postings after the successor has withdrawn it.
     public init(forGood posting: Posting, at now: WallTime) {
         self.init(
             file: posting.file, publisher: posting.publisher, sequence: Self.finalSequence, at: now, keptUntil: nil)

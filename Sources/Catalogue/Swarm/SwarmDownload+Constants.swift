@@ -2,13 +2,14 @@ internal import Primitives
 
 extension SwarmDownload {
     /// How a file is fetched from many holders. A *whole* holder has the complete file, and a *peer* is still fetching
-    /// it. With these numbers, one whole holder can fill a link of 1 Gbit/s. Eight fetches of 2 MiB at a time are
-    /// enough for a round trip of 130 ms, and eight of 4 MiB for 260 ms. Several sources together can fill a faster
+    /// it. With these numbers, one whole holder can saturate a link of 1 Gbit/s. Eight fetches of 2 MiB at a time are
+    /// enough for a round trip of 130 ms, and eight of 4 MiB for 260 ms. Several sources together can saturate a faster
     /// link.
     enum Constants {
         /// The most pieces in a *run*: consecutive pieces that are fetched together.
         static let longestRun = 8
-        /// The approximate size of a run, if `longestRun` does not make it shorter. A run has at least one piece.
+        /// The approximate size of a run, unless that would be more than `longestRun` pieces. A run has at least one
+        /// piece.
         static let runSize = ByteCount.mebibytes(4)
         /// The most fetches at a time from one peer.
         static let fetchesPerPeer = 6
@@ -34,9 +35,9 @@ extension SwarmDownload {
         static let patience = Duration.seconds(5)
         static let patienceFactor: Int64 = 3
         static let longestPatience = Duration.seconds(120)
-        /// The pause after a source failed. It doubles with each further failure, up to `longestRest`. It ends early if
-        /// the source comes back or has more allowance to send. `longestRest` is long, because a request costs more
-        /// than a kilobyte and an allowance may be used up for weeks.
+        /// The pause after a source failed. It doubles with each further failure, up to `longestRest`. The pause ends
+        /// early if the source comes back or has more allowance to send. `longestRest` is long, because a request costs
+        /// more than a kilobyte and an allowance may be used up for weeks.
         static let firstRest = Duration.milliseconds(250)
         static let longestRest = Duration.seconds(900)
         /// The most sources known for one file. Further ones are ignored.

@@ -176,7 +176,7 @@ extension FileCatalogue {
         turn.actions.append(.persist([.holding(holding)], then: [.prepare(verified.value)]))
     }
 
-    /// Handles a manifest that proves another length than the accepted posting states. Returns whether the download can
+    /// Handles a manifest that proves the length in the accepted posting wrong. Returns whether the download can
     /// continue: another known posting must allow this node to hold the file, and there must be room for the file.
     private mutating func adopt(_ geometry: PieceGeometry, for file: FileID) -> Bool {
         guard let entry = files[file], let download = downloads[file],
@@ -203,8 +203,8 @@ extension FileCatalogue {
 
     mutating func prepared(_ file: FileID) {
         guard let download = downloads[file], case .preparing = download.stage else { return }
-        // If this node had to wait long for the manifest, the other members that fetch the file probably did too, and
-        // start only now. So they get the full time to appear.
+        // If this node had to wait long for the manifest, the other members that fetch the file probably waited too,
+        // and start only now. So the time-out for their first bitfields starts again.
         if now >= download.began + Constants.manifestHedge { downloads[file]?.swarm.restart(at: now) }
         downloads[file]?.stage = .fetching
         announce(file)

@@ -131,8 +131,8 @@ extension FileCatalogue {
 
     private mutating func complete(_ file: FileID) {
         guard downloads[file]?.swarm.pieceFetches.isEmpty == true else { return }
-        // The whole file was checked before. Since then, damaged pieces were only replaced by intact ones, so the
-        // SHA-256 is still right.
+        // The whole file was checked before. Since then, the only change is that intact pieces have replaced damaged
+        // ones, so the SHA-256 is still right.
         if let sha256 = files[file]?.holding?.sha256 { return finish(file, sha256: sha256) }
         downloads[file]?.stage = .completing
         turn.actions.append(.complete(file))

@@ -18,7 +18,8 @@ struct ReplicaDownloads: Sendable {
     private var fetches: [PieceFetchID: FileID] = [:]
     /// Postings for which no holder sent a valid manifest. The one that failed longest ago comes first.
     private var missingManifests: OrderedDictionary<PostingKey, MissingManifest> = [:]
-    /// Files that were given up, and whose bytes have yet to be deleted. A new download waits for that.
+    /// Files that were given up, and whose bytes have yet to be deleted. A new download of such a file waits for the
+    /// deletion.
     var discarding: Set<FileID> = []
 
     init(limits: FileCatalogue.Limits) {
@@ -180,8 +181,8 @@ struct ManifestSearch: Sendable {
         return underWay > 0
     }
 
-    /// The number of questions since the first round through the holders; `nil` in the first round, which has no
-    /// pauses.
+    /// The number of questions since every holder was asked once; `nil` until then. The first question to each holder
+    /// is sent without a pause.
     var repetitions: Int? { asked < holders.count ? nil : asked - holders.count }
 
     mutating func rest(until moment: Instant) { askAt = moment }

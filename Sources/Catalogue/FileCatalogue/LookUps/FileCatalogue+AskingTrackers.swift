@@ -34,7 +34,8 @@ extension FileCatalogue {
     mutating func lookUp(_ file: FileID, isWanted: Bool) {
         guard lookUps[file] == nil else { return }
         var all = trackers(of: file)
-        // A file that was withdrawn from a list may since have been posted for the whole network.
+        // If the withdrawn posting permitted only named holders, the file may since have been posted for the whole
+        // network.
         if isWanted, files[file]?.postings.isEmpty ?? true, !withdrawals[file].isEmpty {
             all += members.trackers(of: file).filter { !all.contains($0) }
         }
@@ -67,9 +68,9 @@ extension FileCatalogue {
     }
 
     private func hasWithdrawn(_ file: FileID, _ tracker: NodeID) -> Bool {
-        // A tracker that withdraws a file also sends the postings of other publishers that it knows, so it need not be
-        // asked again. This is not so for withdrawals from before this node started, because this node has forgotten
-        // those postings.
+        // A tracker that withdraws its own posting also sends all postings by other publishers that it knows. So it
+        // need not be asked again. But if the withdrawal is older than this node's start, this node has forgotten those
+        // postings.
         withdrawals[file].contains { $0.publisher == tracker && $0.statement.value.at > clock.began }
     }
 
@@ -91,7 +92,7 @@ extension FileCatalogue {
                 lookUps[file]?.wasAnswered = false
                 return endLookUp(file)
             }
-            // Takes the valid postings first. Otherwise a copy here would be given up when only one of two publishers
+            // Stores the valid postings first. Otherwise a copy here would be given up when only one of two publishers
             // withdrew the file.
             if files[file]?.holding != nil {
                 let standing = postings.filter { posting in !withdrawals.contains { $0.value.voids(posting) } }

@@ -11,9 +11,9 @@ internal import Primitives
 /// Trackers may be alive and still never answer, because they have used up their share of the allowance or their HTTP
 /// server does not respond. If this node has the last copy of a file, no client could get the file until a tracker
 /// answers. That is worse than serving a withdrawn file a little longer. So after `confirmationPatience`, and after
-/// `confirmationTries` questions to each tracker, the file is served unless this node knows of a withdrawal. If a
-/// tracker remembers a withdrawal, it sends the withdrawal when it receives this node's announcement, and this node
-/// gives the file up after all.
+/// `confirmationTries` questions to each tracker, the file is served unless this node knows of a withdrawal. A tracker
+/// that remembers a withdrawal sends it in response to this node's announcement. This node then gives the file up after
+/// all.
 extension FileCatalogue {
     mutating func confirm(_ file: FileID) {
         let trackers = trackers(of: file).filter { $0 != own }
@@ -90,7 +90,7 @@ extension FileCatalogue {
             }
             return
         }
-        // Takes the postings first, so that a file is not given up when only one of its publishers withdrew it.
+        // Stores the postings first, so that a file is not given up when only one of its publishers withdrew it.
         let isAsked = Set(asked)
         for posting in postings where isAsked.contains(posting.file) {
             insert(answer.part { _ in posting }, into: posting.file)

@@ -9,10 +9,10 @@ struct LookUp: Sendable {
     /// The questions sent for this look-up.
     var calls: [CallID] = []
     let began: Instant
-    /// Whether this node is a tracker of the file. If so, it counts as a tracker that does not know the file.
+    /// Whether this node is a tracker of the file. If so, this node counts as a tracker that does not know the file.
     let isTracker: Bool
-    /// The number of live trackers that did not answer. A tracker that published the file and withdrew it earlier is
-    /// not counted: with its withdrawal, it already told this node who else publishes the file.
+    /// The number of live trackers that did not answer. A tracker that has withdrawn its own posting of the file is not
+    /// counted, because it named the other publishers when it sent the withdrawal.
     var silent = 0
     /// Trackers that did not know the file.
     var ignorant: [NodeID] = []
@@ -31,8 +31,8 @@ struct LookUp: Sendable {
     /// The trackers that were asked or wait to be asked.
     var included: [NodeID]
 
-    /// If two trackers do not know the file, the client waits for the third one only until this time after the start of
-    /// the look-up.
+    /// How long a client waits for the third tracker if two trackers do not know the file. The time counts from the
+    /// start of the look-up.
     static let trackerPatience = Duration.seconds(1)
     /// A look-up can end without an answer from the third tracker if this many trackers, including this node, do not
     /// know the file.
@@ -70,7 +70,7 @@ struct TrackerLookUps: Sendable {
 
     let limits: FileCatalogue.Limits
     private var underWay: [FileID: LookUp] = [:]
-    /// By file, the oldest first.
+    /// The failed look-ups by file, the oldest first.
     private var failures: OrderedDictionary<FileID, Failure> = [:]
     /// Limits look-ups that find nothing.
     private var budget = TokenBucket()

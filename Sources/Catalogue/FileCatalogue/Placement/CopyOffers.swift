@@ -14,7 +14,7 @@ struct CopyOffer: Sendable {
     /// The publisher whose posting was offered.
     let publisher: NodeID
     var stage: Stage
-    /// Whether this is an extra copy because of the demand of readers, beyond the number that the posting asks for.
+    /// Whether the offer is for an extra copy that readers need, beyond the number that the posting asks for.
     let isForReaders: Bool
     /// Why the member declined, if it did.
     var refusal: CatalogueAnswer.Refusal?
@@ -85,8 +85,8 @@ struct CopyOffers: Sendable {
     }
 
     /// The members that may still become holders under this posting. A member that accepted the file only under another
-    /// publisher's posting does not count, because that posting may be false. It can be offered this posting too, and
-    /// still fetches the file only once.
+    /// publisher's posting does not count, because that posting may be false. The member can be offered this posting
+    /// too, and still fetches the file only once.
     func prospectiveHolders(for posting: Posting) -> [NodeID] {
         all.filter { $0.mayBecomeHolder && $0.publisher == posting.publisher }.map(\.member)
     }

@@ -14,7 +14,7 @@ extension FileCatalogue {
         timers.add(.updateCopies(report.file), at: now)
     }
 
-    /// Whether readers downloaded enough of the file in the last days for it to count as in demand (`coldPart`).
+    /// Whether the file is in demand: readers have downloaded enough of it in the last few days (`coldPart`).
     func isWanted(_ posting: Posting, _ placement: PlacementState) -> Bool {
         placement.demand.taken(at: now) > Double(posting.length.bytes) * Constants.coldPart
     }
@@ -71,8 +71,8 @@ extension FileCatalogue {
         return chosen
     }
 
-    /// Members that can take another copy. Those that would shorten the readers' round trips most come first. A
-    /// member's allowance limits how many downloads it can shorten.
+    /// Members that can take another copy. Those that would shorten the readers' round trips most come first. The
+    /// saving counts only for as many downloads as the member's allowance covers.
     private func candidates(
         for posting: Posting, beside excluded: Set<NodeID>, _ distances: ReaderDistances, leastSaving: Double
     ) -> [MemberFacts] {

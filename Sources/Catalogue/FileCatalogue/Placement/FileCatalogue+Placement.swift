@@ -11,8 +11,8 @@ extension FileCatalogue {
         let age = wall - posting.postedAt
         // A file that was posted before this node started is not new, because this node may have forgotten its holders.
         let isNew = age < Constants.change && age > .zero - Constants.change && posting.postedAt >= clock.began
-        // If the posting reaches this node late, another tracker may have received it earlier, and may already have
-        // offered the file in place of this node. So this node waits before it offers the file.
+        // If the posting reaches this node late, another tracker may have received it earlier and already offered the
+        // file. So this node waits before it offers the file.
         let isLate = age >= Constants.lateness
         let pause = isNew ? (isLate ? Constants.latePause : .zero) : Constants.settling
         let placement = PlacementState(
@@ -25,8 +25,8 @@ extension FileCatalogue {
     ///
     /// Each posting is handled separately: the copies it wants, the members it allows, and those that declined it. So a
     /// false or excessive posting does not prevent copies for another one. While postings state different lengths or
-    /// digests for the file, it is offered to only a few members at a time under each of them. If the lengths differ, a
-    /// holder is asked to prove the true one.
+    /// digests, the file is offered to only a few members at a time under each posting. If the lengths differ, a holder
+    /// is asked to prove the true one.
     mutating func updateCopies(of file: FileID) {
         guard let entry = files[file], var placement = entry.placement, clock.isRunning else { return }
         guard mainPosting(entry) != nil else { return recall(file) }
@@ -50,8 +50,8 @@ extension FileCatalogue {
         if trackers.contains(own) { seekHoldersIfUnserved(file) }
     }
 
-    /// A new tracker may have heard only from holders that cannot serve the file. It then asks the other trackers once,
-    /// because it would otherwise refuse clients.
+    /// Asks the other trackers once if this node is a new tracker and knows no holder that can serve the file.
+    /// Otherwise this node would refuse clients.
     private mutating func seekHoldersIfUnserved(_ file: FileID) {
         guard let entry = files[file], let placement = entry.placement, placement.needsOtherTrackers,
             !placement.hasSoughtHolders, entry.holding == nil, !isServed(entry), !lookUps.isFull
@@ -306,10 +306,10 @@ extension FileCatalogue {
         timers.add(.updateCopies(file), at: moment)
     }
 
-    /// Whether this node, which is not the first tracker, should place copies itself because the shortage lasts. The
-    /// first tracker may have forgotten the file or never heard of it, so this node first tells the first tracker of
-    /// the file. If copies are still missing later, this node places them. If both trackers place copies, there is at
-    /// most one copy too many.
+    /// Whether this node should place copies instead of the first tracker, because the shortage lasts. The first
+    /// tracker may have forgotten the file or never heard of it. So this node begins by telling that tracker about the
+    /// file. If copies are still missing later, this node places them. If both trackers place copies, there is at most
+    /// one copy too many.
     private mutating func takesOver(
         _ file: FileID, from first: NodeID, rank: Int, _ placement: inout PlacementState
     ) -> Bool {
@@ -350,7 +350,7 @@ extension FileCatalogue {
 
     // MARK: Choosing
 
-    /// The members to offer a file to, the best first. They are allowed by the publisher, alive, and have enough
+    /// The members to offer a file to, the best first. They are alive, are permitted by the publisher, and have enough
     /// allowance and disk space. Each member is as far as possible from the holders and from the members chosen before
     /// it. Distances beyond the width of a region make no difference.
     private func candidates(

@@ -6,8 +6,8 @@ internal import Primitives
 ///
 /// The publishers of one branch (see `InviteTree`) have one share together.
 extension FileCatalogue {
-    /// The disk space that one publisher's files may take: a part of the space that this node has for the files of
-    /// others, as last measured.
+    /// The disk space that one publisher's files may take: a percentage of the space that this node has for other
+    /// publishers' files, as last measured.
     var publisherShare: ByteCount { capacity.forOthers.percent(rules.policy.publisherPercent) }
 
     mutating func measured(replication: ByteCount, freeDisk: ByteCount) {

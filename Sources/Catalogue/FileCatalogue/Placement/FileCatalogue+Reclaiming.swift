@@ -1,8 +1,8 @@
 public import Primitives
 
-/// When demand for a file has passed, hardly any reader needs the extra copies. These idle copies stay as long as there
-/// is room. If a file offered to this node needs the room, idle copies are given up, but never below the number of
-/// copies that the publisher asks for.
+/// Gives up idle copies: extra copies of a file that hardly any reader needs any more. Idle copies stay as long as
+/// there is room. If a file offered to this node needs the room, idle copies are given up. Only copies beyond the
+/// number that the publisher asks for can be idle.
 extension FileCatalogue {
     /// The disk space of idle copies, which can be given up for other files. It is counted at most once in ten minutes,
     /// or once a minute while the disk is filling up.

@@ -56,8 +56,8 @@ extension FileCatalogue {
         return files[file]?.readership?.report(of: file, remaining: remaining, at: now)
     }
 
-    /// The part of this node's remaining allowance that is available for a file, in proportion to the file's part of
-    /// all bytes that readers took.
+    /// The part of this node's remaining allowance that is available for a file. The allowance is divided among the
+    /// files in proportion to the bytes that readers took of each.
     private func remaining(for readership: ServedBytes, length: ByteCount) -> ByteCount {
         let all = max(capacity.taken.amount(at: now), 1)
         let length = Double(length.bytes)

@@ -27,7 +27,7 @@ struct ReplicaCandidate {
         distance = min(distance, Int(place.distance(to: other)))
     }
 
-    /// The candidate with the highest preference is chosen. The distance counts first, then the allowance left, then an
-    /// order that differs for each file, so that no member gets every file.
+    /// The candidate with the highest preference is chosen. The distance counts first, then the allowance left. Ties
+    /// are broken by an order that differs for each file, so that no member gets every file.
     var preference: (Int, Int, UInt64) { (distance * 8 / region, spare, weight) }
 }

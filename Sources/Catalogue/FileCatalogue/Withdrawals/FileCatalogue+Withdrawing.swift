@@ -10,9 +10,9 @@ extension FileCatalogue {
     }
 
     /// A withdrawal of the replaced posting, if that posting expires later than the new one, or permits nodes that the
-    /// new one does not permit. A node that was away may have the replaced posting on disk. Without this withdrawal, it
-    /// could offer the file for too long. A node that is no longer permitted is not told of the new posting, so only
-    /// the withdrawal makes it give the file up.
+    /// new one does not permit. A node that was away may have the replaced posting on disk. Without this withdrawal,
+    /// that node could offer the file for too long. A node that is no longer permitted is not told of the new posting,
+    /// so only the withdrawal makes it give the file up.
     func withdrawal(of replaced: Posting, for posting: Posting) -> Withdrawal? {
         guard let wall, replaced.sequence < posting.sequence else { return nil }
         let isShorter = posting.expires.map { end in replaced.expires.map { $0 > end } ?? true } ?? false
@@ -33,8 +33,7 @@ extension FileCatalogue {
         return Withdrawal(file: draft.file, publisher: own, sequence: draft.sequence, at: wall, keptUntil: keptUntil)
     }
 
-    /// After a restart, signs the withdrawals that this node had not signed before. They withdraw postings that it has
-    /// replaced.
+    /// After a restart, signs the withdrawals that are still unsigned. They void postings that this node has replaced.
     mutating func signRemaining() {
         for file in withdrawals.toSign.ids {
             guard let draft = withdrawals.toSign[file] else { continue }
@@ -74,7 +73,8 @@ extension FileCatalogue {
     @discardableResult
     mutating func keep(_ withdrawal: Verified<Withdrawal>) -> Bool {
         let value = withdrawal.value
-        // A copy of this node has renewed the identity. That must not delete the files here.
+        // A duplicate of this node, with the same key, has renewed the identity. Its withdrawal must not delete the
+        // files here.
         if value.isForGood, value.publisher == own { return false }
         if let confirmedWall, let until = value.keptUntil, until <= confirmedWall { return false }
         let isEffective = files[value.file]?.isPublisher(value.publisher) ?? false
@@ -92,8 +92,8 @@ extension FileCatalogue {
         return true
     }
 
-    /// The audiences of the postings that the withdrawal voids. If this node does not know these postings, it assumes
-    /// that they were for the whole network, but only if it published them or could be their tracker.
+    /// The audiences (permitted holders) of the postings that the withdrawal voids. Unknown postings count as postings
+    /// for the whole network if this node published them or could be their tracker. Otherwise the result is empty.
     private mutating func audiences(of withdrawal: Withdrawal) -> [PermittedHolders] {
         let file = withdrawal.file
         if withdrawal.publisher == own, let audience = withdrawals.audiencesToSign.removeValue(forKey: file) {
@@ -137,9 +137,9 @@ extension FileCatalogue {
         }
     }
 
-    /// Whether this node should remember withdrawals of the file, because it knows the file or is one of its trackers,
-    /// at least according to some members. If the publisher itself sends the withdrawal, this node trusts its choice of
-    /// trackers.
+    /// Whether this node should remember withdrawals of the file. It should if it knows the file, or if some members
+    /// may consider it a tracker of the file. If the publisher itself sends the withdrawal, this node trusts the
+    /// publisher's choice of trackers.
     func isConcerned(with withdrawal: Withdrawal, from asker: NodeID) -> Bool {
         files[withdrawal.file] != nil || withdrawal.publisher == asker || isNearTracker(own, of: withdrawal.file)
     }

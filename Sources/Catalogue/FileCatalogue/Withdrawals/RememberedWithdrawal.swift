@@ -6,11 +6,11 @@ public struct RememberedWithdrawal: Equatable, Sendable {
     /// Whether the withdrawal applied to a posting that this node knew. If room is needed, withdrawals of unknown
     /// postings are forgotten first. This value has to be stored, because postings do not survive a restart.
     public let isEffective: Bool
-    /// The audiences of the withdrawn postings, the latest first. Only these members and the publisher may learn of the
-    /// withdrawal.
+    /// The permitted holders of each withdrawn posting, the latest first. Only these members and the publisher may
+    /// learn of the withdrawal.
     public let audiences: [PermittedHolders]
 
-    /// The most audiences that are kept. Further ones, of the oldest postings, are dropped.
+    /// The most audiences that are kept. If there are more, those of the oldest postings are dropped.
     public static let audienceLimit = 4
 
     public init(_ statement: Verified<Withdrawal>, isEffective: Bool, audiences: [PermittedHolders] = [.network]) {

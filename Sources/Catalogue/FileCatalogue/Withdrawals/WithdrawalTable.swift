@@ -21,7 +21,7 @@ struct WithdrawalTable: Sendable {
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
     var toSign = SortedFileDictionary<Withdrawal>()
-    /// The audiences of the postings that the withdrawals in `toSign` void. After a restart, this is unknown, and all
+    /// The audiences of the postings that the withdrawals in `toSign` void. After a restart, they are unknown, and all
     /// members may learn of the withdrawal.
     var audiencesToSign: [FileID: PermittedHolders] = [:]
     /// This node's withdrawals that might not be on disk yet, by file. The next announcement of the file is signed only
@@ -117,8 +117,8 @@ struct WithdrawalTable: Sendable {
 
     // MARK: Making room
 
-    /// The withdrawal to displace. Withdrawals that never withdrew a posting known here come first, then the one that
-    /// is needed for the shortest time, then the oldest.
+    /// The withdrawal to displace. Withdrawals that voided no posting known here come first, then the one that may be
+    /// forgotten soonest, then the oldest.
     private func leastNeeded(of tombstone: Tombstone) -> RememberedWithdrawal? {
         func rank(_ kept: RememberedWithdrawal) -> (Int, WallTime, WallTime) {
             (kept.isEffective ? 1 : 0, kept.statement.value.keptUntil ?? .latest, kept.statement.value.at)
