@@ -74,8 +74,8 @@ extension VirtualNetwork {
         schedule(.event(.leaseLow(usage), run))
     }
 
-    /// Runs regularly, as in the runtime. Lowers leases that are still large after a burst of traffic, and tells the
-    /// overlay how much allowance remains.
+    /// Lowers leases that are still large after a burst of traffic, and tells the overlay how much allowance remains.
+    /// This runs regularly, as in the runtime.
     mutating func review(_ run: Run) {
         guard isRunning(run), let process = nodes[run.node].process else { return }
         if let usage = process.publicServer.meter.takeLeaseReduction(after: now - process.reviewed) {

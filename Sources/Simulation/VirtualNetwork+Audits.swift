@@ -19,7 +19,7 @@ extension VirtualNetwork {
         let roundTrip = delay(from: run.node, to: holder) + delay(from: holder, to: run.node)
         let head = ByteCount(WireCost.fileHead)
         let inconclusive = SimulationEvent.event(.audited(.inconclusive), run)
-        // Liars do not give each other away.
+        // A node that sends bad pieces itself does not expose other nodes that do so.
         guard nodes[run.node].honesty != .sendsBadPieces, reserve(head, for: .replication, at: run) else {
             return schedule(inconclusive)
         }
@@ -30,7 +30,8 @@ extension VirtualNetwork {
         {
             let outcome: AuditOutcome = nodes[holder].honesty == .sendsBadPieces ? .wrongBytes : .passed
             then = .event(.audited(outcome), run)
-            // The result does not wait for this payment, so that it arrives even if the holder crashes.
+            // The audit's result does not wait for the holder's payment, so the result arrives even if the holder
+            // crashes.
             let source = currentRun(of: holder)
             note(ReaderTraffic(file: request.posting.file, region: nil, size: size), at: source)
             pay(.init(size: size + head, kind: .serving, then: .tellTraffic(source), delay: .zero), at: source)

@@ -92,7 +92,7 @@ extension VirtualNetwork {
         deliver(.asked(Verified(checked: request), from: asker, id), to: currentRun(of: index))
     }
 
-    /// The ID of all requests that the overlay handles although they were refused.
+    /// The ID for refused requests that the overlay still handles, because they contain withdrawals.
     private static let refusedRequest = IncomingRequestID(0)
 
     mutating func answer(_ id: IncomingRequestID, _ answer: PeerAnswer, from run: Run) {

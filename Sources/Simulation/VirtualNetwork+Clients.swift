@@ -110,7 +110,7 @@ extension VirtualNetwork {
         return decision
     }
 
-    /// Reports the nodes that many clients are redirected to. Runs every second while there are such nodes.
+    /// Tells the overlay which nodes get many redirected clients. Runs every second while there are such nodes.
     mutating func tally(_ run: Run) {
         guard isRunning(run), let busy = nodes[run.node].process?.publicServer.router.takeBusy(at: now) else { return }
         nodes[run.node].process?.publicServer.isTallying = !busy.isEmpty
@@ -226,7 +226,7 @@ extension VirtualNetwork {
     private static let mostResumptions = 5
     private static let resumptionPause = Duration.seconds(1)
 
-    /// Records the final outcome of a request. Clients of the simulated demand are then removed.
+    /// Records the final outcome of a request. Then removes the client if `isPassing` is set.
     mutating func conclude(_ id: ClientID, _ outcome: VirtualClient.Outcome) {
         guard let client = clients[id], client.outcome == nil, !resumes(id, after: outcome) else { return }
         clients[id]?.outcome = outcome

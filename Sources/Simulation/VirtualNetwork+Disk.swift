@@ -4,7 +4,7 @@ internal import Primitives
 
 /// The nodes' disk writes, and the events that follow when a write has ended.
 extension VirtualNetwork {
-    /// How long a node waits before it tries again to write a refused transaction, as in `DurableWriteQueue`.
+    /// How long a node waits before it retries a transaction that the disk refused, as in `DurableWriteQueue`.
     private static let retryDelay = Duration.seconds(1)
 
     private mutating func writingTime(at index: Int) -> Duration {

@@ -64,7 +64,7 @@ extension VirtualNetwork {
         nodes[index].disk.bytes[file] != nil || nodes[index].disk.holdings[file] != nil
     }
 
-    /// Nodes, running or not, with a record or any bytes of the file on disk.
+    /// The nodes, running or not, whose disks have a record of the file or any of its bytes.
     func copies(of file: FileID) -> [Int] { nodes.indices.filter { hasBytes(of: file, at: $0) } }
 
     /// How many whole files are on a node's disk.

@@ -3,12 +3,12 @@ internal import Membership
 internal import Overlay
 @_spi(Verification) internal import Primitives
 
-/// Makes nodes join and leave, and compares their member tables with the truth.
+/// Makes nodes join and leave, and compares their member tables with the real state of the nodes.
 extension VirtualNetwork {
     /// Creates a node on the inviter's side of a partition and gives it the inviter's member table.
     @discardableResult
     mutating func join(through inviter: Int, share: ByteCount = .gigabytes(1)) -> Int {
-        // The founder certifies the new node if it has certified all others.
+        // If the founder has certified all other nodes, it certifies the new node too. Otherwise the inviter does.
         let index = create(share: share, invitedBy: nodes.contains { $0.machine.invitedBy != 0 } ? inviter : 0)
         nodes[index].side = nodes[inviter].side
         nodes[index].inviter = inviter
@@ -17,8 +17,8 @@ extension VirtualNetwork {
     }
 
     /// Makes a node join the network if it knows no members. A node that crashed before its first member table was
-    /// durable has to join again. In reality, its operator would do this. If the inviter is down, the node joins
-    /// through another node.
+    /// durable has to join again. On a real node, the operator would repeat the join. If the inviter is down, the node
+    /// joins through another node.
     mutating func admitIfAlone(_ index: Int) {
         guard let inviter = nodes[index].inviter, nodes[index].process?.overlay.membership.members.isEmpty == true
         else {

@@ -15,7 +15,7 @@ struct PausedProcessEvents {
     var datagramBytes = 0
 
     /// How many bytes of datagrams the operating system buffers for a process that does not read them. This is the
-    /// default of Linux's `net.core.rmem_default`. Each datagram takes `size + datagramOverhead` of it.
+    /// default of Linux's `net.core.rmem_default`. Each datagram takes `size + datagramOverhead` bytes of the buffer.
     static let datagramLimit = 212_992
     static let datagramOverhead = 768
 }

@@ -9,7 +9,7 @@ extension VirtualNetwork {
     /// Delivers the first events to a node that has started.
     mutating func beginTicks(_ run: Run) {
         measure(run)
-        // The time is not confirmed yet: the first periodic reading checks whether the clock is right.
+        // The time is not confirmed yet: the first run of the periodic tasks checks whether the clock is right.
         let reading = TrustedClock.Reading(time: wallTime(of: run.node), isConfirmed: false)
         deliver(.start(reading.time, isConfirmed: reading.isConfirmed), to: run)
         guard let state = nodes[run.node].process?.overlay.ledger.state else { return }

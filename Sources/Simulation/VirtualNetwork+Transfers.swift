@@ -30,7 +30,7 @@ struct VirtualTransfer {
     var reserved: ByteCount
     /// The slice that is being sent.
     var inFlight: Range<Int>
-    /// The number of the allowance period that paid for the slice that is being sent.
+    /// The number of the allowance period in which the current slice was paid for.
     var periodNumber: UInt32 = 0
     /// For a response to a node: the permission to send the pieces, and the index of the first piece.
     var copy: (grant: CopyGrant, firstPiece: Int)?
@@ -51,7 +51,7 @@ struct ReceivedSlice {
     let pieces: Range<Int>
     let source: Int
     let isLast: Bool
-    /// The received bytes do not belong to the file.
+    /// Whether the received bytes differ from the file's real content.
     let isBad: Bool
 }
 
@@ -119,7 +119,7 @@ extension VirtualNetwork {
         return true
     }
 
-    /// Returns false if the receiver is a node whose branch has already received too much of the file.
+    /// Returns false if the receiver is a node whose branch has already received several copies from the source.
     private mutating func grantCopy(_ transfer: inout VirtualTransfer) -> Bool {
         guard case .node(let run, _) = transfer.sink else { return true }
         let size = ByteCount(transfer.geometry.bytes(of: transfer.pieces).count)
@@ -141,13 +141,13 @@ extension VirtualNetwork {
     private mutating func paySlice(of id: TransferID) {
         guard var transfer = transfers[id] else { return }
         guard isWanted(transfer) else { return settle(id) }
-        // The last slice also pays for the HTTP head.
         var count = 1
         if case .client = transfer.sink { count = max(1, transfer.pieces.count / Self.clientSlices) }
         let isLast = transfer.pieces.count <= count
         transfer.inFlight = transfer.pieces.prefix(count)
         transfer.pieces = transfer.pieces.dropFirst(count)
         let range = transfer.geometry.bytes(of: transfer.inFlight)
+        // The last slice also pays for the HTTP head.
         let size = isLast ? transfer.reserved : ByteCount(range.upperBound - range.lowerBound)
         transfer.reserved -= size
         if transfer.kind == .replication { measures.copying.sent(size, of: transfer.file, by: transfer.source.node) }

@@ -103,14 +103,14 @@ struct VirtualNetwork {
         for index in nodes.indices { nodes[index].disk.install(cards) }
     }
 
-    /// Dates the node's card to a day before the simulation begins.
+    /// Moves the date of the node's card back by one day, to before the simulation begins.
     mutating func dateBack(_ index: Int) {
         var card = nodes[index].card.value
         card.version -= 86_400_000
         nodes[index].card = Verified(checked: card.signed)
     }
 
-    /// Places far from one another.
+    /// A place for the node with this index. The places of different nodes are far apart.
     static func place(_ index: Int) -> Place? {
         Place(latitude: Double(index * 23 % 100 - 50), longitude: Double(index * 67 % 360 - 180))
     }

@@ -12,7 +12,7 @@ struct VirtualNetworkSettings {
     /// How long a disk transaction takes.
     var writing: ClosedRange<Duration> = .milliseconds(1) ... .milliseconds(20)
     /// How long a machine's traffic allowance lasts before it is renewed, unless the machine has a setting of its own.
-    /// The periods follow each other without a gap from the epoch of the simulation.
+    /// The first period begins at the simulation's epoch, and the others follow without a gap.
     var period = Duration.seconds(86_400)
     /// How often a node reads its clock and its free disk space.
     var tick = Self.usualTick
@@ -22,8 +22,8 @@ struct VirtualNetworkSettings {
     static let usualTick = TrustedClock.interval
     /// The longest allowed `tick`: the overlay has to be told the time at least once a minute.
     static let slowestTick = Duration.seconds(60)
-    /// How often a public server reports to the overlay: the nodes that it redirects clients to, and the bytes that it
-    /// sent to readers.
+    /// How often a public server reports to the overlay. The reports say where the server redirected clients, and how
+    /// many bytes it sent to readers.
     static let reportInterval = Duration.seconds(1)
     /// How long a caller waits for an answer if the request or the answer was lost.
     static let callTimeout = Duration.seconds(2)

@@ -30,7 +30,7 @@ final class VirtualNode {
         var reviewed: Instant
         var wakeAt: Instant?
         var hasLeft = false
-        /// Whether the node had allowance for answers when this was last reported to its overlay.
+        /// The value last reported to the overlay: whether the node had allowance left for answers.
         var couldAnswer = true
 
         init(overlay: OverlayNode, publicServer: VirtualServer, clock: TrustedClock, reviewed: Instant) {
@@ -53,7 +53,8 @@ final class VirtualNode {
     /// How far the node's wall clock is ahead of the simulated time.
     var clockError: Duration
     var honesty: Topology.Honesty
-    /// Whether the node compares bans and charters with other nodes, and audits them. Nodes of older versions do not.
+    /// Whether the node audits other nodes, and compares its bans and charters with theirs. Nodes that run older
+    /// versions of Potluck do neither.
     var exchangesStatements = false
     /// Whether the node pretends to accept announcements, and answers every look-up with `unknown`.
     var hidesFiles = false
@@ -121,12 +122,12 @@ struct CrashWaste {
     let busiest: ClassTotals
 }
 
-/// The bytes that really left a node, counted separately for each allowance period that paid for them. The simulation
+/// The bytes that a node really sent, grouped by the allowance period in which they were paid for. The simulation
 /// counts these bytes itself, independently of the node.
 struct SentBytes {
     private var sent: [WallTime: ClassTotals] = [:]
-    /// The start of the last period in which bytes were sent, and the bytes sent in it. Nearly all additions are to
-    /// this period, so it is kept outside the slower dictionary `sent`.
+    /// The start of the last period in which bytes were sent, and the bytes sent in it. Nearly all new bytes belong to
+    /// this period, so its count is kept outside the slower dictionary `sent`.
     private var current = (period: WallTime(milliseconds: .min), sent: ClassTotals.zero)
     private var recent: [(at: Instant, kind: TrafficClass, size: ByteCount)] = []
 

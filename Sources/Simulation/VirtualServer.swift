@@ -7,7 +7,7 @@ internal import Routing
 
 /// A node's HTTP servers during one run, with their shared allowance and the routing table.
 struct VirtualServer {
-    /// A message that waits to be paid for from the allowance. The allowance has already reserved its bytes.
+    /// A message that waits to be paid for from the allowance. The message's bytes are already reserved.
     struct UnpaidMessage {
         let size: ByteCount
         let kind: TrafficClass
@@ -19,8 +19,8 @@ struct VirtualServer {
     var router: Router
     /// The current allowance period.
     var period: Period
-    /// Messages that wait for a lease, in order: the node's disk has to record their bytes as spent before they are
-    /// sent.
+    /// Messages that wait for a lease, oldest first. A message is sent only after the node's disk has recorded its
+    /// bytes as spent.
     var unpaid: [UnpaidMessage] = []
     /// Whether a report of redirected clients is scheduled.
     var isTallying = false
@@ -60,7 +60,7 @@ struct VirtualServer {
     }
 }
 
-/// The simulation checks no signatures, only whether the receiver has the signer's key.
+/// The simulation does not verify signatures. It only checks whether the receiver has the signer's key.
 extension VirtualNetwork {
     func knows(_ id: ShortID, at index: Int) -> Bool {
         self.index(of: id).map { nodes[index].process?.keys.contains($0) ?? false } ?? false

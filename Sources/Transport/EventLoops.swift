@@ -6,7 +6,7 @@ public enum EventLoops {
     public static var shared: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 }
 
-/// Finds the system's error numbers in errors about sockets.
+/// Extracts the system's error number (`errno`) from a socket error.
 public enum SocketError {
     /// The system's error number if a socket could not be opened; nil for other errors.
     public static func number(of error: any Error) -> Int32? { (error as? IOError)?.errnoCode }

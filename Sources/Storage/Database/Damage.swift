@@ -9,7 +9,7 @@ public struct Damage: Equatable, Sendable {
     public var invites = 0
     /// Files whose records are lost; their bytes are still on the disk.
     public var holdings: [FileID] = []
-    /// Files whose list of present pieces is lost. Their bytes have to be read again to restore the list.
+    /// Files for which the list of stored pieces is lost. The node has to read their bytes again to restore the list.
     public var progress: [FileID] = []
     /// Withdrawals by publishers; trackers deliver them again.
     public var withdrawals = 0
@@ -72,7 +72,7 @@ extension GRDB::Database {
         return damage
     }
 
-    /// Moves the damaged rows of a table. Returns how many there were.
+    /// Moves the damaged rows of a table into the table `damaged`. Returns how many there were.
     @discardableResult
     private func setAside(_ table: ChecksummedTable) throws -> Int {
         let content = table.columns.map { "quote(\($0))" }.joined(separator: " || ', ' || ")

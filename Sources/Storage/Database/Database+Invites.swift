@@ -6,7 +6,7 @@ public struct InviteRecord: Hashable, Sendable {
     public var secretHash: Bytes32
     public var expires: WallTime
     public var usesLeft: Int
-    /// The nodes that have joined with the invite, in order of their IDs. Each has spent one use.
+    /// The nodes that have joined with the invite, in order of their IDs. Each of them has spent one use.
     public var joined: [NodeID]
 
     public init(secretHash: Bytes32, expires: WallTime, usesLeft: Int, joined: [NodeID] = []) {

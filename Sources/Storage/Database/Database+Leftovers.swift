@@ -2,15 +2,15 @@ import GRDB
 public import Primitives
 
 // A file's bytes are stored before its record is written, and removed after its record is deleted. If the node is
-// killed in between, bytes without a record remain. Such files are noted beforehand as leftovers, to distinguish them
-// from files whose records were lost.
+// killed in between, bytes without a record remain. So the node notes each such file as a leftover beforehand. The next
+// start can then distinguish these files from files whose records were lost.
 extension Database {
     /// Notes a file as a leftover. Call this before its bytes are stored. If the node is killed before the file's
     /// record is written, the next start removes the bytes.
     public func noteLeftover(_ file: FileID) throws(StorageError) {
         try transaction { database in
-            // A file that already has a record is not noted: if posting it again failed, the next start would remove
-            // its bytes.
+            // A file that already has a record is not noted. Otherwise, if an attempt to post the file again failed,
+            // the next start would remove its bytes.
             let isRecorded = try Bool.fetchOne(
                 database, sql: "SELECT EXISTS (SELECT * FROM holdings WHERE file = ?)", arguments: [file.bytes.data])
             if isRecorded != true { try database.noteLeftover(file) }

@@ -13,7 +13,7 @@ extension Database {
     }
 
     /// Deletes the links to private files that are no longer here, and returns the others. Call this only when the node
-    /// starts. Later it could delete the link of a file that is still being posted.
+    /// starts. A later call could delete the link to a file that is still being posted.
     public func keptPrivateLinks() throws(StorageError) -> [PrivateLink] {
         try transaction { database in
             try database.run("DELETE FROM private_links WHERE file NOT IN (SELECT file FROM holdings)")

@@ -23,7 +23,7 @@ extension Database {
                 }
             }
         }
-        // A failure is ignored: the database has the new state, and the backup keeps an older one.
+        // A failure to write the backup is ignored: the database has the new state, and the backup keeps an older one.
         if let newest { try? ledgerBackup.note(newest) }
     }
 
@@ -76,7 +76,7 @@ extension GRDB::Database {
         }
     }
 
-    /// The columns that form the key of a `news` row, together with the subject. A statement replaces the earlier one
+    /// The columns that, together with the subject, form the key of a `news` row. A statement replaces the earlier one
     /// of the same kind about the same member. But a failure vote replaces only its issuer's earlier vote.
     private static func key(of news: MemberNews) -> (kind: Int64, issuer: Int64) {
         switch news {

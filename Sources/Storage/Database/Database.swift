@@ -2,8 +2,8 @@ import GRDB
 import Glibc
 import Primitives
 
-/// The node's persistent data: members, holdings, the allowance record, its network. One SQLite database with one
-/// writer.
+/// The node's persistent data: members, holdings, the allowance record, its network. The data is in one SQLite database
+/// with one writer.
 ///
 /// A write is durable when it returns, and a transaction is stored completely or not at all, even after a crash
 /// (write-ahead log, `synchronous = FULL`). Reading and writing block the calling thread, so use a separate queue for
@@ -12,8 +12,8 @@ public struct Database: Sendable {
     let path: String
     private let queue: DatabaseQueue
     let ledgerBackup: LedgerBackup
-    /// Whether the database has lost its last transactions. True if the backup of the allowance record was newer than
-    /// the database at opening. The node then uses the allowance record from the backup. The other data of these
+    /// Whether the database has lost its last transactions. True if, when the database was opened, the backup had a
+    /// newer allowance record than the database. The node then uses the record from the backup. The other data of these
     /// transactions is lost.
     public let isBehind: Bool
 
@@ -48,7 +48,7 @@ public struct Database: Sendable {
 
     /// Creates the database file with a mode that lets only its owner read it. If SQLite created the file, other users
     /// could read it. SQLite gives the files beside the database the same mode. An existing file is checked but not
-    /// opened, because closing it would release the locks of this process's other connections to it (fcntl(2)).
+    /// opened: closing the file would release the locks that this process's other connections hold on it (fcntl(2)).
     static func makeFile(_ path: String) throws(StorageError) {
         do {
             _ = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
@@ -151,7 +151,7 @@ extension StorageError {
             ? .system(path: path, code: EISDIR) : Self.refusal(beside: path) ?? .tooManyOpenFiles(path: path)
     }
 
-    /// Finds the cause of an input/output error of SQLite. SQLite reports the same error if a quota is used up, or if
+    /// Finds the cause of an input/output error of SQLite. SQLite also reports this error if a quota is used up, or if
     /// there is no space for shared memory. So this writes a test file beside the database at `path`, and returns the
     /// system's error. Nil if writing works.
     private static func refusal(beside path: String) -> StorageError? {

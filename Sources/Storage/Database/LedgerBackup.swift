@@ -23,8 +23,8 @@ final class LedgerBackup: Sendable {
     static let slots: Int64 = 2
     static let length = ByteCount(slots * slotStride)
     private static let title: [UInt8] = Array("potluck account 1\n".utf8)
-    /// The title of an entry that also contains the current day, and the bytes already spent when that day began. Must
-    /// be as long as `title`.
+    /// The title for entries that also contain the current day and the bytes spent before that day. It must have the
+    /// same length as `title`.
     private static let titleWithDay: [UInt8] = Array("potluck account 2\n".utf8)
     private static let checksumLength = 8
 
@@ -85,7 +85,8 @@ final class LedgerBackup: Sendable {
     }
 
     /// Writes the entry to both slots. It is durable on return.
-    /// - Parameter fillingBlocks: whether to fill the rest of each block with zeros, so that all of it is allocated.
+    /// - Parameter fillingBlocks: whether to fill the rest of each block with zeros, so that the whole block is
+    ///   allocated.
     func keep(_ entry: Entry, fillingBlocks: Bool = false) throws(StorageError) {
         var bytes = Self.bytes(of: entry)
         if fillingBlocks { bytes += [UInt8](repeating: 0, count: Int(Self.slotStride) - bytes.count) }

@@ -3,8 +3,8 @@ import Glibc
 /// The directory in which a node keeps all its data: `node.yaml`, `identity.key`, `node.sock`, `potluck.sqlite`,
 /// `files/`, `certificates/`.
 ///
-/// Other users are allowed into the directory, since commands can run as another user than the daemon. Only the owner
-/// can read the secrets in it.
+/// Other users can access the directory, since commands and the daemon can run as different users. Only the owner can
+/// read the secrets in the directory.
 public struct DataDirectory: Hashable, Sendable {
     /// The directory's path, without a trailing slash.
     public let path: String

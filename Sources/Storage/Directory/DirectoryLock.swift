@@ -1,8 +1,8 @@
 import Glibc
 import Primitives
 
-/// Ensures that only one daemon uses a data directory. The kernel releases the lock when the process ends, even if it
-/// is killed.
+/// Ensures that only one daemon uses a data directory. The kernel releases the lock when the process ends, even if the
+/// process is killed.
 public final class DirectoryLock: Sendable {
     private let file: OpenFile
 
@@ -53,8 +53,8 @@ extension DirectoryLock {
         guard stat(path, &facts) == 0, let locks = try? OpenFile("/proc/locks", O_RDONLY) else { return false }
         var text: [UInt8] = []
         while let part = try? locks.read(atMost: 4096, at: Int64(text.count)), !part.isEmpty { text += part }
-        // "3: FLOCK  ADVISORY  WRITE 8634 fe:00:16261694 0 EOF". Only the inode is compared, since the device differs
-        // from that of stat(2) on some file systems.
+        // "3: FLOCK  ADVISORY  WRITE 8634 fe:00:16261694 0 EOF". Only the inode is compared, since on some file systems
+        // the listed device differs from the one that stat(2) returns.
         return String(decoding: text, as: UTF8.self).split(separator: "\n").contains { line in
             let words = line.split(separator: " ")
             return words.count > 5 && words[1] == "FLOCK" && words[3] == "WRITE"

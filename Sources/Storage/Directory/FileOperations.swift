@@ -37,8 +37,8 @@ func makeFile(_ path: String, _ bytes: [UInt8], mode: mode_t) throws(StorageErro
         let code = errno
         guard code != EEXIST else { return false }
         // Some file systems have no hard links, so the file is renamed instead. Renaming would replace an existing
-        // file, so this checks first. No other process can create the file in between, since the caller holds the
-        // directory's lock.
+        // file, so the code first checks that there is none. No other process can create the file in between, since the
+        // caller holds the directory's lock.
         guard [EPERM, EOPNOTSUPP, ENOSYS, EMLINK].contains(code) else { throw StorageError(code: code, path: path) }
         guard access(path, F_OK) != 0 else { return false }
         guard rename(draft, path) == 0 else { throw StorageError(code: errno, path: path) }

@@ -18,9 +18,9 @@ public struct UnsuitableFileSystem: Error, Equatable, CustomStringConvertible {
 }
 
 extension DataDirectory {
-    /// Tries all features of the file system that a node needs. If one is missing, the operator learns of it when the
+    /// Tests all features of the file system that a node needs. If one is missing, the operator learns of it when the
     /// node is created or started, and not from a later failure. Leaves no files behind. Does not report a full or
-    /// read-only disk, since the first write reports it.
+    /// read-only disk, since the node's first write will do so.
     public func checkFileSystem() throws(UnsuitableFileSystem) {
         let probe = path + "/node.probe"
         unlink(probe)

@@ -38,7 +38,7 @@ extension DataDirectory {
         guard fstat(file.descriptor, &facts) == 0 else { throw StorageError(code: errno, path: path) }
         let mode = facts.st_mode & 0o777
         guard mode & 0o077 == 0 else { throw .identityExposed(path: path, mode: mode) }
-        // The limit is above the length of any valid identity, so that a file that is too long is detected.
+        // Reads more bytes than any valid identity has, to detect a file that is too long.
         let bytes = try file.read(atMost: 1024, at: 0)
         guard let keys = IdentityKeys(text: String(decoding: bytes, as: UTF8.self)) else {
             throw .identityMalformed(path: path)

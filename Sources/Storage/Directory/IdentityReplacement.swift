@@ -38,8 +38,8 @@ extension DataDirectory {
             guard errno == EEXIST else { throw StorageError(code: errno, path: old) }
             guard try keys(at: old) == identity() else { throw .identityKept(path: old) }
         }
-        // The file of the old identity now has two names. The second name must be durable before the new identity gets
-        // the first name.
+        // The old identity's file is now at both `identityPath` and `old`. The link at `old` must be durable before the
+        // new identity takes over `identityPath`.
         try synchronizeDirectory(path)
         guard rename(successorPath, identityPath) == 0 else { throw StorageError(code: errno, path: successorPath) }
         try synchronizeDirectory(path)

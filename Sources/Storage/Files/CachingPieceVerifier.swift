@@ -11,7 +11,7 @@ import Synchronization
 /// file was written to, and when `lifetime` has passed. The first verification of a piece covers all of it. Later ones
 /// cover only the requested parts.
 ///
-/// A result is valid as long as the file is unchanged. The system records the time of every change in `st_ctim`.
+/// A verification is valid as long as the file is unchanged. The system records the time of every change in `st_ctim`.
 /// Programs cannot set that time, unlike the file's other times. Two kinds of changes can leave `st_ctim` as it was,
 /// and stay unnoticed. First, a few file systems store only whole seconds, so all changes within one second have the
 /// same time. Second, if a program writes to a memory-mapped page twice before the system saves the page, only the
@@ -39,9 +39,9 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
             changedNanoseconds = Int64(facts.st_ctim.tv_nsec)
         }
 
-        /// Returns a stamp that is certain to differ after the next change. The clock for these times advances in steps
-        /// of at most 10 ms, so two changes within one step have the same time. If the last change is that recent, this
-        /// waits until the step is over.
+        /// Returns a stamp that is certain to differ after the next change. The clock for file times advances in steps
+        /// of at most 10 ms, and two changes within one step get the same time. So if the file has only just changed,
+        /// this method waits until the step is over.
         static func settled(_ descriptor: Int32, isFilling: Bool) -> Stamp? {
             let stamp = Stamp(descriptor, isFilling: isFilling)
             guard let stamp, !isFilling else { return stamp }
@@ -54,11 +54,11 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
             return Stamp(descriptor, isFilling: isFilling)
         }
 
-        /// How old the last change must be, in nanoseconds: twice the longest step.
+        /// How old the last change must be before `settled` returns, in nanoseconds: twice the clock's longest step.
         private static let clockStep: Int64 = 20_000_000
 
-        /// Whether the file is unchanged since this stamp. While pieces are being fetched, changes do not matter: the
-        /// node writes to the file all the time, and verifies each piece before it writes it.
+        /// Whether the file is unchanged since this stamp was taken. While pieces are being fetched, changes do not
+        /// matter: the node writes to the file all the time, and verifies each piece before it writes it.
         func holds(_ now: Stamp) -> Bool {
             guard (device, inode, length) == (now.device, now.inode, now.length) else { return false }
             return now.isFilling || (changed, changedNanoseconds) == (now.changed, now.changedNanoseconds)
@@ -84,10 +84,10 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// reached, all files are forgotten and verified again.
     static let recordLimit = 4096
     /// How many bytes to verify ahead of the requested ones, so that reading and hashing overlap with sending. A hard
-    /// disk reads this many in 40 ms.
+    /// disk reads this many bytes in 40 ms.
     private static let ahead: Int64 = 4 << 20
-    /// The most readers for whom bytes are verified ahead at the same time. Each takes a file descriptor. Other readers
-    /// wait until the bytes that they request are verified.
+    /// The maximum number of pending `verifyAhead` jobs. Each job takes a file descriptor. Above the limit, bytes are
+    /// verified only when a reader requests them, and the reader has to wait.
     private static let aheadLimit = 8
     /// How many times to try to verify bytes before they are sent. A try fails if memory is so short that some bytes
     /// leave the page cache before the try ends. After this many tries, the bytes are sent nevertheless.
@@ -258,8 +258,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         }
     }
 
-    /// Verifies the bytes that will probably be requested next, on another thread. They begin after the part that
-    /// contains the offset `last`. Damage is reported only when they are requested.
+    /// Uses another thread to verify the bytes that will probably be requested next. These bytes begin after the part
+    /// that contains the offset `last`. Damage is reported only when a reader requests the damaged bytes.
     private func verifyAhead(after last: Int64, of manifest: Manifest, _ descriptor: Int32) {
         let geometry = manifest.geometry
         let parts = PieceParts(geometry)

@@ -15,7 +15,7 @@ final class IncomingFile: Sendable {
 
     init(in folder: PieceFolder) throws(StorageError) {
         self.folder = folder
-        // The number is unique until the node stops. Opening the folder has removed the files of earlier runs.
+        // The number is unique until the node stops. The files of earlier runs were removed when the folder was opened.
         let number = Self.counter.wrappingAdd(1, ordering: .relaxed).newValue
         path = folder.incomingPath + "/\(number)"
         file = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
@@ -25,8 +25,8 @@ final class IncomingFile: Sendable {
         if !isPlaced.withLock({ $0 }) { unlink(path) }
     }
 
-    /// Moves the file to its final place; durable on return. Its content must be on the disk already. An existing file
-    /// of the same name is replaced: it has the same content, or a part of it.
+    /// Moves the file to its final place. The move is durable on return. The file's content must be on the disk
+    /// already. An existing file of the same name is replaced, since it can only hold all or part of the same content.
     func move(to id: FileID) throws(StorageError) {
         try isPlaced.withLock { isPlaced throws(StorageError) in
             guard !isPlaced else { return }

@@ -8,10 +8,10 @@ import Synchronization
 /// thread. They share a fixed number of memory blocks. When all blocks are in use, `write` waits. If the ingest is
 /// released before the file is committed, nothing is left on the disk.
 public final class Ingest: Sendable {
-    /// The size of a block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at once, so a
-    /// full block has no remainder.
+    /// The size of a block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at once, so no
+    /// leaves of a full block are left over.
     static let blockByteCount = 256 << 10
-    /// The most blocks of an ingest. They take 4 MiB of memory.
+    /// The maximum number of blocks that one ingest uses. Together they take 4 MiB of memory.
     static let blockLimit = 16
     /// Each time this many bytes have arrived, the kernel is asked to write them to the disk. The number is large
     /// enough for long sequential writes. It is small enough that `finish` does not have to wait long.

@@ -35,7 +35,8 @@ public struct PieceFolder: LocalFileOpener {
     }
 
     /// Reserves the disk space for a file: afterwards it has its full length, and writing its pieces cannot fail for
-    /// lack of space. If its length was wrong, the bytes that fit are kept, since they may be the only copy.
+    /// lack of space. If the file exists with a wrong length, its bytes up to `length` are kept, since they may be the
+    /// only copy.
     public func prepare(_ file: FileID, length: ByteCount) throws(StorageError) {
         try makeFolder(of: file)
         let path = path(of: file)
@@ -110,7 +111,7 @@ public struct PieceFolder: LocalFileOpener {
         return (flat.finish(), damaged)
     }
 
-    /// Reads the piece that contains the block. Returns nil if the piece is damaged.
+    /// Builds the Merkle proof of a block by reading the piece that contains it. Returns nil if the piece is damaged.
     public func proof(ofBlock block: Int, of manifest: Manifest) throws(StorageError) -> BlockProof? {
         guard let opened = try existing(manifest.file, O_RDONLY) else { throw .noSuchFile(manifest.file) }
         defer { withExtendedLifetime(opened) {} }
@@ -140,8 +141,8 @@ public struct PieceFolder: LocalFileOpener {
 }
 
 extension PieceFolder {
-    /// The length of a folder's name, in characters. Two characters of base32 allow 1,024 names, so a million files are
-    /// about a thousand per folder.
+    /// The length of a folder's name, in characters. Two characters of base32 allow 1,024 names, so with a million
+    /// files, each folder holds about a thousand.
     private static let prefixLength = 2
 
     var incomingPath: String { path + "/incoming" }

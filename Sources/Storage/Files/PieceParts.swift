@@ -6,7 +6,7 @@ import Synchronization
 /// large file have left the page cache, only their part must be read again, and not a whole piece of up to 16 MiB. The
 /// size of a part is `max(pieceSize / 16, smallestPiece)`.
 struct PieceParts {
-    /// The most parts of a piece: the number of bits in `Set`. Small pieces have fewer parts.
+    /// The maximum number of parts in a piece: the number of bits in `Set`. Small pieces have fewer parts.
     private static let partLimit: Int64 = 16
 
     /// A set of parts of one piece.

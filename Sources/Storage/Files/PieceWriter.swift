@@ -13,7 +13,7 @@ public final class PieceWriter: Sendable {
     public enum End: Hashable, Sendable {
         /// All pieces were received, and were reported as durable.
         case whole
-        /// The bytes ended before this piece was complete; the pieces before it were reported.
+        /// The transfer ended before this piece was complete; the pieces before it were reported.
         case short(of: Int)
         /// This piece does not match the manifest; the pieces before it were reported.
         case corrupt(piece: Int)

@@ -15,8 +15,8 @@ enum SIMDLeafHasher {
         return able.first?.way == cleaves_pair ? Array(able.prefix(1)) : able
     }()
 
-    /// Hashes leaves from the front of `bytes`. Returns the number of bytes hashed. The rest has too few leaves for any
-    /// method that this processor supports.
+    /// Hashes leaves from the front of `bytes`. Returns the number of bytes hashed. The remaining bytes contain too few
+    /// leaves for any method that this processor supports.
     static func hash(_ bytes: UnsafeRawBufferPointer, leaf: (Bytes32) -> Void) -> Int {
         var rest = bytes[...]
         withUnsafeTemporaryAllocation(byteCount: Bytes32.byteCount * 16, alignment: 16) { digests in

@@ -4,8 +4,8 @@ import Synchronization
 ///
 /// `@unchecked Sendable`: until `share` is called, the buffer has one owner, which alone writes to it. From then until
 /// the last `release`, it is only read. After that it has one owner again. Dispatch queues pass the buffer to its
-/// readers, and an atomic counter returns it to one owner. The queues and the counter guarantee that earlier reads and
-/// writes are complete before the next thread begins.
+/// readers, and an atomic counter makes the last reader the new owner. The queues and the counter guarantee that
+/// earlier reads and writes are complete before the next thread begins.
 final class SharedBuffer: @unchecked Sendable {
     private let memory: UnsafeMutableRawBufferPointer
     private(set) var count = 0

@@ -100,7 +100,7 @@ extension Invite: CustomStringConvertible {
         throw failure
     }
 
-    /// Reads the content that follows the prefix. The content contains its own length.
+    /// Reads the content that follows the prefix. The content's length is calculated from its first fields.
     private init(_ letters: InviteText, from start: Int) throws(InviteError) {
         let run = letters.run(from: start, atMost: 1_024)
         // First reads the length from the beginning of the content. Eight letters encode five bytes, and only complete

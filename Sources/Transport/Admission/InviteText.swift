@@ -41,7 +41,7 @@ struct InviteText {
         String(decoding: letters[place...].prefix(limit).prefix(while: Self.isOfBase32), as: UTF8.self)
     }
 
-    /// Whether the word before this index continues here: there is a base32 letter, and nothing was left out before it.
+    /// Whether a word continues at this index: the letter there is base32, and no space or line break came before it.
     func goesOn(at place: Int) -> Bool {
         letters.indices.contains(place) && !gaps.contains(place) && Self.isOfBase32(letters[place])
     }

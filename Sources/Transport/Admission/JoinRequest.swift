@@ -3,13 +3,13 @@ internal import Foundation
 internal import Membership
 public import Primitives
 
-/// A newcomer's request to a member to join the network. The HTTP request around it is signed with the newcomer's key.
+/// A newcomer's request to a member to join the network. The HTTP request that carries it is signed with the newcomer's
+/// key.
 public struct JoinRequest: Hashable, Sendable {
     public let newcomer: NodeID
-    /// The X25519 key with which the member is to encrypt the network key, a secret that all members share.
+    /// The newcomer's X25519 key. The member uses it to encrypt the network key, a secret that all members share.
     public let agreementKey: Bytes32
-    /// Proof that the newcomer has an invite. Nil if the newcomer assumes that the network is open, that is, needs no
-    /// invites.
+    /// Proof that the newcomer has an invite. Nil if the newcomer expects an open network, which needs no invites.
     public let proof: InviteProof?
     /// The IP addresses and ports that the newcomer's card will contain. Host names are left out. Depending on its
     /// settings, the member refuses private addresses.

@@ -18,8 +18,8 @@ public struct Joined: Hashable, Sendable {
 }
 
 extension Joined {
-    /// Checks that the answer is for this node, and that its certificate leads to the founder. If an inviter or a
-    /// network is given, the answer must come from it.
+    /// Checks that the answer is for this node, and that the node's new certificate leads to the founder. If `inviter`
+    /// or `network` is given, the certificate must name that issuer or network.
     init(
         _ answer: JoinAnswer, for identity: Identity, inviter: NodeID?, network: NodeID?
     ) throws(JoinFailure) {
@@ -34,8 +34,8 @@ extension Joined {
             throw .untrusted("its signature is not valid")
         }
         let statementVerifier = StatementVerifier(founder: own.network)
-        // A certificate can be verified only if the certificate of its issuer is known. The issuer's certificate may be
-        // in another list, so the certificates of all lists are passed in one call.
+        // A certificate can be verified only if the certificate of its issuer is known. A certificate and that of its
+        // issuer may be in different parts of the answer, so all certificates are passed in one call.
         let onCards = answer.table.compactMap { news -> MembershipCertificate? in
             guard case .card(let card) = news else { return nil }
             return card.certificate

@@ -1,12 +1,12 @@
 internal import Primitives
 
 /// Limits the rate of challenges to each address. A challenge (`DatagramPayload.challenge`) asks a member to show that
-/// it receives datagrams at an endpoint. The limit is the same however many contact cards name the address. Otherwise
-/// many cards with the address of an uninvolved host could cause a flood of challenges to that host.
+/// it receives datagrams at an endpoint. The limit does not depend on how many contact cards name the address.
+/// Otherwise many cards with the address of an uninvolved host could cause a flood of challenges to that host.
 struct ChallengeRateLimits {
     static let rate = TokenRate(burst: 60, every: .seconds(1))
-    /// The most addresses remembered: those challenged within the last minute. Further addresses get no challenges
-    /// until there is room.
+    /// The maximum number of addresses to remember. An address can be forgotten once its bucket is full again, at most
+    /// a minute after its last challenge. Further addresses get no challenges until there is room.
     static let limit = 4_096
 
     private var budgets: [IPAddress: TokenBucket] = [:]

@@ -14,14 +14,15 @@ public enum DropReason: String, Error, CaseIterable, Hashable, Sendable {
     /// Decryption failed: the datagram was altered or encrypted with other keys.
     case undecryptable
     case replayed
-    /// Authentic, but without a valid token. This node gives out new tokens after each start. So the datagram is
-    /// usually a replay from before the start, or its sender does not know yet that this node was restarted.
+    /// The datagram is authentic, but has no valid token. This node gives out new tokens after each start. So the
+    /// datagram is usually a replay from before the last start, or its sender does not know yet that this node was
+    /// restarted.
     case stale
     /// A response whose challenge is unknown, expired or already answered.
     case unasked
     /// The member sent more challenges than this node answers.
     case excessive
-    /// Authentic, but this version cannot read the content.
+    /// The datagram is authentic, but this version of Potluck cannot read its content.
     case malformed
 
     // Datagrams to be sent.

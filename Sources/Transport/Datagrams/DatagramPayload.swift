@@ -12,8 +12,8 @@ enum DatagramPayload: Hashable {
     /// Asks the peer to return the nonce. `isStale` also tells the peer that its data came with an invalid or expired
     /// token.
     case challenge(nonce: UInt64, isStale: Bool)
-    /// Returns the nonce of a challenge. Also contains the token that the peer has to send with its data, and a new
-    /// nonce if the peer has to be challenged too.
+    /// Sends the nonce of a challenge back. The response also contains the token that the peer has to send with its
+    /// data. If the peer has to be challenged too, `challenge` is a new nonce.
     case response(nonce: UInt64, token: UInt64, challenge: UInt64?)
 
     /// Challenges and responses have the same length, so that a response is never larger than the datagram that caused

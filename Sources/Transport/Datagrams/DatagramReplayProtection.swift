@@ -5,9 +5,9 @@ internal import Primitives
 /// Makes the tokens that one peer's data must carry, and detects replayed data.
 ///
 /// A token is an HMAC of the peer's ID and epoch. The epoch is a random number that the peer draws at each start. The
-/// key is a secret that this node chooses at each start. Each response to a challenge contains a token. Tokens are
-/// computed and not stored, so replayed challenges cannot push valid tokens out of a table. A replay window remembers
-/// the datagrams of one epoch. Only data with a valid token creates a window.
+/// HMAC's key is a secret that this node chooses at each start. Each response to a challenge contains a token. Tokens
+/// are computed and not stored, so replayed challenges cannot push valid tokens out of a table. A replay window
+/// remembers the datagrams of one epoch. Only data with a valid token creates a window.
 struct DatagramReplayProtection {
     /// The maximum number of replay windows for a peer, one for each epoch. If data from one more epoch arrive, all the
     /// peer's tokens become invalid.

@@ -11,8 +11,9 @@ internal import Synchronization
 /// payload and its tag (16). The nonce is a random epoch of 8 bytes, drawn when this node starts, and a counter of 4
 /// bytes. The header is authenticated too.
 ///
-/// The key is HKDF-SHA256 of the X25519 secret of the two agreement keys. The salt is the network key, a secret that
-/// all members share. HKDF's `info` is "potluck datagram 2" + the sender's ID + the receiver's ID.
+/// The two members' agreement keys give a shared X25519 secret, from which HKDF-SHA256 derives the encryption key. The
+/// salt is the network key, a secret that all members share. HKDF's `info` is "potluck datagram 2" + the sender's ID +
+/// the receiver's ID.
 final class DatagramSealer: Sendable {
     static let version: UInt8 = 2
     static let headerLength = 1 + 8 + 12
@@ -20,7 +21,7 @@ final class DatagramSealer: Sendable {
     /// The longest datagram without IP and UDP headers. It fits any path that carries IPv6, including tunnels.
     static let limit = 1_200
 
-    /// The keys for one peer, valid while its card has the same agreement key.
+    /// The keys for one peer. They are valid until the agreement key on the peer's card changes.
     private struct Pair {
         let agreementKey: Bytes32
         let sending: SymmetricKey
@@ -29,8 +30,8 @@ final class DatagramSealer: Sendable {
 
     private struct State {
         var networkKey: Bytes32
-        /// Contains only members whose cards this node had. `StatementVerifier` limits the number of cards, and so the
-        /// size of this dictionary.
+        /// Contains only members whose cards this node had. `StatementVerifier` limits the number of cards, so this
+        /// dictionary is bounded too.
         var pairs: [NodeID: Pair] = [:]
         var epoch = UInt64.random(in: .min ... .max)
         var counter: UInt32 = 0

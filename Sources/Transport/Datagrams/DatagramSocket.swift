@@ -6,8 +6,8 @@ internal import Synchronization
 
 /// A UDP socket that is bound again whenever the system closes it.
 ///
-/// Sends without swift-nio, which closes a socket after most write errors. Here an error affects one datagram only, so
-/// a member that cannot be reached does not disturb the others.
+/// It calls sendto(2) directly, because swift-nio closes a socket after most write errors. With direct calls, an error
+/// affects one datagram only, so a member that cannot be reached does not disturb the others.
 final class DatagramSocket: Sendable {
     /// The pause between attempts to bind again.
     private static let pause = TimeAmount.seconds(1)
@@ -129,8 +129,8 @@ final class DatagramSocket: Sendable {
         let text: String
         switch (target.address.isIPv6, endpoint.address.isIPv6) {
         case (false, true):
-            // A socket at the IPv6 wildcard address, without a separate socket for IPv4, reaches IPv4 through mapped
-            // addresses.
+            // If there is no separate IPv4 socket, a socket bound to the IPv6 wildcard address reaches IPv4 hosts
+            // through IPv4-mapped addresses.
             guard endpoint.address == .v6(high: 0, low: 0), !onlyIPv6 else { return nil }
             text = "::ffff:\(target.address)"
         case (true, false):
@@ -151,7 +151,8 @@ final class DatagramSocket: Sendable {
         ended(Self.send(datagram, to: address, by: channel))
     }
 
-    /// Runs on the channel's loop. Only this loop closes the descriptor, so it stays open until this function returns.
+    /// Runs on the channel's loop. Only this loop closes the descriptor, so the descriptor stays open until this
+    /// function returns.
     private static func send(_ datagram: [UInt8], to address: SocketAddress, by channel: any Channel) -> Int32? {
         let number = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable {
             (descriptor: NIOBSDSocket.Handle) -> Int32 in

@@ -7,10 +7,10 @@ internal import Synchronization
 extension DatagramTransport {
     /// Checks whether the member can be reached at each endpoint of its card. Each endpoint gets a challenge, a
     /// datagram with a random number that the member has to return. An answer is no larger than its challenge, so
-    /// probes cannot be used to multiply traffic.
+    /// probes cannot be used to amplify traffic.
     ///
-    /// Sends from a separate port, to find out whether any sender can reach the member. The usual port would not show
-    /// this: many firewalls admit packets only from ports to which the member has sent something.
+    /// Sends from a separate port, to find out whether unknown senders can reach the member. The usual port would not
+    /// show this: many firewalls admit packets only from ports to which the member has sent something.
     public func probe(_ card: ContactCard) async -> [DialBackResult.EndpointResult] {
         await withTaskGroup(of: (Int, DialBackResult.EndpointResult).self) { group in
             for (index, endpoint) in card.endpoints.prefix(DialBackResult.endpointLimit).enumerated() {

@@ -5,8 +5,8 @@ public import NIOCore
 internal import Synchronization
 
 /// The UDP sockets over which this node gossips with its neighbours. Each datagram is encrypted for its receiver and
-/// charged to the allowance as traffic between nodes. Data are sent only to endpoints where the receiver has answered a
-/// challenge, that is, has returned a random number. Dropped datagrams are counted by reason.
+/// charged to the allowance as traffic between nodes. Data are sent to an endpoint only after the receiver has answered
+/// a challenge there by returning a random number. Dropped datagrams are counted by reason.
 public final class DatagramTransport: Sendable {
     private let statementVerifier: StatementVerifier
     private let allowance: LockedAllowance
@@ -40,8 +40,8 @@ public final class DatagramTransport: Sendable {
     /// - Parameters:
     ///   - refusesPrivate: whether to send nothing to private addresses.
     ///   - received: called on the sockets' event loops; must not block.
-    ///   - onOutage: called, perhaps often, with the reason why no datagrams can be sent, and with nil once they can be
-    ///     sent again.
+    ///   - onOutage: called with the reason when no datagrams can be sent, possibly many times in one outage. Called
+    ///     with nil when the outage ends.
     public static func bind(
         to addresses: [Endpoint], on group: any EventLoopGroup, identity: Identity,
         statementVerifier: StatementVerifier,

@@ -8,8 +8,8 @@ internal import Primitives
 ///
 /// A node that wants to send and has no token sends a challenge, which contains a nonce. The response returns the
 /// nonce, and contains a token. If the responder needs a token too, its response also contains a challenge. After a
-/// challenge and two responses, both nodes can send. After one side restarts, the exchange is repeated as soon as a
-/// challenge, or data with an invalid token, arrive.
+/// challenge and two responses, both nodes can send. After one side restarts, the exchange is repeated. The trigger is
+/// a challenge, or data with an invalid token.
 ///
 /// An endpoint that has not returned a nonce yet gets only challenges, and responses to its own challenges. This
 /// traffic must be small, since the endpoint may be that of an uninvolved host. So the rate of challenges is limited,
@@ -20,18 +20,18 @@ struct EndpointHandshake {
     static let silenceLimit = Duration.seconds(1_800)
     /// The rate of challenges to one member.
     static let challenges = TokenRate(burst: 4, every: .seconds(15))
-    /// The rate of notices to one member: challenges which say that its data had no valid token. This rate is separate,
-    /// so that replayed data do not use up the rate of other challenges.
+    /// The rate of notices to one member. A notice is a challenge that tells the member that its data had no valid
+    /// token. Notices have their own limit, so that replayed data cannot use up the limit for other challenges.
     static let notices = TokenRate(burst: 2, every: .seconds(15))
-    /// The rate of responses to one member. It is higher than that of challenges, since responses to replayed
+    /// The rate of responses to one member. It is higher than the rate of challenges, since responses to replayed
     /// challenges count too.
     static let responses = TokenRate(burst: 8, every: .seconds(5))
     /// How many envelopes may wait for one member's response. If there is one more, the oldest is dropped.
     static let waitingLimit = 4
     /// How many envelopes may wait for all members together. If there is one more, the oldest is dropped.
     static let waitingLimitInAll = 256
-    /// How long an envelope waits for a response before it is dropped. A pulse that is sent later would give a wrong
-    /// round-trip time, and this node has repeated the pulse by then.
+    /// How long an envelope waits for a response before it is dropped. A pulse that waited longer would give a wrong
+    /// round-trip time. Besides, this node would already have repeated the pulse.
     static let patience = Duration.seconds(5)
     /// How long a response may take. After that a new nonce is used.
     static let nonceLifetime = Duration.seconds(30)
@@ -205,8 +205,8 @@ struct EndpointHandshake {
         return [.send(.challenge(nonce: peer.nonce(for: endpoint, at: now), isStale: true), to: endpoint)]
     }
 
-    /// Answers a challenge. The peer may have restarted, which makes the token that it gave this node invalid. But the
-    /// challenge could be a replay, so this node uses the old token until it gets a new one.
+    /// Answers a challenge. The peer may have restarted, and then the token that this node got from the peer is
+    /// invalid. But the challenge could be a replay, so this node uses the old token until it gets a new one.
     private mutating func respond(
         to nonce: UInt64, _ peer: inout Peer, _ arrival: ReceivedSlice, isStale: Bool, _ now: Instant
     ) -> [Step] {

@@ -1,10 +1,11 @@
 internal import Membership
 internal import Primitives
 
-/// Challenges to members that have asked whether this node can reach them. A member can be reached if it returns the
-/// challenge's nonce, a random number. The result is reported to the member and has no other effect here.
+/// Tracks probes: the challenges sent to members that have asked whether this node can reach them. A member can be
+/// reached if it returns the challenge's nonce, a random number. The result is reported to the member and has no other
+/// effect here.
 struct EndpointProbes {
-    /// The most concurrent probes. Further ones are not made.
+    /// The maximum number of concurrent probes. Further ones are not made.
     static let limit = 64
     /// How many challenges are sent to an endpoint: more than one, since datagrams may get lost.
     static let attempts = 3

@@ -12,8 +12,8 @@ public enum DatagramOutage: Sendable {
 /// Distinguishes an outage of this machine from single members that cannot be reached. This machine has an outage only
 /// if no datagram at all could be sent for a while.
 struct OutageDetector {
-    /// An outage begins when all sends have failed for this long, and their number has reached `least`. The time is a
-    /// guess. An operator wants to know soon, but a cable that is unplugged for a moment is not an outage.
+    /// An outage begins when every attempt to send has failed for this long, with at least `least` failures. The time
+    /// is a guess. An operator wants to know soon, but a cable that is unplugged for a moment is not an outage.
     static let patience = Duration.seconds(5)
     static let least = 3
 
@@ -26,7 +26,8 @@ struct OutageDetector {
     private var since: Instant?
     private var count = 0
     private var isOutage = false
-    /// Whether the last successful send was to an IPv6 address. Only errors of that send's address family count.
+    /// Whether the last datagram that could be sent went to an IPv6 address. Only errors in the same address family
+    /// count as failures.
     private var wasIPv6: Bool?
 
     /// - Parameter error: the system's error number; nil if the datagram was sent.
@@ -35,8 +36,8 @@ struct OutageDetector {
             defer { self = OutageDetector(wasIPv6: isIPv6) }
             return isOutage ? .over : .unchanged
         }
-        // Ignores errors that pass quickly or affect one datagram or receiver only. Also ignores errors of the other
-        // address family, which this machine might lack.
+        // Ignores temporary errors, and errors that affect only one datagram or receiver. Also ignores errors of the
+        // other address family, which this machine might lack.
         guard ![EMSGSIZE, EAGAIN, ENOBUFS, ENOMEM, EACCES].contains(error), wasIPv6 ?? isIPv6 == isIPv6 else {
             return .unchanged
         }

@@ -1,12 +1,12 @@
-/// A sender numbers its datagrams with a counter. Each start of the sender begins a new epoch and resets the counter.
-/// This window remembers which of the last 1,024 counters of one epoch were received (as in RFC 4303, section 3.4.3,
-/// and RFC 6479). Datagrams may arrive out of order, but none is accepted twice.
+/// Remembers which of a sender's last 1,024 datagrams were received (as in RFC 4303, section 3.4.3, and RFC 6479). A
+/// sender numbers its datagrams with a counter. At each start, the sender begins a new epoch and resets the counter, so
+/// a window covers one epoch. Datagrams may arrive out of order, but none is accepted twice.
 struct ReplayWindow {
     /// Counters this far behind the newest are always refused.
     static let size: UInt32 = 1_024
 
     private var newest: UInt32 = 0
-    /// One bit for each counter, at the counter modulo the window's size.
+    /// One bit for each counter value. The bit's index is `counter % size`.
     private var seen = [UInt64](repeating: 0, count: Int(size) / 64)
 
     /// Returns whether the counter is new, and remembers it.
@@ -57,7 +57,7 @@ struct EpochReplayWindows {
             return true
         }
         guard epochs[index].window.accept(counter) else { return false }
-        // Keeps the epoch in use in front, so that unused ones are removed first.
+        // Moves the active epoch to the front, so that unused epochs are removed first.
         if index > 0 { epochs.swapAt(0, index) }
         return true
     }

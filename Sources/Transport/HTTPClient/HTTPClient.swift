@@ -12,13 +12,14 @@ internal import Synchronization
 public final class HTTPClient: Sendable {
     /// Limits of the whole client.
     public struct Settings: Sendable {
-        /// The most transfers in progress or waiting for a connection. Further ones fail as busy. The value is an
-        /// estimate, and far more than a node needs.
+        /// The maximum number of transfers that are in progress or wait for a connection. Further ones fail as busy.
+        /// The value is an estimate, and far more than a node needs.
         public var transfers = 4_096
-        /// The most concurrent transfers in each lane (`HTTPClientQueue.Lane`). Ordinary requests, short downloads and
-        /// long transfers each have a lane.
+        /// The maximum number of concurrent transfers in each lane (`HTTPClientQueue.Lane`). Ordinary requests, short
+        /// downloads and long transfers each have a lane.
         public var connections = 128
-        /// The most concurrent transfers in each lane with one host and port. More would only compete for bandwidth.
+        /// The maximum number of concurrent transfers with one host and port, in each lane. More would only compete for
+        /// bandwidth.
         public var connectionsPerHost = 8
         /// A PEM file with certificate authorities to trust in addition to the system's. Applies to requests without
         /// their own `authority`.
@@ -27,7 +28,7 @@ public final class HTTPClient: Sendable {
         public init() {}
     }
 
-    /// Idle connections kept for reuse.
+    /// How many idle connections are kept for reuse.
     private static let idleConnections = 64
 
     private let mailbox: HTTPClientMailbox
@@ -36,8 +37,8 @@ public final class HTTPClient: Sendable {
     public init(settings: Settings = Settings()) throws(HTTPClientError) {
         guard Self.isLibraryReady, let multi = curl_multi_init() else { throw .other("libcurl cannot be started") }
         curl_multi_set_long(multi, CURLMOPT_MAXCONNECTS, Self.idleConnections)
-        // libcurl has no time limit for transfers that wait for a connection. These two limits are as high as those of
-        // `HTTPClientQueue`, so that transfers wait only in that queue, which has a time limit.
+        // libcurl has no time limit for transfers that wait for a connection. So its two connection limits are set as
+        // high as those of `HTTPClientQueue`. Transfers then wait only in that queue, which has a time limit.
         let lanes = HTTPClientQueue.Lane.allCases.count
         curl_multi_set_long(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, settings.connections * lanes)
         curl_multi_set_long(multi, CURLMOPT_MAX_HOST_CONNECTIONS, settings.connectionsPerHost * lanes)
@@ -63,9 +64,9 @@ public final class HTTPClient: Sendable {
         try await carry(request, .exchange)
     }
 
-    /// Passes the body to `sink` piece by piece if `accepting` returns true for the head; otherwise collects it as
-    /// `send` does. The sink runs on the client's thread, so all other transfers wait for it. If it returns false, the
-    /// transfer fails as `declined`.
+    /// Passes the answer's body to `sink` in chunks if `accepting` returns true for the answer's head. Otherwise
+    /// collects the body as `send` does. The sink runs on the client's thread, so all other transfers wait for it. If
+    /// the sink returns false, the transfer fails as `declined`.
     public func download(
         _ request: HTTPClientRequest,
         accepting: @escaping @Sendable (AnswerHead) -> Bool = { $0.status == 200 || $0.status == 206 },

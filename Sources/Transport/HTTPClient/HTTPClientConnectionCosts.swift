@@ -4,11 +4,11 @@ internal import Glibc
 internal import Primitives
 
 /// Counts the bytes that this node has sent on each of the client's connections, including packet headers. The bytes
-/// are charged to the exchange that uses the connection. If no exchange uses it now, they are charged to the last
-/// exchange that used it. Accessed only on the client's thread.
+/// are charged to the exchange that uses the connection. If the connection is idle, they are charged to its last
+/// exchange. Accessed only on the client's thread.
 final class HTTPClientConnectionCosts {
-    /// The packets to charge for closing a connection. Closing takes two; the third pays for the longer header of the
-    /// connection's first packet.
+    /// The packets to charge for closing a connection. Closing takes two packets; the third accounts for the longer
+    /// header of the connection's first packet.
     private static let closingPackets: Int64 = 3
     /// The most packets that a sender has in flight before the first acknowledgement (RFC 6928).
     private static let initialPackets: Int64 = 10
@@ -41,8 +41,8 @@ final class HTTPClientConnectionCosts {
         connections[descriptor] = Connection(frame: PacketHeaders.tcp(isIPv6: isIPv6), metering: metering)
     }
 
-    /// Finds the connection with this local port and this peer, on which a request is about to be sent. The
-    /// connection's costs are charged to `metering` from now on.
+    /// Finds a connection by its local port and its peer, just before a request is sent on it. The connection's costs
+    /// are charged to `metering` from now on.
     func take(from localPort: UInt16, to peer: Endpoint, for metering: RequestMetering) -> Int32? {
         for descriptor in connections.keys where connections[descriptor]?.localPort == 0 {
             connections[descriptor]?.localPort = endpoint(descriptor, getsockname)?.port ?? 0

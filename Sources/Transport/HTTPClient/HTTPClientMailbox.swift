@@ -3,9 +3,9 @@ internal import Synchronization
 
 /// Passes requests and cancellations from other threads to the HTTP client's thread.
 ///
-/// `@unchecked Sendable`: `multi` is libcurl's handle for all transfers. Other threads use it only to wake the client's
-/// thread, which libcurl allows. They do so under the lock and only before `stop`. After `stop`, the client's thread
-/// destroys `multi`.
+/// `@unchecked Sendable`: `multi` is libcurl's handle for all transfers. Other threads use the handle only to wake the
+/// client's thread; libcurl allows this call from any thread. They do so under the lock and only before `stop`. After
+/// `stop`, the client's thread destroys `multi`.
 final class HTTPClientMailbox: @unchecked Sendable {
     /// The requests and cancellations posted since the last call of `take`.
     struct Mail {

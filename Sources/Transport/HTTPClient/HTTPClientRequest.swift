@@ -7,7 +7,7 @@ public struct HTTPClientRequest: Sendable {
     public var fields: [HeaderField]
     /// The body, which is sent with its length. Nil for a request without a body.
     public var body: [UInt8]?
-    /// Requests only these bytes.
+    /// The range of bytes to request; nil for all bytes.
     public var range: Range<Int64>?
     /// The path of a Unix socket to connect to, instead of the URL's host and port.
     public var unixSocket: String?
@@ -25,10 +25,10 @@ public struct HTTPClientRequest: Sendable {
     /// Uses a new connection, to find out whether the host can be reached: a firewall may allow existing connections
     /// and block new ones.
     public var opensConnection = false
-    /// The most bytes of the answer's body that are read in a second; nil for no limit.
+    /// The maximum speed at which the answer's body is read, in bytes per second; nil for no limit.
     public var mostBytesPerSecond: Int?
-    /// The time limit for the whole exchange, including name resolution; nil for none. The wait for a free connection
-    /// comes before the exchange and has the same limit. If no connection becomes free in time, the request fails as
+    /// The time limit for the whole exchange, including name resolution; nil for none. Before the exchange, the request
+    /// may wait just as long again for a free connection. If no connection becomes free in time, the request fails as
     /// `busy`. It does not fail as `timedOut`, since the host did not cause the delay.
     public var timeLimit: Duration?
     /// Ends the transfer if it is slower than this; nil for no limit.

@@ -5,13 +5,13 @@ internal import Primitives
 /// A transfer in progress: its libcurl handle, and the part of the answer received so far. Used only on the client's
 /// thread.
 final class HTTPClientTransfer {
-    /// The most bytes of an answer's head. The heads that nodes send are shorter.
+    /// The maximum size of an answer's head, in bytes. The heads that nodes send are shorter.
     private static let headLimit = 64 << 10
     /// The time limit for establishing a connection.
     private static let connectMilliseconds = 5_000
-    /// Receiving an answer costs allowance, since this node sends acknowledgements. The cost is checked after this many
-    /// bytes or chunks of the answer. A fast answer arrives in chunks of 16 KiB. Chunks are counted too, because the
-    /// acknowledgements of tiny packets take more bytes than the answer itself.
+    /// The cost of an answer is checked after this many of its bytes or chunks. Receiving an answer costs allowance,
+    /// since this node sends acknowledgements. A fast answer arrives in chunks of 16 KiB. Chunks are counted too,
+    /// because the acknowledgements of tiny packets take more bytes than the answer itself.
     private static let bytesBetweenChecks = 64 << 10
     private static let piecesBetweenChecks = 4
 
@@ -67,7 +67,7 @@ final class HTTPClientTransfer {
         return pointer.map { Unmanaged<HTTPClientTransfer>.fromOpaque($0).takeUnretainedValue() }
     }
 
-    /// Combines libcurl's result and the callbacks' verdict.
+    /// The transfer's outcome. An error from a callback takes precedence over libcurl's result.
     func outcome(of code: CURLcode) -> Result<HTTPClientResponse, HTTPClientError> {
         if let verdict { return .failure(verdict) }
         // If a server refuses an upload, it sends an answer and closes the connection. The outcome is then this answer,
@@ -116,8 +116,8 @@ final class HTTPClientTransfer {
         set(CURLOPT_FOLLOWLOCATION, request.redirects > 0 ? 1 : 0)
         set(CURLOPT_MAXREDIRS, request.redirects)
         set(CURLOPT_REDIR_PROTOCOLS_STR, "http,https")
-        // This replaces the system's file of certificate authorities. libcurl still trusts the system's authorities,
-        // since it also reads the system's folder, which contains the same ones.
+        // This option replaces the system's file of certificate authorities. libcurl still trusts these authorities,
+        // since it also reads the system's certificate folder, which contains them too.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
         set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
         if request.opensConnection {
@@ -144,7 +144,8 @@ final class HTTPClientTransfer {
         try prepareFields(request)
     }
 
-    /// Opens and closes the sockets here, to refuse forbidden addresses and to count each connection's cost.
+    /// Sets callbacks that open and close libcurl's sockets, to refuse forbidden addresses and to count each
+    /// connection's cost.
     private func prepareConnection(_ context: UnsafeMutableRawPointer) {
         set(CURLOPT_OPENSOCKETDATA, context)
         curl_set_open_socket_callback(handle) { context, purpose, address in
@@ -206,8 +207,8 @@ final class HTTPClientTransfer {
         case .upload(let source, _):
             set(CURLOPT_UPLOAD, 1)
             curl_set_offset(handle, CURLOPT_INFILESIZE_LARGE, source.length.map { curl_off_t($0.bytes) } ?? -1)
-            // Uses a new connection. The server may have closed a reused one already, and the upload cannot be
-            // repeated, since its source can be read only once.
+            // Uses a new connection, since the server may have closed an idle one already. A failed upload cannot be
+            // repeated, because its source can be read only once.
             set(CURLOPT_FRESH_CONNECT, 1)
             curl_set_long(handle, CURLOPT_UPLOAD_BUFFERSIZE, 512 << 10)
             set(CURLOPT_READDATA, context)

@@ -5,15 +5,16 @@ internal import Synchronization
 /// Pays from the allowance for the bytes that this node sends in one exchange, including packet headers.
 ///
 /// Three things are paid in advance: the request, opening and closing the connection, and the first acknowledgements.
-/// So bytes in flight are paid for even if this process is killed. While the answer arrives, the bytes sent by the
-/// kernel are counted, and more is paid in advance. At the end, the unused rest is refunded. Bytes that are sent on the
-/// connection later are counted too, until another exchange uses the connection.
+/// So bytes in flight are paid for even if this process is killed. While the answer arrives, this class counts the
+/// bytes that the kernel sends, and pays for more in advance. At the end, it refunds the bytes that were not sent.
+/// Bytes that are sent on the connection later are counted too, until another exchange uses the connection.
 final class RequestMetering: Sendable {
     /// Two packets for the handshake, two for closing the connection, and one that acknowledges the answer's head.
     private static let connectionPackets: Int64 = 5
-    /// Expected retransmissions = the request's bytes / this value, as measured with slow readers.
+    /// The request's size is divided by this value to estimate the retransmitted bytes. The value was measured with
+    /// slow readers.
     private static let retransmittedPart: Int64 = 16
-    /// The most acknowledgements paid in advance: enough for half a megabyte of an answer.
+    /// The maximum number of acknowledgements that are paid for in advance: enough for half a megabyte of an answer.
     private static let acknowledgementLimit: Int64 = 190
     /// A receiver acknowledges every second packet (RFC 9293, section 3.8.6.3).
     private static let packetsPerAcknowledgement: Int64 = 2
