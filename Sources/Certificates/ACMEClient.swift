@@ -26,9 +26,9 @@ public struct ACMEClient: Sendable {
     }
 
     /// Obtains a certificate with a new private key for all these subjects (hosts). The authority first checks that
-    /// each host leads to this machine, unless it did so a short time ago. This usually takes a few seconds. The waits
-    /// for the authority take at most ten minutes in total; the requests themselves take additional time.
-    /// - Parameter now: returns the present time, with which dates in the authority's answers are compared.
+    /// each host leads to this machine, unless it did so a short time ago. This usually takes a few seconds. The pauses
+    /// between polls add up to at most ten minutes; the requests themselves take additional time.
+    /// - Parameter now: returns the present time. Dates in the authority's answers are compared with it.
     public func obtain(
         _ subjects: [CertificateSubject], responder: any ChallengeResponder,
         now: @escaping @Sendable () -> WallTime = ACMEClient.systemTime

@@ -8,13 +8,13 @@ public enum CertificateError: Error, Hashable, Sendable {
 
     /// No answer came. The text says why, for example `"no answer came in time"`.
     case unreachable(String)
-    /// The authority has a fault of its own. The text is its explanation.
+    /// The authority has an internal error. The text is its explanation.
     case serverError(String, retryAfter: Duration?)
     /// The authority refused the request. The text is its explanation.
     case refused(String, retryAfter: Duration?)
     /// The authority received too many requests. The text is its explanation.
     case rateLimited(String, retryAfter: Duration?)
-    /// The authority contacted this host, and did not find this machine there. The text says what it found.
+    /// The authority contacted the host, and did not find this machine there. The text says what the authority found.
     case checkFailed(CertificateSubject, ChallengeKind, String)
     /// The authority offers no check that this machine can answer.
     case noCommonCheck(CertificateSubject)
@@ -48,7 +48,7 @@ public enum CertificateError: Error, Hashable, Sendable {
     /// A file cannot be read or written. `code` is the system's error number.
     case fileFailed(path: String, code: Int32)
 
-    /// The time during which the authority wants no further requests; nil if it did not name one.
+    /// How long the authority wants this node to wait before the next request; nil if it named no time.
     public var retryAfter: Duration? {
         switch self {
         case .serverError(_, let time), .refused(_, let time), .rateLimited(_, let time): time

@@ -2,7 +2,7 @@ internal import Foundation
 internal import Glibc
 
 /// The folder in which a node keeps its certificates, and the key of its account with the authority (`account.key`).
-/// The files of a host are named after it: `potluck.example.org.pem` contains the certificate chain,
+/// Files are named after their host: `potluck.example.org.pem` contains the certificate chain,
 /// `potluck.example.org.key` the private key, and `potluck.example.org.failures` the failures of earlier requests.
 ///
 /// Only the owner can read the folder, and only one process may use it at a time. Files appear only when complete.

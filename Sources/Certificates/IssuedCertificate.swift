@@ -61,7 +61,7 @@ extension IssuedCertificate: CustomStringConvertible {
 }
 
 extension CertificateSubject {
-    /// Nil for a kind of name that is no host, such as an e-mail address.
+    /// Nil if the name is not a host, for example if it is an e-mail address.
     fileprivate init?(_ name: GeneralName) {
         switch name {
         case .dnsName(let name):

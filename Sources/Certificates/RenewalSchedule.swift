@@ -1,12 +1,12 @@
 public import Primitives
 
 /// Decides when to request a certificate. A new one is requested some time before the present one expires. After
-/// failures, the pauses between requests are long enough for the authority's limits.
+/// failures, the pauses between requests are long enough to stay within the authority's rate limits.
 public struct RenewalSchedule: Equatable, Sendable {
     /// The first pause after a failure. Each further failure doubles it.
     static let firstPause = Duration.seconds(5 * 60)
     static let longestPause = Duration.seconds(86_400)
-    /// The longest pause for a name that leads to several machines. It is shorter than the usual one: if one of the
+    /// The longest pause for a name that leads to several machines. It is shorter than `longestPause`: if one of the
     /// machines is off, some checks fail, but the next check may succeed.
     static let longestPauseOfSeveral = Duration.seconds(1_800)
     /// At most this many checks of a host may fail in this period. This is Let's Encrypt's limit.
@@ -22,10 +22,10 @@ public struct RenewalSchedule: Equatable, Sendable {
     /// Whether the host's name leads to several machines. The authority may then check any of them.
     public var hasSeveralMachines = false
     private var lastFailure: WallTime?
-    /// The authority wants no request for this time after the last failure.
+    /// How long the authority wants this node to wait after the last failure.
     private var retryAfter = Duration.zero
-    /// The times of the latest failed checks, in which the authority did not find this machine. Contains at most as
-    /// many as `checkLimit` allows.
+    /// The times of the latest checks in which the authority did not find this machine; at most `checkLimit.count` of
+    /// them.
     private var failedChecks: [WallTime] = []
     /// Why the last request failed, for the operator; nil after a success.
     public private(set) var explanation: String?
@@ -41,9 +41,9 @@ public struct RenewalSchedule: Equatable, Sendable {
 
     // MARK: As text
 
-    /// The failures so far, in the form in which they are saved, so that the node knows them after a restart. The first
-    /// line contains the time of the last failure in milliseconds, the number of failures, `retryAfter` in seconds, and
-    /// the times of the failed checks in milliseconds. The second line contains the explanation.
+    /// The failures so far, as text. The text is saved, so that the node knows them after a restart. The first line
+    /// contains the time of the last failure in milliseconds, the number of failures, `retryAfter` in seconds, and the
+    /// times of the failed checks in milliseconds. The second line contains the explanation.
     var text: String {
         guard let lastFailure else { return "" }
         let numbers = [lastFailure.milliseconds, Int64(failures), retryAfter.components.seconds]
@@ -106,7 +106,8 @@ public struct RenewalSchedule: Equatable, Sendable {
     }
 
     /// The pause after the last failure. It is short around the time when the present certificate expires, since a new
-    /// one is most urgent then. Later it becomes long again, since the authority may refuse a node that never gives up.
+    /// one is most urgent then. Later the pause grows again, since the authority may refuse a node that keeps retrying
+    /// often.
     private func pause(before end: WallTime?, from failure: WallTime) -> Duration {
         // After ten doublings, the pause is longer than a day, so more are not needed.
         let doubled = min(

@@ -23,7 +23,7 @@ extension SwarmDownload.Source {
         }
     }
 
-    /// Whether this is a peer with at least one piece; false for a whole source.
+    /// Whether this is a peer with at least one piece; false for a whole holder.
     var hasSome: Bool {
         switch role {
         case .whole: false
@@ -31,7 +31,7 @@ extension SwarmDownload.Source {
         }
     }
 
-    /// The pieces at the start of this range that the peer has, up to the first one that it lacks.
+    /// The start of this range, up to the first piece that the peer lacks.
     func part(of pieces: Range<Int>) -> Range<Int> {
         guard case .peer(let known?) = role else { return pieces.lowerBound..<pieces.lowerBound }
         return pieces.lowerBound..<(known.firstMissing(in: pieces) ?? pieces.upperBound)

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Fetches one file from many holders. The file's publisher sends it only about once, however many members copy it at
+/// Fetches one file from many holders. The publisher sends the file only about once, however many members copy it at
 /// the same time.
 ///
 /// The file is divided into *runs* of consecutive pieces. The members that fetch at the same time, the *group*, divide
@@ -49,7 +49,7 @@ public struct SwarmDownload: Sendable {
     private(set) var sources: [Source] = []
     private var began: Instant
     private let runLength: Int
-    /// This node has all runs before this one.
+    /// The run to check first: this node has all earlier runs.
     private var firstOpenRun = 0
     private var lastStored: Instant
     private var longestWait = Duration.zero
@@ -166,10 +166,10 @@ public struct SwarmDownload: Sendable {
         return true
     }
 
-    /// Lengthens the pause between two questions to a peer that has no new pieces. Otherwise the members of a group
-    /// that waits for an absent holder would go on asking each other at the normal rate. The pause grows with the time
-    /// in which the peer got no new pieces. It also grows with the number of peers, so that a node sends no more
-    /// questions in a large group than in a small one.
+    /// Lengthens the pause between polls of a peer that has no new pieces. Otherwise the members of a group that waits
+    /// for an absent holder would go on asking each other at the normal rate. The pause grows with the time in which
+    /// the peer got no new pieces. It also grows with the number of peers, so that a node polls no more often in a
+    /// large group than in a small one.
     private mutating func lengthenPoll(of index: Int, at now: Instant) {
         let wait = now - sources[index].grewAt - Constants.patience
         let idle = wait * sources.count { $0.isFilling } / Constants.idlePolls
@@ -222,8 +222,8 @@ public struct SwarmDownload: Sendable {
 
     // MARK: What to do next
 
-    /// The peers to ask for their bitfields now, except those from which enough is already being fetched. Marks each as
-    /// asked.
+    /// Returns the peers to ask for their bitfields now, and marks them as asked. Leaves out peers that already have
+    /// enough fetches under way.
     mutating func peersToAsk(at now: Instant, isAlive: (NodeID) -> Bool) -> [NodeID] {
         var peers: [NodeID] = []
         for index in sources.indices {
@@ -362,8 +362,8 @@ public struct SwarmDownload: Sendable {
     private var leastRun: Int { max(1, runLength / 4) }
 
     /// The most fetches at a time from one whole holder. The number is lower in a large group, so that the members
-    /// together do not overload the holder. More fetches at a time would only delay the moment when a run is complete
-    /// and can be passed on.
+    /// together do not overload the holder. With more fetches at a time, each run would only be completed and passed on
+    /// later.
     private var fetchesPerWhole: Int {
         max(2, min(Constants.fetchesPerWhole, 3 * Constants.fetchesPerWhole / group.count))
     }

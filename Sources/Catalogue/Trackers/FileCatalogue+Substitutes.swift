@@ -1,10 +1,10 @@
 internal import Primitives
 
-/// Keeps a file findable while its trackers are exhausted: they have no allowance left for answers.
+/// Keeps a file findable while its trackers are exhausted, that is, have no allowance left for answers.
 ///
-/// An announcement that a tracker refuses goes on to the next one. If all refuse, the member that ranks next tracks the
-/// file as their substitute, until it can deliver what it knows to one of them. Dynamo calls this hinted handoff
-/// (DeCandia et al., 2007, section 4.6).
+/// If a tracker refuses an announcement, the announcement goes to the next tracker. If all trackers refuse, the next
+/// member in rank becomes their substitute. It tracks the file until one of them accepts its records. Dynamo calls this
+/// hinted handoff (DeCandia et al., 2007, section 4.6).
 extension FileCatalogue {
     /// Notes whether a member, or this node, has answered or was too exhausted to do so.
     mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
@@ -16,7 +16,7 @@ extension FileCatalogue {
         }
     }
 
-    /// If this node is exhausted, makes sure that another tracker knows each file that it tracks.
+    /// If this node is exhausted, sends each file that it tracks to a tracker that still answers.
     /// - Parameter member: if set, only files that this member can track are considered.
     mutating func handOffTrackedFiles(concerning member: NodeID? = nil) {
         guard members.exhausted.contains(own) else { return }
@@ -26,7 +26,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Sends announcements that an exhausted tracker has refused to the next tracker.
+    /// Passes announcements on to the next tracker, after an exhausted tracker has refused them.
     mutating func handOff(_ items: [Outbox.Item], refusedBy tracker: NodeID) {
         for item in items where trackers(of: item.file).contains(tracker) {
             guard let next = firstAnsweringTracker(of: item.file) else { continue }
@@ -40,7 +40,7 @@ extension FileCatalogue {
     }
 
     /// Called when another node has chosen this one as a tracker. If this node can only be a substitute, it passes the
-    /// file on to the regular trackers. Their answers show whether it is needed, and for how long.
+    /// file on to the regular trackers. Their answers show whether a substitute is needed, and for how long.
     mutating func passOnAsSubstitute(_ file: FileID) {
         guard !isRegularTracker(own, of: file), isNearTracker(own, of: file) else { return }
         for tracker in trackers(of: file).prefix(while: { $0 != own }) {

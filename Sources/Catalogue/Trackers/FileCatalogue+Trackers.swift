@@ -2,9 +2,9 @@ public import Primitives
 
 /// Which members track a file, and which may learn that it exists.
 ///
-/// The trackers of a file that is posted for a list of members are members on that list, so no other member learns of
-/// the file. Older versions still choose the trackers among all members. If such a tracker is not on the list, it
-/// passes the posting on to the right trackers, and soon forgets it.
+/// If a file is posted for a list of members, its trackers are chosen from that list, so no other member learns of the
+/// file. Older versions of Potluck still choose the trackers among all members. If such a tracker is not on the list,
+/// it passes the posting on to the right trackers, and soon forgets the posting.
 extension FileCatalogue {
     /// The members that may learn that the file exists, as far as this node knows.
     func audience(of file: FileID) -> PermittedHolders {
@@ -12,7 +12,7 @@ extension FileCatalogue {
         return PermittedHolders(knowing: postings.lazy.map(\.value))
     }
 
-    /// The members that keep the list of a file's holders. The first one is responsible for its copies.
+    /// The members that keep the list of a file's holders. The first tracker is responsible for the file's copies.
     public func trackers(of file: FileID) -> [NodeID] {
         if files[file]?.postings.isEmpty ?? true { return withdrawalTrackers(of: file) }
         return members.trackers(of: file, among: audience(of: file))
@@ -29,8 +29,8 @@ extension FileCatalogue {
         members.isNearTracker(id, of: file, among: audience(of: file))
     }
 
-    /// Whether the member is entitled to offer this posting's file to others. Older nodes choose trackers among all
-    /// members, even if the posting is for a list.
+    /// Whether the member is entitled to offer this posting's file to others. Older versions of Potluck choose trackers
+    /// among all members, even if the posting is for a list.
     func mayOffer(_ posting: Posting, _ tracker: NodeID) -> Bool {
         tracker == own || members.isNearTracker(tracker, of: posting.file, among: PermittedHolders(knowing: [posting]))
             || members.isNearTracker(tracker, of: posting.file)
@@ -48,7 +48,7 @@ extension FileCatalogue {
     }
 
     /// The trackers that have to remember the file's withdrawals: those of each withdrawn posting. The trackers of the
-    /// latest one come first, since most holders hold the file under that posting.
+    /// latest posting come first, since most holders got their copies for that posting.
     func withdrawalTrackers(of file: FileID) -> [NodeID] {
         let audiences = withdrawals[file].flatMap(\.informed)
         guard audiences.contains(where: { $0 != .network }) else { return members.trackers(of: file) }
@@ -75,8 +75,8 @@ extension Posting {
 }
 
 extension PermittedHolders {
-    /// The members allowed to know a file with these postings: everyone if one posting is for the whole network,
-    /// otherwise the publishers and the members on their lists.
+    /// The members that may learn of a file with these postings. If one posting is for the whole network, all members
+    /// may. Otherwise only the publishers and the members on their lists may.
     init(knowing postings: some Sequence<Posting>) {
         var known = PermittedHolders.named([])
         for posting in postings {

@@ -23,7 +23,7 @@ struct KnownMembers: Sendable {
     }
 
     let own: NodeID
-    /// Nil until it is reported. Each node then counts as a branch of its own.
+    /// Nil until the catalogue receives the tree. Until then, each node counts as a branch of its own.
     var invitations: InviteTree?
     private(set) var ids: [NodeID] = []
     private var flags: [MemberFlags] = []
@@ -34,9 +34,9 @@ struct KnownMembers: Sendable {
     private var since: [Instant] = []
     /// Members that do not answer over HTTP, with the time at which this node noticed that.
     private var silentSince: [NodeID: Instant] = [:]
-    /// Members that refused reports of the bytes sent to readers, with the time of the last refusal.
+    /// Members that refused this node's reports of reader traffic, with the time of the last refusal.
     private var refusedReportsAt: [NodeID: Instant] = [:]
-    /// Members whose last answer was that they have no allowance for answers. Can include this node.
+    /// Members that refused the last request because they had no allowance for answers. Can include this node.
     private(set) var exhausted: Set<NodeID> = []
     /// Members that refused private files, because their version of Potluck does not know such files.
     private var olderMembers: Set<NodeID> = []
@@ -125,13 +125,13 @@ struct KnownMembers: Sendable {
 
     mutating func noteRefusedReports(_ id: NodeID, at now: Instant) { refusedReportsAt[id] = now }
 
-    /// Whether the member lately refused reports of the bytes sent to readers. The member has probably used up its
+    /// Whether the member recently refused this node's reports of reader traffic. The member has probably used up its
     /// allowance for answering requests.
     func hasRefusedReports(_ id: NodeID, at now: Instant) -> Bool {
         refusedReportsAt[id].map { now - $0 < FileCatalogue.Constants.longestDelivery } ?? false
     }
 
-    /// Returns whether this is news.
+    /// Returns whether the member's state has changed.
     mutating func noteExhaustion(of id: NodeID, _ isExhausted: Bool) -> Bool {
         isExhausted ? exhausted.insert(id).inserted : !exhausted.isEmpty && exhausted.remove(id) != nil
     }
@@ -153,8 +153,8 @@ struct KnownMembers: Sendable {
         return index
     }
 
-    /// Identifies the group of publishers that share this publisher's quota here: the first node of their branch. Nil
-    /// for all publishers whose inviters are unknown.
+    /// The first node of the publisher's branch. All publishers of a branch share one quota on this node. Nil for all
+    /// publishers whose inviters are unknown.
     func quotaGroup(of publisher: NodeID) -> NodeID? {
         guard let tree = invitations else { return publisher }
         return tree.lists(publisher) || index(of: publisher) != nil ? tree.branch(of: publisher, seenFrom: own) : nil
@@ -167,7 +167,7 @@ struct KnownMembers: Sendable {
         ids.indices.lazy.filter { flags[$0].contains(.isAlive) || ids[$0] == own }.map { ids[$0] }
     }
 
-    /// The regular trackers. If they are all exhausted, substitutes follow, up to the first that is not.
+    /// The regular trackers. If they are all exhausted, substitutes are added until one of them is not exhausted.
     /// - Parameter audience: the members that may know of the file. Only they can be its trackers.
     func trackers(of file: FileID, among audience: PermittedHolders = .network) -> [NodeID] {
         var trackers = regularTrackers(of: file, among: audience)
@@ -180,7 +180,8 @@ struct KnownMembers: Sendable {
     }
 
     /// The three members that rank highest. If they are all of one branch, one operator might run all three, so the
-    /// highest member of another branch is added. It replaces none of them, because older versions ignore branches.
+    /// highest-ranking member of another branch is added. That member replaces none of the three, because older
+    /// versions of Potluck ignore branches.
     func regularTrackers(of file: FileID, among audience: PermittedHolders) -> [NodeID] {
         var trackers = first(Rendezvous.trackerCount, for: file, among: audience)
         guard let tree = invitations, !tree.isFlat else { return trackers }

@@ -63,7 +63,7 @@ struct ACMESession {
         }
     }
 
-    /// Reads the object at the URL, again and again while it is pending.
+    /// Reads the object at the URL, and polls it as long as it is pending.
     mutating func read<Document: ACMEDocument>(
         _ url: String, while isPending: (Document) -> Bool = { _ in false }
     ) async throws(CertificateError) -> Document {
@@ -103,10 +103,10 @@ struct ACMESession {
 }
 
 extension ACMEClient {
-    /// The longest answer that is used. A certificate chain has about 6 kB.
+    /// The longest answer that is accepted, in bytes. A certificate chain has about 6 kB.
     private static let answerLimit = 256 << 10
 
-    /// Sends a request. Refuses URLs that do not begin with `https://`. They are checked here, since most of them come
+    /// Sends a request. Refuses URLs that do not begin with `https://`. The check is made here, since most URLs come
     /// from the authority's answers.
     fileprivate func exchange(_ request: AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer {
         guard request.url.isSecureURL else { throw .malformed("a URL that is not valid") }
@@ -134,7 +134,7 @@ extension AuthorityAnswer {
 extension String {
     private static let urlLimit = 2_000
 
-    /// Whether the text is a URL that requests to an authority may go to (RFC 8555, section 6.1).
+    /// Whether the text is an acceptable URL for a request to an authority (RFC 8555, section 6.1).
     fileprivate var isSecureURL: Bool {
         hasPrefix("https://") && utf8.count <= Self.urlLimit && utf8.allSatisfy { (0x21...0x7E).contains($0) }
     }

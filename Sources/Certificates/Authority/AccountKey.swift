@@ -15,11 +15,11 @@ public struct AccountKey: Sendable {
         self.key = key
     }
 
-    /// The key in the form to store. Only this node may read it.
+    /// The key as text, for saving. Only this node may read it.
     public var pem: String { key.pemRepresentation + "\n" }
 
-    /// The answer to a challenge, with which the authority checks a host: the challenge's token and the fingerprint of
-    /// this key (RFC 8555, section 8.1). The fingerprint shows that the account's owner answers.
+    /// The answer to an authority's challenge: the challenge's token and the fingerprint of this key (RFC 8555, section
+    /// 8.1). The fingerprint shows that the answer comes from the account's owner.
     func authorization(for token: String) -> String { "\(token).\(thumbprint)" }
 
     /// The fingerprint of the public key (RFC 7638).

@@ -39,8 +39,8 @@ extension AuthorityAnswer {
     /// a longer wait is never necessary.
     static let longestWait = Duration.seconds(7 * 86_400)
 
-    /// The time during which the authority wants no further requests. The `Retry-After` field contains a number of
-    /// seconds or a date (RFC 9110, section 10.2.3).
+    /// How long the authority wants this node to wait before the next request. The `Retry-After` field contains a
+    /// number of seconds or a date (RFC 9110, section 10.2.3).
     func retryAfter(at now: WallTime) -> Duration? {
         guard let text = field("retry-after") else { return nil }
         if let seconds = Int32(text) { return min(max(.seconds(seconds), .zero), Self.longestWait) }

@@ -14,12 +14,12 @@ struct ProblemDocument: Decodable {
     var detail: String?
     /// The URL of a page with further information. The operator can agree to terms of service there.
     var instance: String?
-    /// Explanations for single hosts, if there were several in the request.
+    /// An explanation for each host, if the request named several hosts.
     var subproblems: [Part]?
 
     /// The longest explanation that an operator is shown, in characters. Let's Encrypt's have up to 250.
     private static let explanationLimit = 400
-    /// The most hosts whose explanations are part of the text.
+    /// The most subproblems that `explanation` includes.
     private static let partLimit = 3
     private static let typePrefix = "urn:ietf:params:acme:error:"
 

@@ -59,8 +59,8 @@ extension Challenge {
     /// not check this, but other tools that look at the certificate should find it valid.
     private static let validity = (before: -86_400.0, after: 7 * 86_400.0)
 
-    /// Makes the certificate to present to the authority for `serverName`, in TLS connections for the application
-    /// protocol (ALPN) `acme-tls/1`.
+    /// Makes the certificate that answers this challenge. The server presents it when the authority asks for
+    /// `serverName` with the application protocol (ALPN) `acme-tls/1`.
     public func certificate() throws(CertificateError) -> IssuedCertificate {
         let key = P256.Signing.PrivateKey()
         do {

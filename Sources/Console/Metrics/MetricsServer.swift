@@ -30,7 +30,7 @@ public struct MetricsServer: Service {
         do {
             try await application.run()
         } catch {
-            // If this service ended, the node would stop. So it waits instead, and the node goes on running without
+            // If this service ended, the node would stop. So the service waits instead, and the node runs on without
             // metrics.
             logger.error("No metrics are available at \(endpoint): \(error); choose another port with “metrics”.")
             while (try? await Task.sleep(for: .seconds(86_400))) != nil {}

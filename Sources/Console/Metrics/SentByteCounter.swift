@@ -5,7 +5,7 @@ import Synchronization
 /// Counts the bytes that were sent in each traffic class since the node started.
 ///
 /// The allowance record contains similar sums, but they cannot serve as counters, because they can decrease. They begin
-/// at zero in each period, and fall slightly when bytes counted in advance are not sent after all.
+/// at zero in each period, and fall slightly when bytes were counted in advance but never sent.
 final class SentByteCounter: Sendable {
     private struct State {
         var periodStarts: WallTime?

@@ -6,7 +6,7 @@ public enum AdminAPI {
     public static let socketName = "node.sock"
     /// The longest path of a Unix socket on Linux, in bytes. `sun_path` has 108 bytes, but the last must be zero.
     public static let socketPathLimit = 107
-    /// The longest body of a request in bytes, except for posts of files.
+    /// The longest body of a request, in bytes. The limit does not apply to posted files.
     public static let requestBodyLimit = 64 << 10
     /// A parameter of the status request. With it, the node first checks whether known troubles have been repaired. A
     /// check sends some 3 kB, so programs that poll the status leave the parameter out.
@@ -20,8 +20,8 @@ public enum AdminAPI {
         public static let files = "/v1/files"
         public static let estimate = "/v1/estimate"
         public static let posts = "/v1/posts"
-        /// Posts private files. The path is separate, so that an older daemon refuses such a post. That daemon would
-        /// ignore an unknown parameter and post the file for everybody.
+        /// The path for posting private files. It is separate, so that an older daemon refuses such a post. If a
+        /// parameter marked the file as private, that daemon would ignore it and post the file for everybody.
         public static let privatePosts = "/v1/private-posts"
         public static let invites = "/v1/invites"
         public static let revocations = "/v1/revocations"

@@ -43,8 +43,8 @@ public struct AdminServer: Service {
                 address: .unixDomainSocket(path: path),
                 availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionLimit)),
             onServerRunning: { _ in
-                // Only users who may write to the socket can connect. Until now the process's umask has allowed only
-                // the daemon's user. From now on its group is allowed too.
+                // Only users who may write to the socket can connect. The process's umask gives this permission only to
+                // the daemon's user, so the group gets it here.
                 try? FileManager.default.setAttributes([.posixPermissions: 0o660], ofItemAtPath: path)
                 onReady()
             },

@@ -5,8 +5,8 @@ public import Overlay
 public import Primitives
 public import Routing
 
-/// The operations that an operator can perform on a running node. The Runtime module implements this; Console offers it
-/// on a socket.
+/// The operations that an operator can perform on a running node. The Runtime module implements them; Console offers
+/// them on a socket.
 ///
 /// Failures are thrown as an `AdminError`, whose sentence is shown to the operator unchanged.
 public protocol NodeAdministration: Sendable {
@@ -22,7 +22,7 @@ public protocol NodeAdministration: Sendable {
     ) async throws -> Verified<Manifest>
     /// Makes an invite that can be used this many times within its lifetime.
     func invite(uses: Int, lifetime: Duration) async throws -> String
-    /// The invites that this node made and that can still be used, the first to expire first.
+    /// The invites that this node made and that can still be used, ordered by expiry.
     func invites() async throws -> [InviteUsageView]
     /// Revokes the invites that the words identify (see `RevocationRequest`). Revokes nothing unless each word
     /// identifies exactly one invite. Returns the invites as they were before.
@@ -40,7 +40,7 @@ public protocol NodeAdministration: Sendable {
     /// Asks other members for a file that this node does not know. Throws if they do not know it either, or do not
     /// answer.
     func lookUp(_ file: FileID) async throws
-    /// Reports a file to other members. Returns what became of the report at each of them, in the same order.
+    /// Reports a file to other members. Returns the outcome for each member, in the same order.
     /// - Parameter reason: what is wrong with the file, in one line.
     func report(
         _ file: FileID, because reason: String, to members: [NodeReference]
@@ -54,7 +54,7 @@ public protocol NodeAdministration: Sendable {
     /// Requests a restart of the node, and returns before the restart. The new process uses the program file and the
     /// settings that are on disk then. Downloads in progress continue.
     func restart() throws
-    /// Requests new keys for the node, and returns before the node stops and starts again with them.
+    /// Requests new keys for the node. After this call returns, the node restarts with the new keys.
     func renewIdentity() async throws -> IdentityRenewalView
     /// Returns the routing decision for a client at this address. Sends nothing.
     func why(_ file: FileID, from: IPAddress) async throws -> Decision
@@ -107,9 +107,9 @@ public struct NodeFacts: Equatable, Sendable {
     public var now: Instant
     /// Current troubles, the oldest first.
     public var troubles: [Alert]
-    /// Counts of the public server since the start.
+    /// The public server's counters since the node started.
     public var door: PublicServerView
-    /// Counts of datagrams since the start.
+    /// The datagram counters since the node started.
     public var datagrams: DatagramsView
     /// The names of files that were withdrawn here. If a file was withdrawn long ago, its name may be forgotten.
     public var withdrawnNames: [FileID: String]
@@ -181,9 +181,9 @@ public struct PostRequest: Equatable, Sendable {
     /// The most copies that can be asked for.
     public static let replicasLimit = 255
 
-    /// The request to carry out if this node already offers the same content. A node has only one posting for each
-    /// content, and all links to the content lead to this posting. So the name and type of the first post stay, and the
-    /// file expires at the later of the two times, or never if one post has no expiry. The number of copies and the
+    /// Combines this request with this node's existing posting of the same content. A node has only one posting for
+    /// each content, and all links to the content lead to this posting. So the name and type of the first post stay.
+    /// The file expires at the later of the two times, or never if one post has no expiry. The number of copies and the
     /// permitted holders do not affect links, so the latest values apply.
     public func keeping(_ posting: Posting) -> PostRequest {
         guard !isReplacing else { return self }

@@ -15,7 +15,7 @@ public struct Alert: Codable, Hashable, Sendable {
         case database
         /// The allowance record cannot be written, so little or nothing is sent.
         case account
-        /// No descriptors are left for files and connections.
+        /// No file descriptors are left for files and connections.
         case descriptors
         /// The wall clock is not reliable.
         case clock
@@ -25,7 +25,7 @@ public struct Alert: Codable, Hashable, Sendable {
         case datagramsBlocked
         /// Another process runs with this node's identity.
         case twin
-        /// Nodes that are not members have used up their part of the allowance, and get no answers.
+        /// Non-members have used up the part of the allowance that is for answering them, and get no more answers.
         case strangers
         /// This machine cannot handle its load.
         case overloaded

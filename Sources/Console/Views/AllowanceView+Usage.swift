@@ -61,7 +61,7 @@ extension AllowanceOutlook {
 }
 
 extension AllowanceSnapshot {
-    /// Whether the daily limit leaves less for this class of traffic than the limits of the whole period do.
+    /// Whether the daily limit restricts this class of traffic more than the limits of the whole period do.
     func isBoundToday(_ kind: TrafficClass) -> Bool {
         let used = spent + reserved
         return limits.roomToday(for: kind, beside: used).map { $0 < limits.roomInPeriod(for: kind, beside: used) }

@@ -18,12 +18,11 @@ public struct BanRequest: Codable, Equatable, Sendable {
     }
 }
 
-/// A ban. `GET /v1/bans` returns a list of all that were not lifted. `POST /v1/bans` returns the one that was added or
-/// lifted.
+/// A ban. `GET /v1/bans` lists all bans that were not lifted. `POST /v1/bans` returns the one that was added or lifted.
 public struct BanView: Codable, Equatable, Sendable {
     public var node: NodeReference
     public var by: NodeReference
-    /// Nil if the operator gave none.
+    /// Nil if the operator gave no reason.
     public var reason: String?
     /// Whether the ban includes all nodes that the banned node has invited, directly or through others.
     public var withInvited: Bool
@@ -34,6 +33,6 @@ public struct BanView: Codable, Equatable, Sendable {
     public var isForAll: Bool
     /// After a ban was lifted: the issuer of another ban that still excludes the node here.
     public var stillBannedBy: NodeReference?
-    /// True if no member has signed this ban, but `node` has revoked its own key; otherwise nil.
+    /// True if this entry stands for a revoked key, and not for a ban that a member has signed; otherwise nil.
     public var isRevocation: Bool?
 }

@@ -4,7 +4,7 @@ public struct CharterRequest: Codable, Equatable, Sendable {
     public var isOpen: Bool?
     /// A member that becomes a deputy: its ID, the beginning of its ID as `node peers` shows it, or its name.
     public var addedDeputy: String?
-    /// A member that is a deputy no longer.
+    /// A member that stops being a deputy.
     public var removedDeputy: String?
 
     public init(isOpen: Bool? = nil, addedDeputy: String? = nil, removedDeputy: String? = nil) {
@@ -14,8 +14,8 @@ public struct CharterRequest: Codable, Equatable, Sendable {
     }
 }
 
-/// `GET /v1/charter`: who decides about the network, and what applies in it. `POST /v1/charter` returns the same after
-/// the change.
+/// `GET /v1/charter`: the network's founder and deputies, and whether the network is open. `POST /v1/charter` returns
+/// the same after the change.
 public struct CharterView: Codable, Equatable, Sendable {
     public var founder: NodeReference
     /// Whether nodes may join without an invite.

@@ -14,7 +14,8 @@ public struct DecisionView: Codable, Equatable, Sendable {
     public var location: String?
     /// Why no node can serve the file.
     public var shortage: String?
-    /// Why the file is no longer offered. If this node's operator has denied the file, also how to allow it again.
+    /// Why the file is no longer offered. If this node's operator has denied the file, the text also says how to allow
+    /// it again.
     public var absence: String?
     /// True if the client is told that the file is denied for legal reasons, otherwise nil.
     public var isDeniedForLegalReasons: Bool?

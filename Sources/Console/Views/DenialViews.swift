@@ -4,7 +4,7 @@ public struct DenialRequest: Codable, Equatable, Sendable {
     public var what: String
     /// Whether to lift the denial instead.
     public var isUndone: Bool
-    /// Whether it is denied for legal reasons; nil means no.
+    /// Whether the denial has legal reasons; nil means no.
     public var forLegalReasons: Bool?
 
     public init(what: String, isUndone: Bool, forLegalReasons: Bool? = nil) {
@@ -14,8 +14,8 @@ public struct DenialRequest: Codable, Equatable, Sendable {
     }
 }
 
-/// A denial. `GET /v1/denials` returns a list of all, files first. `POST /v1/denials` returns the one that was added or
-/// lifted.
+/// A denial. `GET /v1/denials` lists all denials, those of files first. `POST /v1/denials` returns the one that was
+/// added or lifted.
 public struct DenialView: Codable, Equatable, Sendable {
     public enum Kind: String, Codable, Sendable {
         case file
@@ -27,7 +27,7 @@ public struct DenialView: Codable, Equatable, Sendable {
     public var id: String
     /// The name of the file or the node, if it is known here.
     public var name: String?
-    /// True if it is denied for legal reasons, otherwise nil.
+    /// True if the denial has legal reasons, otherwise nil.
     public var forLegalReasons: Bool?
     /// True if the denied file was posted here, otherwise nil.
     public var isPostedHere: Bool?

@@ -1,14 +1,14 @@
 import Catalogue
 public import Primitives
 
-/// A file that this node knows. `GET /v1/files` returns a list of all, the newest first.
+/// A file that this node knows. `GET /v1/files` lists all such files, the newest first.
 public struct FileView: Codable, Equatable, Sendable {
     public var id: FileID
     public var name: String
     public var mediaType: String
     public var length: ByteCount
-    /// The link to the file. It begins with the network's name if there is one, otherwise with this node's URL. Empty if
-    /// the file is private and was posted elsewhere: only its publisher knows the link.
+    /// The link to the file. It begins with the network's name if there is one, otherwise with this node's URL. Empty
+    /// if the file is private and was posted elsewhere: only its publisher knows the link.
     public var link: String
     public var publisher: NodeID
     /// The publisher's name; nil if this node does not know the publisher's card.
@@ -19,8 +19,8 @@ public struct FileView: Codable, Equatable, Sendable {
     /// How many complete copies there are on nodes that answer, besides the publisher's own.
     public var replicas: Int
     public var replicasWanted: Int
-    /// How many of the wanted copies the members that answer can hold. A small network cannot hold all. Nil if the file
-    /// is not offered.
+    /// How many of the wanted copies are possible with the members that answer. A small network cannot hold all of
+    /// them. Nil if the file is not offered.
     public var replicasPossible: Int?
     /// When the file was posted. If `withdrawnAt` is set, the time of the post is no longer known, and this is the time
     /// of the withdrawal.
@@ -52,9 +52,9 @@ public struct CopyView: Codable, Equatable, Sendable {
     }
 
     public var state: State
-    /// While the copy is filling: how many pieces are stored here.
+    /// While the copy is being received: how many pieces are stored here.
     public var pieces: Int?
-    /// While the copy is filling: how many pieces the file has.
+    /// While the copy is being received: how many pieces the file has.
     public var pieceCount: Int?
 
     /// How much of the file is stored here, rounded down.
@@ -73,7 +73,7 @@ public struct FileDetailView: Codable, Equatable, Sendable {
     public var sha256: String?
     /// The nodes that have all or part of the file, the publisher first.
     public var holders: [HolderView]
-    /// The members that keep the list of the file's holders and have copies made.
+    /// The members that keep the list of the file's holders and arrange for copies.
     public var trackers: [NodeReference]
     /// The members without a complete copy. If there are very many, only the first few. Nil if no copies are missing,
     /// or if enough members can take the missing ones. Empty if more copies are wanted, but every member that may hold
@@ -109,7 +109,7 @@ public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
 
     public var node: NodeReference
     public var state: State
-    /// Why the member takes no copy, if this node knows a reason that `state` does not say.
+    /// Why the member takes no copy, if this node knows a reason that `state` does not express.
     public var obstacle: Obstacle?
 }
 
@@ -149,8 +149,8 @@ public struct EstimateView: Codable, Equatable, Sendable {
     public var remainingForReplication: ByteCount
     public var periodEnds: WallTime
     public var freeDisk: ByteCount
-    /// When the daily limit is next reset. Set only if the daily limit leaves less for copies than the limits of the
-    /// whole period.
+    /// When the daily limit is next reset. Set only if the daily limit restricts copies more than the limits of the
+    /// whole period do.
     public var dayEnds: WallTime?
 
     /// Holders pass pieces on to each other, so this node sends about one copy.
@@ -201,7 +201,7 @@ public struct KeptPropertiesView: Codable, Equatable, Sendable {
     }
 }
 
-/// The earlier post of a content that is posted again.
+/// The earlier post of a file that is posted again.
 public struct EarlierPostView: Codable, Equatable, Sendable {
     public var name: String
     public var mediaType: String

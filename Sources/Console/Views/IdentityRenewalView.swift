@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The answer to `POST /v1/identity`. The node sends it before it stops, and then starts again with the new identity.
+/// The answer to `POST /v1/identity`. The node sends this answer, and then restarts with the new identity.
 public struct IdentityRenewalView: Codable, Equatable, Sendable {
     /// The new ID of the node.
     public var id: NodeID

@@ -23,7 +23,7 @@ public struct LeavingView: Codable, Equatable, Sendable {
     public var leftFiles: [FileID]?
     /// At the end: how many files have a complete copy on another member.
     public var elsewhere: Int?
-    /// At the end: how many files that were posted here are on no other member. They stay in the data directory.
+    /// At the end: how many of the files posted here have no copy on another member. They stay in the data directory.
     public var onlyHere: Int?
     /// The first few of the files counted by `onlyHere`; nil if there are none.
     public var onlyHereFiles: [FileID]?

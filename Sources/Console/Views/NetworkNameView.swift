@@ -30,7 +30,8 @@ public struct NetworkNameView: Codable, Equatable, Sendable {
     public var name: String
     /// The addresses in the DNS.
     public var addresses: [Address]
-    /// Members that answer to the name, but are not in the DNS. Empty if the DNS has enough members.
+    /// Members that accept requests for the name, but whose addresses are not in the DNS. Empty if enough nodes in the
+    /// DNS answer with a valid certificate.
     public var candidates: [Address]
 
     public init(name: String, addresses: [Address], candidates: [Address]) {

@@ -29,8 +29,8 @@ public struct NodeHistory: Equatable, Sendable {
     }
 }
 
-/// A network that this node left while files were posted here. Its members keep their copies, and learn of a withdrawal
-/// only if this node joins that network again.
+/// A network that this node left while files were posted here. The network's members keep their copies, and learn of a
+/// withdrawal only if this node joins that network again.
 public struct LeftNetwork: Codable, Equatable, Sendable {
     public var founder: NodeID
     /// The founder's name; nil if this node no longer knew it.

@@ -2,7 +2,7 @@ import Membership
 import Overlay
 import Primitives
 
-// The charter of the network: whether it is open, and who are the founder's deputies.
+// The charter of the network: whether the network is open, and who the founder's deputies are.
 
 extension NodeSnapshot {
     func charter() -> CharterView {

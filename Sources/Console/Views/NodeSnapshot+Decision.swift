@@ -32,7 +32,7 @@ extension NodeSnapshot {
         return view
     }
 
-    /// The most bytes on the wire for a redirect, or for an error without the operator's contact.
+    /// The most bytes on the wire for a redirect, or for an error without the operator's contact details.
     private static let answerCost = ByteCount(1000 as Int64)
 
     /// When this node can answer readers again, even if only with an error; nil if it can answer now.

@@ -8,7 +8,7 @@ extension NodeSnapshot {
     /// All known files, the newest first. Includes files that were posted or denied here and are no longer offered.
     func files() -> [FileView] {
         let present = presentCount
-        // A node with older software may have told this node of a file that is only for other members.
+        // A node with older software may have told this node about a file that only other members may know.
         let routes = overlay.catalogue.routes.filter { route in
             route.audience.permits(facts.id) || overlay.catalogue.isPosted(here: route.posting.file)
         }

@@ -53,7 +53,7 @@ extension NodeSnapshot {
         return Array((able + others.filter { !$0.canFinish }).prefix(Self.namedLimit))
     }
 
-    /// Whether other members failed to connect to this node when it asked them to.
+    /// Whether other members failed to connect to this node during its reachability check.
     private var isUnreached: Bool { facts.troubles.contains { $0.kind == .portBlocked } }
 
     private func isPresent(_ node: NodeID) -> Bool { node == facts.id || overlay.membership[node]?.isPresent == true }

@@ -3,7 +3,8 @@ import Overlay
 import Primitives
 
 extension NodeSnapshot {
-    /// The link to a file at a node. Nil if the file is private and was not posted here: only its publisher knows the key.
+    /// The link to a file at a node. Nil if the file is private and was not posted here: only its publisher has the
+    /// key.
     func link(to file: FileID, name: String, at node: String) -> FileLink? {
         guard file.isPrivate else { return FileLink(node: node, file: file, name: name) }
         return facts.privateLinks[file].map { FileLink(node: node, file: $0.content, name: name, key: $0.key) }
@@ -11,7 +12,7 @@ extension NodeSnapshot {
 
     func link(to posting: Posting) -> String { link(to: posting.file, name: posting.name, for: posting.audience) }
 
-    /// This node's other posts of a private file's content: the ordinary one first, then the private ones.
+    /// This node's other posts of a private file's content: the public one first, then the private ones.
     func otherPosts(ofContentOf file: FileID) -> [Posting] {
         guard let content = facts.privateLinks[file]?.content else { return [] }
         let others = facts.privateLinks.filter { $0.key != file && $0.value.content == content }

@@ -5,9 +5,10 @@ import Primitives
 // Keys that were revoked, and their successors.
 
 extension NodeSnapshot {
-    /// The unsigned statement with which the founder or a deputy confirms the successor of a revoked key, or another node
-    /// that is excluded with such a key. A successor can be confirmed before a thief disputes it.
-    /// - Returns: nil if there is nothing to confirm, so that only an ordinary ban can be meant.
+    /// The unsigned statement with which the founder or a deputy confirms a node. The node is the successor of a
+    /// revoked key, or is excluded because of such a key. A successor can be confirmed in advance, before a thief of
+    /// the old key names another one.
+    /// - Returns: nil if there is nothing to confirm. The operator then wants to lift an ordinary ban.
     func confirmation(of node: NodeID) throws(AdminError) -> Ban? {
         let shown = name(of: node).shown
         let isExcluded = ban(of: node)?.isRevocation == true

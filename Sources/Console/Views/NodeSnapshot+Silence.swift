@@ -9,8 +9,8 @@ import Primitives
 extension NodeSnapshot {
     /// The most silent members that are listed.
     private static let namedLimit = 32
-    /// How long to wait before a member is reported as failing only over HTTP. It might have stopped completely, which
-    /// takes time to notice. Another datagram from the member ends the wait.
+    /// How long to wait before a member is reported as failing only over HTTP. The member might have stopped
+    /// completely, which takes time to notice. Another datagram from the member ends the wait.
     private static let patience = Duration.seconds(30)
 
     var silentMembers: [SilentMemberView]? {
@@ -41,8 +41,8 @@ extension NodeSnapshot {
         return isHeard || silence.leadsElsewhere || facts.now - silence.since >= Self.patience ? silence : nil
     }
 
-    /// Whether the member answers, as far as this node knows. A member that has announced its stop does not answer,
-    /// even if no node has noticed its absence yet.
+    /// Whether the member answers, as far as this node knows. A member that has announced its shutdown counts as not
+    /// answering, even if no node has noticed its absence yet.
     func answers(_ member: Member) -> Bool { member.condition == .alive && member.silentSince == nil }
 
     func condition(of member: Member) -> Condition {

@@ -163,7 +163,7 @@ extension NodeSnapshot {
         }
         let files = overlay.catalogue.routes.map { DenyRule.file($0.posting.file) }
         let known = nodes.map { DenyRule.publisher($0) } + files
-        // Denied files have no route, but they can be denied for another reason.
+        // Denied files have no route. They are candidates too, since the operator can change the reason for a denial.
         let isKnown = Set(known)
         let candidates = known + denied.filter { !isKnown.contains($0) }
         if let denial = try one(of: candidates, named: text) { return denial }

@@ -49,7 +49,7 @@ struct NodeSnapshot {
 
     /// - Parameters:
     ///   - audience: the nodes that may hold copies; nil if the operator named no list.
-    ///   - earlier: a file of this node that is probably being posted again. Its posting has the defaults for
+    ///   - earlier: a file of this node that is probably being posted again. Its posting supplies the defaults for
     ///     `replicas` and `audience`.
     func estimate(
         length: ByteCount, replicas: Int?, for audience: PermittedHolders? = nil, after earlier: FileID? = nil

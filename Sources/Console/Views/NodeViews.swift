@@ -37,8 +37,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var today: DailyLimitView?
     /// The limit on the sending rate; nil for none.
     public var rateBitsPerSecond: Int64?
-    /// The members that do not answer, the longest silent first. Members that answer datagrams but not HTTP requests
-    /// come last. If there are very many members, only the first few. Nil if all answer.
+    /// The members that do not answer, ordered by the start of their silence. Members that answer datagrams but not
+    /// HTTP requests come last. If there are very many members, only the first few. Nil if all answer.
     public var silentMembers: [SilentMemberView]?
     /// How much disk is left for copies of others' files.
     public var roomForOthers: ByteCount?
@@ -63,7 +63,7 @@ public struct SilentMemberView: Codable, Equatable, Sendable {
     public var answersDatagrams = false
     /// Whether another server answers at the member's URL.
     public var leadsElsewhere: Bool?
-    /// Whether the member has announced that it stops.
+    /// Whether the member has announced its shutdown.
     public var hasStopped: Bool?
 }
 
@@ -90,8 +90,9 @@ public struct AllowanceOutlook: Codable, Equatable, Sendable {
     public var files: Int
     /// How many of these files are too large for the allowance that is left for readers.
     public var unaffordable: Int
-    /// When the bytes for readers will be used up, if readers continue to download at the average rate of this period.
-    /// Nil if they last until about the end of the period, or if the period began too recently for a forecast.
+    /// When the allowance for readers will be used up, if they continue to download at the average rate of this period.
+    /// Nil if the allowance lasts until about the end of the period, or if the period began too recently for a
+    /// forecast.
     public var usedUpAt: WallTime?
     /// The lowest share with which this node would answer readers in this period, even if only with a redirect; nil if
     /// it answers them now.
@@ -121,8 +122,8 @@ public struct DatagramsView: Codable, Equatable, Sendable {
     public var received: Int
     /// How many datagrams were dropped, by reason.
     public var dropped: [String: Int]
-    /// Rejected statements about members and files, in datagrams and requests: those with an invalid signature or an
-    /// unknown signer.
+    /// How many statements about members and files were rejected because of an invalid signature or an unknown signer.
+    /// Counts statements in both datagrams and requests.
     public var disbelieved: Int
 
     public init(sent: Int = 0, received: Int = 0, dropped: [String: Int] = [:], disbelieved: Int = 0) {
@@ -141,7 +142,7 @@ public struct DatagramsView: Codable, Equatable, Sendable {
     public var isAttacked: Bool { doubted > 100 && doubted > received / 100 }
 }
 
-/// Counts of the public server since the node was started.
+/// The public server's counters since the node was started.
 public struct PublicServerView: Codable, Equatable, Sendable {
     /// Connections that are open now.
     public var connections: Int
@@ -188,7 +189,7 @@ public struct FileCounts: Codable, Equatable, Sendable {
     public var unconfirmed: Int?
 }
 
-/// A node of the network. `GET /v1/peers` returns a list of all: this node first, then the others by name.
+/// A node of the network. `GET /v1/peers` lists all nodes: this node first, then the others by name.
 public struct PeerView: Codable, Equatable, Sendable {
     public var id: NodeID
     public var name: String

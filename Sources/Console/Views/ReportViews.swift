@@ -13,7 +13,7 @@ public struct ReportRequest: Codable, Equatable, Sendable {
     }
 }
 
-/// `POST /v1/reports`: a file that was reported, and what became of the report at each node that has the file.
+/// `POST /v1/reports`: a file that was reported, and the report's outcome at each node that has the file.
 public struct SentReportView: Codable, Equatable, Sendable {
     public var id: FileID
     public var name: String
@@ -28,7 +28,7 @@ public struct ReportRecipientView: Codable, Equatable, Sendable {
         case told
         /// It does not answer, or this node was unable to send the report.
         case unreached
-        /// It runs an older version, which does not know reports.
+        /// It runs an older version of Potluck, which does not support reports.
         case outdated
         /// It takes no more reports from this node today.
         case refused

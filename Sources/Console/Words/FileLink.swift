@@ -63,7 +63,7 @@ extension FileLink: LosslessStringConvertible {
         }
     }
 
-    /// The ID by which the nodes know the file that the text names, either by a link or by a FileID alone.
+    /// Reads a link or a bare FileID, and returns the ID by which the nodes know that file.
     public static func file(in text: String) -> FileID? {
         FileID(text) ?? FileLink(typed: text)?.target
     }
@@ -82,7 +82,7 @@ extension FileLink {
     }
 }
 
-/// Percent-encoding of RFC 3986, section 2: encodes all but the unreserved characters.
+/// Percent-encoding (RFC 3986, section 2) of all characters except the unreserved ones.
 public enum PercentEncoding {
     public static func encode(_ text: String) -> String {
         var encoded: [UInt8] = []

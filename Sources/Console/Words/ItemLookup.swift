@@ -1,6 +1,6 @@
 import Foundation
 
-/// Finds the items that a typed name, or the beginning of an ID, refers to.
+/// Finds items by a typed name, or by the beginning of an ID.
 public enum ItemLookup {
     /// The fewest letters that count as the beginning of an ID. With fewer, a typing error could match an ID.
     public static let shortestPrefix = 4
@@ -33,7 +33,8 @@ public enum ItemLookup {
 
     /// The name without differences of case and Unicode form.
     private static func folded(_ name: String) -> String {
-        // Converts to upper case first, because that turns ß into SS and ſ into S. Lower case alone keeps them.
+        // Converts to upper case first, because that turns ß into SS and ſ into S. Converting only to lower case would
+        // keep ß and ſ.
         name.precomposedStringWithCompatibilityMapping.uppercased().lowercased()
             .split(whereSeparator: \.isWhitespace).joined(separator: " ")
     }

@@ -1,4 +1,4 @@
-/// The first message of a TLS client, as far as it matters for the choice of a certificate (RFC 8446, section 4.1.2).
+/// The parts of a TLS client's first message that determine the choice of a certificate (RFC 8446, section 4.1.2).
 struct ClientHello: Equatable, Sendable {
     /// The host name that the client wants to reach, in lower case; nil if the URL has an IP address.
     var serverName: String?
@@ -7,8 +7,8 @@ struct ClientHello: Equatable, Sendable {
 
     /// The first byte of every TLS connection. No HTTP request begins with it.
     static let firstByte: UInt8 = 22
-    /// The most bytes that are read before the message must be complete. The largest messages have about 2 kB, because
-    /// they contain a key for post-quantum cryptography.
+    /// The message must be complete within this many bytes. The largest messages have about 2 kB, because they contain
+    /// a key for post-quantum cryptography.
     static let byteLimit = 16 << 10
 
     /// The result of reading the first bytes of a connection.

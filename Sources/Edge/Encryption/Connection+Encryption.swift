@@ -47,8 +47,8 @@ extension Connection {
         return true
     }
 
-    /// Charges the allowance for the handshake. Returns false if the allowance has no room for it. Unused bytes are
-    /// given back when the connection's cost is settled.
+    /// Charges the allowance for the handshake. Returns false if the allowance has no room for it. Bytes that were
+    /// charged but not sent are refunded when the connection's cost is settled.
     private func payForHandshake() -> Bool {
         guard usage != nil else { return true }
         let (account, size) = (services.account, ByteCount(cost.of(Self.handshakeSize)))
@@ -71,8 +71,8 @@ extension Connection {
         handler.channelRead(context: below, data: NIOAny(first))
     }
 
-    /// With TLS, tells the client that nothing more follows, and ends the output. Otherwise, clients could not
-    /// distinguish the end of the response from an attack that cuts the connection.
+    /// With TLS, tells the client that nothing more follows, and ends the output. Without this message, clients could
+    /// not distinguish the end of the response from an attack that cuts the connection.
     func endEncryption() {
         if case .lingering = phase, isEncrypted { context?.close(mode: .output, promise: nil) }
     }
@@ -98,8 +98,8 @@ final class EncryptedSocketAdapter: ChannelDuplexHandler {
         self.connection = connection
     }
 
-    /// Reads on if `Connection` got no data from the last read, as during the handshake. The TLS handler relies on the
-    /// channel's own requests to read, but `Connection` ignores these requests.
+    /// Requests another read if the last one gave `Connection` no data, as happens during the handshake. The TLS
+    /// handler relies on the channel's own requests to read, but `Connection` ignores these requests.
     func channelReadComplete(context: ChannelHandlerContext) {
         connection.hasReceived = false
         context.fireChannelReadComplete()
@@ -113,7 +113,8 @@ final class EncryptedSocketAdapter: ChannelDuplexHandler {
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         switch mode {
         case .output:
-            // The message that ends the encryption may still wait for the socket. The output ends after this message.
+            // The message that ends the encryption may not have been written to the socket yet. The output ends after
+            // this message.
             context.writeAndFlush(wrapOutboundOut(ByteBuffer())).assumeIsolated()
                 .whenComplete { [connection] _ in connection.socket.endOutput() }
             promise?.succeed(())

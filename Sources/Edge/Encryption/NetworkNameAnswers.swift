@@ -9,12 +9,12 @@ internal import Transport
 /// This node sends these answers only in response to requests for the network's name. Otherwise, a member could obtain
 /// certificates for other names of this machine.
 public final class NetworkNameAnswers: Sendable {
-    /// The answer to this token is the ID of the node. With this answer, members find out which node answers at an
-    /// address of the network's name, and whether a certificate authority would reach the node there.
+    /// The answer to this token is the ID of the node. Members request it to find out which node is at an address of
+    /// the network's name, and whether a certificate authority would reach the node there.
     public static let nodeToken = "potluck-node"
     /// How long an answer is kept. Authorities check a host within minutes.
     static let lifetime = Duration.seconds(3_600)
-    /// The most answers kept for one member, which needs only one at a time.
+    /// The most answers that are kept for one member. A member needs only one at a time.
     static let memberLimit = 4
     static let limit = 1_000
 

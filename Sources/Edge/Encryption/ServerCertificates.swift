@@ -17,9 +17,9 @@ public struct ServerCertificate: Equatable, Sendable {
     }
 }
 
-/// The certificates with which the public server answers over TLS, and its answers to certificate authorities that
-/// check whether a host name leads to this node. All of them can be replaced while the server runs. Connections keep
-/// the certificate that they began with.
+/// The public server's TLS certificates, and its answers to the checks of certificate authorities. Such a check tests
+/// whether a host name leads to this node. Certificates and answers can be replaced while the server runs. Connections
+/// keep the certificate that they began with.
 public final class ServerCertificates: Sendable {
     private struct Entry {
         let hosts: [String]
@@ -47,8 +47,8 @@ public final class ServerCertificates: Sendable {
 
     public init() {}
 
-    /// Replaces all certificates. Throws without a change if one of them cannot be used, for example because the key
-    /// belongs to another certificate.
+    /// Replaces all certificates. If one of them cannot be used, for example because the key belongs to another
+    /// certificate, throws and changes nothing.
     public func replace(with certificates: [ServerCertificate]) throws {
         let entries = try certificates.map { certificate in
             Entry(
@@ -76,8 +76,8 @@ public final class ServerCertificates: Sendable {
     // MARK: Connections
 
     /// The TLS context for a connection that begins with this message; nil if there is no certificate. If the client
-    /// names no host, or a host without a certificate, it gets the first certificate: it may have connected by IP
-    /// address.
+    /// names no host, or a host without a certificate, it gets the first certificate, since the client may have
+    /// connected by IP address.
     func context(for hello: ClientHello) -> NIOSSLContext? {
         state.withLock { state in
             if hello.protocols.contains(Self.checkProtocol) { return hello.serverName.flatMap { state.proofs[$0] } }

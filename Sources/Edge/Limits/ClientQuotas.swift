@@ -2,18 +2,18 @@ import Primitives
 import Synchronization
 import Transport
 
-/// Limits how much of a node's monthly allowance one reader gets. It counts the bytes sent lately to each address and
+/// Limits how much of a node's monthly allowance one reader gets. It counts the bytes recently sent to each address and
 /// to each prefix (Sources/README.md, *Fairness*).
 ///
-/// - One address may get a part of the node's remaining allowance. If it downloads only one file, it may get that file
-///   twice, even beyond this part. It may get a further copy after one day, three days, seven days and so on, as long
-///   as the allowance is enough for many more copies.
+/// - One address may get a part of the node's remaining allowance. If the address downloads only one file, it may get
+///   that file twice, even beyond this part. It may download the file again after one day, three days, seven days and
+///   so on, as long as the allowance is enough for many more downloads.
 /// - Thousands of readers share a prefix: a mobile carrier, a university, an office. So a prefix is limited only while
 ///   the allowance is scarce. This limit never applies to an address's first download of a file.
 ///
 /// Only bytes that were really sent in this period count. A client's sum over all files is halved each day; its count
 /// for a single file is not. The sums are kept in a count-min sketch, a table of fixed size in which clients share
-/// counters. So a sum is never too low. With 8 GB served in a day, it is half a megabyte too high on average.
+/// counters. So a sum is never too low. With 8 GB served in a day, a sum is half a megabyte too high on average.
 final class ClientQuotas: Sendable {
     static let columns = 32_768
     /// An address that gets no other files may get a file this many times, even if that is more than its part of the
@@ -24,17 +24,17 @@ final class ClientQuotas: Sendable {
     /// While the allowance is scarce, an address may get any file any number of times, up to `remaining / scarcePart`
     /// bytes. Beyond that, `copies` limits each file, and `part` limits all files together.
     static let scarcePart: Int64 = 50
-    /// An address may get further copies of a file as long as the period's remaining allowance is enough for this many
-    /// copies. The pause before each further copy is twice as long as the last one. So an address gets at most six
-    /// copies in a month, which are at most a third of what the node can send.
+    /// While the period's remaining allowance is enough for this many downloads of a file, an address may download the
+    /// file more than `copies` times. The pause before each further download doubles. So an address gets a file at most
+    /// six times in a month, which is at most a third of what the node can send.
     static let spareCopies: Int64 = 12
     /// While the allowance is scarce, a prefix may get `max(prefixCopies * length, remaining / prefixPart)` bytes of
-    /// all files together, where `length` is that of the requested file. The first copy for each of its addresses is
-    /// always permitted.
+    /// all files together, where `length` is that of the requested file. This limit does not apply to an address's
+    /// first download of a file.
     static let prefixCopies: Int64 = 10
     static let prefixPart: Int64 = 5
-    /// A reader who resumes a download or watches a film in parts is sent some bytes twice. `length / repeatedPart`
-    /// extra bytes are allowed for this.
+    /// A reader who resumes a download or watches a film in parts receives some bytes twice. So a download may take
+    /// `length / repeatedPart` extra bytes.
     private static let repeatedPart: Int64 = 8
 
     /// The client that a request is counted for.
@@ -95,7 +95,7 @@ final class ClientQuotas: Sendable {
         /// Other responses to the client have reserved the rest of its limit. They might not use all of it, so an early
         /// retry can succeed.
         case held
-        /// The client has reached its limit. It may get the file after `pause` seconds.
+        /// The client has reached its limit, and may get the file after `pause` seconds.
         case served(pause: Int64)
     }
 
@@ -145,8 +145,9 @@ final class ClientQuotas: Sendable {
         }
     }
 
-    /// Counts what a response has sent so far, and extends its reservation to `ahead` bytes or, failing that, to `next`
-    /// bytes (its next step). Returns false if the client's limits permit neither.
+    /// Counts the bytes that a response has sent so far, and extends its reservation to `ahead` bytes. If the client's
+    /// limits do not permit that, extends it to `next` bytes, which the response sends next. Returns false if the
+    /// limits permit neither.
     func slide(_ reservation: inout Reservation, sent: Int64, next: Int64, ahead: Int64, _ allowance: AllowanceState)
         -> Bool
     {
@@ -179,8 +180,8 @@ final class ClientQuotas: Sendable {
         max(1, (day(time) + 1) * daySeconds - time.milliseconds / 1000)
     }
 
-    /// How many further copies of a file an address may get when its first download began this many days ago: one after
-    /// a day, another after three, seven and fifteen days.
+    /// How many further downloads of a file an address may make, `days` days after its first download began. It gains
+    /// one after a day, and one more after three, seven and fifteen days.
     fileprivate static func furtherCopies(after days: Int64) -> Int64 {
         Int64(Int64.bitWidth - 1 - (max(0, days) + 1).leadingZeroBitCount)
     }
@@ -192,9 +193,9 @@ final class ClientQuotas: Sendable {
 extension ClientQuotas.State {
     mutating func begin(_ allowance: ClientQuotas.AllowanceState) {
         let ends = allowance.time + .seconds(allowance.untilPeriodEnds)
-        // If the known end of the period has been reached and there is a later one, a new period has begun. If the end
-        // changes before it is reached, the operator has changed the period, and the counts stay. The tolerance is
-        // needed because `untilPeriodEnds` is rounded up to whole seconds and is never less than one.
+        // A new period has begun if the stored end has been reached and `ends` is later. If the end changes before it
+        // is reached, the operator has changed the period, and the counts stay. The tolerance is needed because
+        // `untilPeriodEnds` is rounded up to whole seconds and is never less than one.
         let tolerance = Duration.seconds(2)
         if let last = periodEnds, ends - last > tolerance, last - allowance.time < tolerance {
             served = CountMinSketch(columns: ClientQuotas.columns)
@@ -239,8 +240,8 @@ extension ClientQuotas.State {
         return min(ofAddress, max(whole - had.sent, ofPrefix))
     }
 
-    /// Seconds until a client may get `size` bytes of a file, because enough of its earlier downloads no longer count,
-    /// or because the node has more allowance.
+    /// Seconds until a client may get `size` bytes of a file. The wait ends when enough of the client's earlier
+    /// downloads no longer count, or when the node has more allowance.
     func pause(until size: Int64, for reservation: ClientQuotas.Reservation, _ allowance: ClientQuotas.AllowanceState)
         -> Int64
     {

@@ -2,8 +2,8 @@ import NIOCore
 import Primitives
 import Routing
 
-/// Counts a reader's download and its bytes towards the limits of its address and prefix, while it is being served.
-/// For a member that makes a copy, counts the bytes towards the limit of its branch instead.
+/// Counts a download in progress, and its bytes, towards the limits of the reader's address and prefix. If the client
+/// is a member that makes a copy, the bytes count towards the limit of the member's branch instead.
 struct ClientReservation {
     /// The reader's prefix. Nil if a proxy does not send its client's address. In this case, no limit applies.
     let prefix: AddressRange?

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Limits how many operations run at the same time, in all and for each party (an address prefix or a node). Each
+/// Limits how many operations run at the same time, in total and for each party (an address prefix or a node). Each
 /// operation takes a slot, which is given back later.
 final class ConcurrencyLimiter<Party: Hashable & Sendable>: Sendable {
     private struct State {

@@ -29,7 +29,7 @@ extension IPAddress {
 extension AddressRange {
     /// Returns an artificial range for a client whose address was sent by an unconfirmed proxy (one that no setting
     /// lists). The range differs for each proxy and contains no real address. So a proxy that sends false addresses
-    /// cannot use up the limits of the clients that really have them.
+    /// cannot use up the limits of the real owners of these addresses.
     func named(by proxy: IPAddress) -> AddressRange {
         let words = (0..<2).map { row in
             var hasher = Hasher()
@@ -79,15 +79,15 @@ struct ConnectionLimiter<Connection> {
         case prefixFull
     }
 
-    /// How fast a connection is taking its response. Connections with a lower value are closed first.
+    /// How fast a client is reading its response. Connections with a lower value are closed first.
     enum PaceLevel: Int, CaseIterable {
         /// Waiting for the next request.
         case idle
-        /// Being served, but taking nothing at the moment.
+        /// Being served, but the client reads nothing at the moment.
         case still
         /// Being served, but slow.
         case slow
-        /// Being served at a normal pace; never closed for others.
+        /// Being served at a normal pace; never closed to make room.
         case brisk
     }
 
@@ -101,7 +101,7 @@ struct ConnectionLimiter<Connection> {
         var pace: PaceLevel
     }
 
-    /// Connections that may be closed for others: a queue for each pace except `brisk`.
+    /// Connections that may be closed to make room: a queue for each pace except `brisk`.
     private struct Queues {
         private var ends = [3 of SlotChains.Ends](repeating: SlotChains.Ends())
 
@@ -164,7 +164,8 @@ struct ConnectionLimiter<Connection> {
         _ = vacate(ticket.slot)
     }
 
-    /// Removes up to this many idle connections: strangers first, and the longest idle first.
+    /// Removes up to this many idle connections: strangers' connections first, beginning with the one that has been
+    /// idle longest.
     mutating func shed(_ most: Int) -> [Connection] {
         var shed: [Connection] = []
         while shed.count < most,
@@ -177,8 +178,8 @@ struct ConnectionLimiter<Connection> {
 
     // MARK: Busy and idle
 
-    /// Sets how fast the client takes its response, or that the connection waits for the next request. Returns false if
-    /// the connection has lost its slot.
+    /// Records how fast the client reads its response, or that the connection is idle. Returns false if the connection
+    /// has lost its slot.
     mutating func setPace(_ pace: PaceLevel, of ticket: Ticket) -> Bool {
         guard holds(ticket) else { return false }
         setPace(pace, ticket.slot)

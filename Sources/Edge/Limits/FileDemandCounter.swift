@@ -3,7 +3,7 @@ internal import Primitives
 internal import Synchronization
 
 /// Counts the bytes of each file sent to readers, by the readers' region. These sums decide how many copies a file
-/// needs. The event loops count, and the driver takes the sums once a second.
+/// needs. The event loops add to the sums, and the driver collects them once a second.
 public final class FileDemandCounter: Sendable {
     private struct Key: Hashable {
         let file: FileID

@@ -27,7 +27,7 @@ struct FixedSizeTable<Key: Hashable, Value> {
         if let place { entries[place] = Entry(key: key, value: value, rank: rank) }
     }
 
-    /// Hashes differ between processes, so a client cannot choose keys that replace others.
+    /// Hashes differ between processes, so a client cannot choose keys that evict particular entries.
     private func places(of key: Key) -> Range<Int> {
         let first = Int(UInt(bitPattern: key.hashValue) % UInt(entries.count / Self.ways)) * Self.ways
         return first..<first + Self.ways

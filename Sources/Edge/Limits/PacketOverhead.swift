@@ -1,14 +1,14 @@
 import Allowance
 
-/// The cost of bytes on the wire as the node's hosting provider counts them: with the headers of their packets.
+/// Computes the cost of bytes on the wire, including packet headers, as the node's hosting provider counts it.
 struct PacketOverhead: Equatable, Sendable {
     /// The most payload bytes in a packet of this connection. A client that asks for tiny packets makes each byte more
     /// expensive.
     var segment: Int64
     /// The bytes of a packet's headers.
     var frame: Int64
-    /// Whether the packets go to a proxy on this machine. The proxy sends the bytes on, so they are counted, but
-    /// retransmissions to the proxy are not.
+    /// Whether the packets go to a proxy on this machine. The bytes are counted, because the proxy forwards them.
+    /// Retransmissions to the proxy are not counted.
     var isLocal = false
 
     /// Counts only payload.
@@ -38,10 +38,10 @@ struct PacketOverhead: Equatable, Sendable {
         return count + packets(count) * frame
     }
 
-    /// The reservation for `count` bytes that are handed to the kernel. They have to be reserved first, because the
-    /// kernel may go on sending them after this process was killed. The reservation includes a surplus, because a
-    /// reader with a small window gets packets of half the size, and some of them twice. The surplus is given back when
-    /// the packets are counted.
+    /// The reservation for `count` bytes that are handed to the kernel. The bytes have to be reserved first, because
+    /// the kernel may go on sending them after this process was killed. The reservation includes a surplus, because a
+    /// reader with a small receive window gets packets of half the usual size, and gets some of them twice. The surplus
+    /// is given back when the packets are counted.
     func ahead(_ count: Int64) -> Int64 {
         guard count > 0, frame > 0 else { return max(0, count) }
         return count + 2 * packets(count) * frame + (isLocal ? 0 : count / Self.againPart)

@@ -2,12 +2,12 @@ import Primitives
 import Routing
 import Synchronization
 
-/// Remembers for a short time to which holders clients were redirected. A client that requests the same bytes again has
-/// perhaps not reached the holder, although other clients do. So the client is redirected to another holder.
+/// Remembers for a short time the holders to which each client was redirected. A client that requests the same bytes
+/// again has perhaps not reached the holder, although other clients do. So the client is redirected to another holder.
 ///
 /// A client is identified by its address, its `User-Agent` and the requested bytes, so that a player or download
-/// manager that opens several ranges does not count as returning. Many readers behind one address may still look like
-/// one client; after a few requests, all of them are redirected to the best holder again.
+/// manager that opens several ranges does not count as repeating its request. Many readers behind one address may still
+/// look like one client; after a few requests, all of them are redirected to the best holder again.
 final class RecentRedirects: Sendable {
     /// The number of clients remembered: enough for 27 redirected clients per second within `memory`. They use 0.2 MB.
     static let size = 4096

@@ -46,8 +46,8 @@ final class SendingRateLimiter: Sendable {
         return size
     }
 
-    /// Counts bytes that were sent without a turn, or in addition to those of a turn. For the unused part of a turn,
-    /// `size` is negative.
+    /// Counts bytes that were sent without a turn, or beyond a turn's size. A negative `size` gives back the unused
+    /// part of a turn.
     func charge(_ size: Int64) {
         guard size != 0, isLimited.load(ordering: .relaxed) else { return }
         state.withLock { $0.turns.charge(size) }

@@ -10,7 +10,7 @@ struct SendingTurns<Sender> {
     static var burst: Double { 0.015 }
     /// The least number of turns in a second.
     static var fewestTurns: Int64 { 250 }
-    /// Each sender gets at least this many turns in a second, unless there would be more than `mostTurns` in all.
+    /// Each sender gets at least this many turns in a second, unless there would be more than `mostTurns` in total.
     static var turnsOfEach: Int64 { 4 }
     /// The greatest number of turns in a second, so that many senders do not need more processor time than a few.
     static var mostTurns: Int64 { 1000 }
@@ -32,7 +32,7 @@ struct SendingTurns<Sender> {
 
     var waitingCount: Int { waiting.count }
 
-    /// Changes the rate. The present level stays.
+    /// Changes the rate, and keeps the bucket's present level.
     mutating func set(_ rate: BitRate?, at now: Instant) {
         fill(at: now)
         self.rate = rate
@@ -50,8 +50,8 @@ struct SendingTurns<Sender> {
         return grant()
     }
 
-    /// Counts bytes that were sent without a turn, or in addition to those of a turn. For the unused part of a turn,
-    /// `size` is negative.
+    /// Counts bytes that were sent without a turn, or beyond a turn's size. A negative `size` gives back the unused
+    /// part of a turn.
     mutating func charge(_ size: Int64) {
         guard rate != nil else { return }
         level -= Double(size)
@@ -71,8 +71,8 @@ struct SendingTurns<Sender> {
         return (ready, now + .nanoseconds(Int64(seconds * 1e9) + 1))
     }
 
-    /// The shortest time until `next` has to be called again, in seconds. A timer that fires more often costs more than
-    /// it gains.
+    /// The shortest time until `next` has to be called again, in seconds. A more frequent timer would not be worth its
+    /// cost.
     private static var shortestPause: Double { 0.0005 }
 
     /// The part of the rate that was used since the last call; nil without a limit.

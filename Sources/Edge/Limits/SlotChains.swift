@@ -1,5 +1,5 @@
-/// Queues whose elements can be removed from the middle: doubly linked lists of numbered slots. Adding, removing and
-/// finding the first take constant time. Storage grows with the highest slot number used so far.
+/// Queues whose elements can be removed from the middle: doubly linked lists of numbered slots. It takes constant time
+/// to add a slot, to remove one, or to find the first. Storage grows with the highest slot number used so far.
 struct SlotChains {
     /// The first and last slot of one chain. A `SlotChains` value can hold several chains, each with its own `Ends`. A
     /// slot can be in only one chain at a time.
@@ -27,7 +27,7 @@ struct SlotChains {
         ends.last = number
     }
 
-    /// `slot` has to be in the queue of these ends.
+    /// `slot` has to be in the chain that `ends` describes.
     mutating func remove(_ slot: Int, from ends: inout Ends) {
         let own = links[slot]
         if own.before == Links.none { ends.first = own.after } else { links[Int(own.before)].after = own.after }

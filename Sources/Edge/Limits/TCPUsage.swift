@@ -11,7 +11,7 @@ struct TCPUsage: Equatable {
     /// Bytes that will probably follow: retransmissions.
     let likely: Int64
 
-    /// - Parameter isReset: the connection is about to be reset, and the kernel discards what it has not sent.
+    /// - Parameter isReset: the connection is about to be reset, and the kernel discards its unsent bytes.
     init(_ facts: clinux_tcp_info, cost: PacketOverhead, isReset: Bool) {
         let repeated = cost.isLocal ? Int64(clamping: facts.bytes_retrans) : 0
         let bytes = Int64(clamping: facts.bytes_sent) - repeated

@@ -9,13 +9,13 @@ public protocol EdgeBackend: Sendable {
     /// the member then gets a `503`.
     func handle(_ request: Verified<PeerRequest>, from: NodeID) async -> PeerAnswer?
 
-    /// Admits a new node, or says why not. `signedBy` is the new node's own key, with which the request was verified;
-    /// `from` is the address at which the new node is visible to others; nil if it is unknown.
+    /// Admits a new node, or says why not. `signedBy` is the new node's own key, with which the request was verified.
+    /// `from` is the address at which others see the new node, or nil if that is unknown.
     func join(_ body: [UInt8], signedBy: NodeID, from: IPAddress?) async -> (status: Int, body: [UInt8])
 
     /// If the routing table does not have the file, asks the nodes that know its holders (its trackers). Returns when a
-    /// holder can serve the file, when none can be expected any more, or after 3 s. Clients are told that a file does
-    /// not exist only if the look-up is complete (`settled`).
+    /// holder can serve the file, when no such holder can be expected any more, or after 3 s. Clients are told that a
+    /// file does not exist only if the look-up is complete (`settled`).
     func resolve(_ file: FileID) async -> LookUpOutcome
 
     /// Makes the node check whether these holders answer over HTTP. Called when a client is about to be redirected to
@@ -25,7 +25,8 @@ public protocol EdgeBackend: Sendable {
     /// The piece hashes of a file, if this node has them.
     func manifest(of file: FileID) async -> Manifest?
 
-    /// Keeps a member's report of a file for the operator. Returns false if the member has sent too many today.
+    /// Saves a member's report about a file, so that the operator can read it. Returns false if the member has sent too
+    /// many today.
     func keep(_ report: FileReport, by member: NodeID) async -> Bool
 }
 

@@ -1,8 +1,8 @@
 import NIOCore
 import Primitives
 
-// Every redirect parses and writes the text of a FileID. This code works directly on the buffers, where `Base32` would
-// allocate four times.
+// Every redirect parses and writes the text of a FileID. This code works directly on the buffers, because `Base32`
+// would allocate memory four times.
 extension FileID {
     /// Parses 52 characters of base32.
     init?(base32 text: ArraySlice<UInt8>) {

@@ -21,8 +21,8 @@ struct FileRequest {
         }
     }
 
-    /// Whether the range has no end. Media players request the rest of a film in this way, and rarely read it to its
-    /// end.
+    /// Whether the range has no end. Media players request the rest of a film in this way, and rarely read the whole
+    /// response.
     var isOpenEnded: Bool {
         if case .part(_, isOpenEnded: true) = range { true } else { false }
     }

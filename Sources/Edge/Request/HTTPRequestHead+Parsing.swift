@@ -84,8 +84,8 @@ extension HTTPRequestHead {
         throw HTTPError(.notImplemented, "This server does not know the method of the request.")
     }
 
-    /// Splits a target into path and query. It may be in origin form, or in absolute form, which every server has to
-    /// accept (RFC 9112, section 3.2.2).
+    /// Splits a target into path and query. The target may be in origin form, or in absolute form, which every server
+    /// has to accept (RFC 9112, section 3.2.2).
     private mutating func splitTarget(_ target: Range<Int>) throws(HTTPError) {
         for byte in bytes[target] where byte <= 0x20 || byte == 0x7F || byte == UInt8(ascii: "#") {
             throw HTTPError(.badRequest, "The target of the request has a character that URLs may not have.")
@@ -115,7 +115,8 @@ extension HTTPRequestHead {
         var end = line.lowerBound
         while end < line.upperBound, Self.isToken[Int(bytes[end])] { end += 1 }
         guard end < line.upperBound, end > line.lowerBound, bytes[end] == UInt8(ascii: ":") else {
-            // This also refuses lines that begin with a space, an obsolete way to continue the last line (obs-fold).
+            // This also refuses lines that begin with a space, an obsolete way to continue the previous line
+            // (obs-fold).
             throw HTTPError(.badRequest, "A field of the request head is not a name, a colon and a value.")
         }
         let value = trimmed(end + 1..<line.upperBound)

@@ -13,7 +13,7 @@ struct EntityTag: Sendable {
         return false
     }
 
-    /// Removes what makes a tag weak: the prefix `W/`, and the suffix that web servers such as Apache add when they
+    /// Removes the marks of a weak tag: the prefix `W/`, and the suffix that web servers such as Apache add when they
     /// compress (`"<FileID>-gzip"`).
     private static func opaque(_ tag: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let tag = tag.starts(with: "W/".utf8) ? tag.dropFirst(2) : tag
@@ -56,8 +56,8 @@ extension HTTPRequestHead {
     func rangeRequest(for file: FileID, length: Int64, modified: Int64? = nil) -> RangeRequest {
         guard method == .get, let range = only("range") else { return .whole }
         for condition in values(of: "if-range") where !EntityTag(file: file).matches(bytes[condition]) {
-            // `If-Range` may have a date instead of a tag. A FileID always stands for the same content, so the exact
-            // date proves as much as the tag.
+            // `If-Range` may have a date instead of a tag. A FileID always stands for the same content, so an exactly
+            // matching date is as reliable as the tag.
             guard let modified, HTTPDate.second(in: text(condition)) == modified else { return .whole }
         }
         return RangeRequest(bytes[range], length: length)

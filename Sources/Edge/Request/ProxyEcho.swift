@@ -2,7 +2,7 @@ internal import NIOCore
 public import Primitives
 
 /// Shows how the proxy in front of this node changes requests. For this, the node sends a request to its own URL
-/// through the proxy. The node answers with these properties of the request as it arrived, one in each line.
+/// through the proxy. When the request arrives, the node answers with the properties below, one per line.
 public struct ProxyEcho: Equatable, Sendable {
     /// The path as it arrived.
     public var path: String
@@ -13,15 +13,14 @@ public struct ProxyEcho: Equatable, Sendable {
 
     /// The path to request. Its file name has characters that change if a proxy decodes and re-encodes it.
     public static let requestedPath = "/f/\(mark)/a%20b%3Bc%3Dd%26e%2Bf%252A%27%28%C3%BC%29~%21.txt"
-    /// The path of a request that tests whether the proxy stores whole responses. The response has more bytes than fit
-    /// into all buffers in memory between the node and a client. If the proxy takes all of them while its client hardly
-    /// reads, it writes them to disk.
+    /// The path of a request that tests whether the proxy stores whole responses. The response is larger than all
+    /// memory buffers between the node and a client together. So if the proxy takes the whole response while its client
+    /// hardly reads, the proxy must be writing it to disk.
     public static let largePath = "/f/\(mark)/large"
     static let largeLength = 40 << 20
     /// A proxy that needs longer than this to take the large response counts as not buffering.
     static let bufferingTime = TimeAmount.seconds(2)
-    /// The node answers every path that contains this text, since some proxies add something to the beginning of a path
-    /// or remove it.
+    /// The node answers every path that contains this text, since some proxies add or remove a path prefix.
     static let mark = "potluck-proxy-check"
 
     init(path: String, proxy: IPAddress, namesClient: Bool) {

@@ -8,9 +8,9 @@ public enum ProxySetupNotice: Hashable, Sendable {
     case unnamed(IPAddress)
     /// This proxy takes whole files from the node before its clients have read them.
     case buffering(IPAddress)
-    /// This proxy takes bytes only as fast as its clients.
+    /// This proxy takes bytes from the node only as fast as its clients read them.
     case streaming(IPAddress)
-    /// This proxy now sends its clients' addresses. It was the last one that did not.
+    /// This proxy now sends its clients' addresses, and no other proxy still omits them.
     case named(IPAddress)
 
     /// What the problem is, and what to do.

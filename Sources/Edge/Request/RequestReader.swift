@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Keeps the bytes that a client has sent and that are not processed yet, and takes request heads and bodies from them.
+/// Buffers a client's unprocessed bytes, and extracts request heads and bodies from them.
 struct RequestReader {
     /// The most bytes that a client may send ahead while its request is being answered. The server does not read during
     /// that time. But if the client closes its side, SwiftNIO delivers everything that has arrived, so a limit is

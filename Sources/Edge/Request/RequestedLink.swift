@@ -37,7 +37,7 @@ extension PrivateLink {
 }
 
 extension ByteBuffer {
-    /// Writes the path of a link, with this name in place of its own.
+    /// Writes the path of a link, with `name` in place of the link's file name.
     mutating func writePath(of link: RequestedLink, name: some Collection<UInt8>) {
         guard let key = link.key else { return writePath(of: link.id, name: name) }
         writeStaticString("/f/")

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The proxies in front of this node. Their statements about the client's address are believed.
+/// The proxies in front of this node. This node believes the client addresses that they send.
 public struct TrustedProxies: Sendable {
     public let blocks: [AddressRange]
     /// True if the operator has listed no proxy. Any host on this machine or a private network is then accepted as a
@@ -14,7 +14,8 @@ public struct TrustedProxies: Sendable {
     }
 
     /// For nodes whose operator has listed no proxy.
-    /// - Parameter own: addresses of this machine. A proxy on it may use any of them, even a public one.
+    /// - Parameter own: addresses of this machine. A proxy on this machine may connect from any of them, even a public
+    ///   one.
     public init(assumedBeside own: [IPAddress]) {
         blocks = own.compactMap { AddressRange("\($0)") }
         isAssumed = true

@@ -22,7 +22,8 @@ struct AccessLogLine {
         bytes.append(UInt8(ascii: "\n"))
     }
 
-    /// Adds a text from the client, escaped as nginx does it, so that no client can end the line or a quoted text.
+    /// Adds a text from the client, escaped as nginx does it, so that no client can insert a line break or a closing
+    /// quote.
     private mutating func add(quoted text: ArraySlice<UInt8>) {
         bytes += " \"".utf8
         if text.isEmpty { bytes.append(UInt8(ascii: "-")) }

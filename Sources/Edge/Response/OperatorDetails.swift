@@ -1,4 +1,4 @@
-/// What readers are told about the operator of this node, on its front page and in errors.
+/// Details about this node's operator, which readers see on the front page and in errors.
 public struct OperatorDetails: Equatable, Sendable {
     /// An e-mail address, a URL or a text for readers who want to reach the operator; nil for none.
     public var contact: String?

@@ -7,12 +7,12 @@ import Primitives
 /// The file on disk is shorter than it should be.
 struct TruncatedFile: Error {}
 
-/// An open file that is being sent. Other programs might write to it meanwhile, so its bytes are verified.
+/// An open file that is being sent. Other programs might write to the file meanwhile, so its bytes are verified.
 struct OutgoingFile {
     let handle: NIOFileHandle
     private let id: FileID
-    /// Pieces of the file are still being written. The receiver verifies what it gets, so bytes that were verified once
-    /// are not verified again after each change.
+    /// Whether pieces of the file are still being written. If so, verified bytes are not verified again after each
+    /// change, because the receiver verifies all bytes itself.
     private let isFilling: Bool
     /// Nil to send the bytes unverified.
     private let verification: (any OutgoingPieceVerifier)?
@@ -33,8 +33,8 @@ struct OutgoingFile {
         }
     }
 
-    /// Takes over the descriptor, and checks the file's length. If the file were too short, `sendfile` would be called
-    /// for ever at its end without sending anything.
+    /// Takes over the descriptor, and checks the file's length. If the file were too short, `sendfile` would send
+    /// nothing at the end of the file, and would be called again for ever.
     init(
         _ id: FileID, _ descriptor: CInt, length: Int64, isFilling: Bool, isWatched: Bool,
         _ verification: (any OutgoingPieceVerifier)?
