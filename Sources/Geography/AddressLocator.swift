@@ -30,7 +30,7 @@ public final class AddressLocator: Sendable {
         var loaded: Loaded
         /// The files as they were just before the last read.
         var files: [FileStamp]
-        /// The changed files that the last refresh saw but did not read yet; nil if no change is pending.
+        /// The changed files that the last refresh noticed but did not read yet; nil if no change is pending.
         var changed: [FileStamp]?
         /// Why new files were rejected.
         var refusal: String?
@@ -107,7 +107,7 @@ public final class AddressLocator: Sendable {
         }
         guard isDue else { return false }
         let result = Result { () throws(GeographyError) in try read() }
-        // If a file was written to during this read, it no longer matches `files`, so the next call sees another
+        // If a file changed while it was being read, it no longer matches `files`, so the next call sees another
         // change.
         return state.withLock { state in
             state.files = files
@@ -148,7 +148,7 @@ private struct FileStamp: Equatable {
     let inode: UInt64
     let size: Int64
     /// When the file's content last changed, and when its metadata last changed, in nanoseconds since 1970. Programs
-    /// can set the first time, but not the second, so the second reveals every change.
+    /// can set the time of the content, but not that of the metadata, so the latter reveals every change.
     let changes: [Int64]
 
     init?(_ path: String) {

@@ -48,8 +48,8 @@ final class MaxMindDatabase: @unchecked Sendable {
 
     enum Precision: Comparable { case none, country, city }
 
-    /// How many nodes of the file's search tree are checked for damage, evenly spread. So even in the largest
-    /// databases, several nodes of each memory page are checked.
+    /// How many nodes of the file's search tree are checked for damage. They are evenly spread, so that even in the
+    /// largest databases, several nodes of each memory page are checked.
     private static let samples: UInt32 = 1 << 16
 
     /// Whether parts of the file are damaged. The metadata is at the end of the file, and can be intact while the rest
@@ -71,8 +71,8 @@ final class MaxMindDatabase: @unchecked Sendable {
         case MMDB_RECORD_TYPE_DATA: break
         default: return true
         }
-        // Searching for a key that does not exist reads the whole entry, and returns another error if the entry is
-        // damaged.
+        // A search for a missing key reads the whole entry. If the entry is damaged, the error differs from the usual
+        // ones for a missing key.
         var value = MMDB_entry_data_s()
         let status = Self.look(for: ["no such key"], in: &entry, &value)
         return ![MMDB_SUCCESS, MMDB_LOOKUP_PATH_DOES_NOT_MATCH_DATA_ERROR, MMDB_INVALID_LOOKUP_PATH_ERROR]

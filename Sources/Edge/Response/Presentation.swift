@@ -14,9 +14,9 @@ struct Presentation: Sendable {
     /// - Parameters:
     ///   - name: the name as posted.
     ///   - asked: the decoded name in the link. The same content may have been posted under several names, here or
-    ///     elsewhere, but a node knows only one of them. So the file is sent under the name in the link. If that name
-    ///     has a different extension, the extension also decides the media type. A type that can contain scripts is
-    ///     never replaced in this way.
+    ///     elsewhere, but a node knows only one of them. So the file is sent under the name in the link. If the link's
+    ///     name has another extension than the posted name, that extension also decides the media type. A type that can
+    ///     contain scripts is never replaced in this way.
     init(name: String, mediaType: String, asked: [UInt8] = []) {
         var (name, mediaType) = (name, mediaType)
         if !asked.elementsEqual(name.utf8), let link = String(validating: asked, as: UTF8.self), Posting.isName(link) {

@@ -2,7 +2,7 @@ import Allowance
 import Primitives
 import Transport
 
-/// Pays for one response whose body comes from a file. The bytes are charged to the node's allowance. The budget tracks
+/// Pays for one response whose body comes from a file, by charging its bytes to the node's allowance. The budget tracks
 /// how much is reserved, how much is paid, and which bytes come next.
 ///
 /// The cost of the whole response is reserved before the first byte is sent. For a range without an end, only the next
@@ -12,8 +12,8 @@ import Transport
 /// kernel has sent the slice. So the reservation contains only the surplus for the next slice. The surplus for each
 /// later slice is reserved when that slice is due, if the allowance has room.
 struct ResponseBudget: Sendable {
-    /// Bytes handed to the kernel at once: enough to make the cost of a call negligible, few enough that an aborted
-    /// response wastes little (a guess).
+    /// The most bytes that are handed to the kernel at once. The size is a guess: large enough to make the cost of a
+    /// call negligible, and small enough that an aborted response wastes little.
     static let slice: Int64 = 1 << 20
     /// Bytes reserved in advance for an open-ended range.
     static let window: Int64 = 64 << 20
@@ -101,7 +101,7 @@ struct ResponseBudget: Sendable {
         slide(account)
     }
 
-    /// Gives back what will not be sent.
+    /// Gives back the reservation for the bytes that will not be sent.
     mutating func settle(_ account: LockedAllowance) {
         account.release(ByteCount(reserved), of: traffic)
         reserved = 0
@@ -127,7 +127,8 @@ struct ResponseBudget: Sendable {
         return cost.of(count, slice: slice) + cost.ahead(next) - cost.of(next)
     }
 
-    /// Extends the reservation to a full window for an open-ended range, and by the surplus of the next slice.
+    /// Tops up the reservation, so that it covers the surplus of the next slice and, for an open-ended range, a full
+    /// window.
     private mutating func slide(_ account: LockedAllowance) {
         let more = Self.holding(bytesToReserve, cost) - (reserved - headCost)
         if more > 0, account.reserve(ByteCount(more), for: traffic) { reserved += more }

@@ -38,8 +38,8 @@ extension JSONText {
         return json
     }
 
-    /// The node that would serve a client, and why. Members also learn which other holders there are, what each has
-    /// left, and why the others cannot serve the client.
+    /// The node that would serve a client, and why. Members also learn which holders could serve the client, how much
+    /// allowance each has spent, and why the remaining holders are excluded.
     static func explanation(
         of decision: Decision, _ file: FileID, for client: IPAddress, at place: Place?, toMember isMember: Bool
     ) -> JSONText {

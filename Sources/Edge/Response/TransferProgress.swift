@@ -12,7 +12,7 @@ struct TransferProgress {
     /// - Parameters:
     ///   - leastPace: the bytes per second below which a client counts as slow.
     ///   - isQueued: whether the client waits because the node's sending rate is limited.
-    ///   - mustBeBrisk: whether a slow client counts as one that takes nothing.
+    ///   - mustBeBrisk: whether a slow client is treated as if it took nothing.
     /// - Returns: the client's pace since the last check, and how long it has taken nothing.
     mutating func update(
         taken: Int64, leastPace: Int, isQueued: Bool, mustBeBrisk: Bool

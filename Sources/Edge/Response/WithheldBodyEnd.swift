@@ -1,5 +1,5 @@
-/// Withholds the end of a body until the file is found unchanged. So a client that was sent a wrong byte never gets the
-/// complete length, and notices that the download has failed.
+/// Withholds the end of a body until a check shows that the file is unchanged. So a client that was sent a wrong byte
+/// never gets the complete length, and notices that the download has failed.
 ///
 /// `sendfile` sends a file from the page cache without a copy, so a write to the file changes bytes that are still
 /// being sent. Therefore the end of the body is copied before it is sent. The last bytes of this copy are held back
@@ -20,11 +20,11 @@ struct WithheldBodyEnd {
     private let copyStart: Int64
     /// Whether the last bytes may be sent, because they were released or never had to be held back.
     private(set) var isReleased: Bool
-    /// The last bytes wait until the client has taken the others.
+    /// Whether the last bytes are now waiting for the client to take the earlier ones.
     private(set) var isHolding = false
 
-    /// - Parameter isGuarded: whether the end is copied and held back. This is not needed if the client verifies what
-    ///   it gets. Everything is then sent from the page cache.
+    /// - Parameter isGuarded: whether the end is copied and held back. Pass false if the client verifies the bytes
+    ///   itself; the whole body is then sent from the page cache.
     init(of body: Range<Int64>, isGuarded: Bool) {
         self.isGuarded = isGuarded
         self.body = body

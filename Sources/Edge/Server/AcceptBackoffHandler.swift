@@ -2,15 +2,15 @@ import Glibc
 import NIOCore
 
 /// Handles errors of the listening socket. When a connection cannot be accepted because file descriptors or memory have
-/// run out, it closes idle connections and stops accepting for a moment. Otherwise the socket would stay readable and
-/// the event loop would spin.
+/// run out, this handler closes idle connections and stops accepting for a moment. Otherwise the socket would stay
+/// readable and the event loop would spin.
 final class AcceptBackoffHandler: ChannelDuplexHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
     typealias OutboundIn = Never
     typealias OutboundOut = Never
 
-    /// How long no connections are accepted: long enough to close the idle ones, short enough that clients do not
+    /// How long the server stops accepting: long enough to close idle connections, and short enough that clients do not
     /// notice.
     static let pause: TimeAmount = .milliseconds(100)
     /// The shortage is over when no accept has failed for this time.
@@ -57,7 +57,7 @@ final class AcceptBackoffHandler: ChannelDuplexHandler {
         context.read()
     }
 
-    /// Checks repeatedly whether the last failure is long enough ago, and then reports the end of the shortage.
+    /// Reports the end of the shortage once no accept has failed for the time `quiet`.
     private func watch(_ context: ChannelHandlerContext) {
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         context.eventLoop.scheduleTask(in: quiet) {

@@ -28,8 +28,7 @@ struct ClientSocketOptions {
         return unwritten + Int64(inKernel)
     }
 
-    /// The bytes that the client has received but not read, if it is a program on this machine; otherwise a negative
-    /// number.
+    /// The bytes that the client has received but not read. Negative unless the client is a program on this machine.
     var unreadHere: Int64 {
         var unread: Int64 = -1
         withDescriptor { unread = clinux_unread_here($0) }
@@ -65,8 +64,9 @@ struct ClientSocketOptions {
         try? channel.syncOptions?.setOption(.tcpOption(.quickAcknowledgements), value: 1)
     }
 
-    /// Ends the output directly on the socket. If the channel ended it, the channel would close as soon as the other
-    /// side ends its output too. The real cost of the connection could then no longer be read from the kernel.
+    /// Ends the output directly on the socket. If the output were ended through the channel, the channel would close as
+    /// soon as the other side ends its own output. The real cost of the connection could then no longer be read from
+    /// the kernel.
     func endOutput() {
         withDescriptor { _ = shutdown($0, CInt(SHUT_WR)) }
     }

@@ -5,7 +5,8 @@ extension Connection {
     /// - Parameter body: how many bytes of the body were sent.
     func logAccess(_ status: HTTPStatus, body: Int64) {
         guard let log = services.accessLog, isFromReader, !isOwnRequest else { return }
-        // Nodes check the network's name at the same path as authorities, without a signature.
+        // Nodes that check the network's name request the same path as certificate authorities, and do not sign the
+        // request.
         if case .challenge? = try? head.target() { return }
         let line = AccessLogLine(
             head, from: client, date: date.text(at: services.wallTime()), status, body: body)

@@ -24,7 +24,7 @@ extension Connection {
     var isSecure: Bool { isEncrypted || isFromProxy && (head.namesHTTPS ?? services.isBehindHTTPS()) }
 
     /// Tells the operator about a proxy that `trustedProxies` does not list, or that does not send its clients'
-    /// addresses. The second kind is recognised by its use of HTTP/1.0, which readers hardly ever use.
+    /// addresses. A proxy that sends no addresses is recognised by HTTP/1.0, which readers hardly ever use.
     private func noteProxy() {
         let proxies = settings.trustedProxies
         if isFromProxy { usage?.noteProxy(isLocal: isOnThisMachine, isSecure: isSecure) }
@@ -86,7 +86,7 @@ extension Connection {
         }
     }
 
-    /// Only nodes send POST requests. Those of members are answered in `receive`.
+    /// Only nodes send POST requests. `receive` answers those that come from members.
     private var isPost: Bool { head.method == .post }
 
     /// Whether the request is answered. If only the connection slots reserved for members are left, a request is
@@ -195,8 +195,8 @@ extension Connection {
         refuse(HTTPError(.notFound, "No node of this network knows this file."))
     }
 
-    /// The second in which a file was posted; nil if this is in the future by this node's clock, since a future date
-    /// must not be sent (RFC 9110, section 8.8.2.1).
+    /// The time at which a file was posted, in seconds. Nil if that time is in the future by this node's clock, since a
+    /// future date must not be sent (RFC 9110, section 8.8.2.1).
     func modified(_ file: RoutingFile) -> Int64? {
         file.postedAt.flatMap { $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil }
     }
@@ -213,8 +213,8 @@ extension Connection {
         }
     }
 
-    /// Sends file bytes to a member that makes a copy, or refuses. It never redirects the member, since the member
-    /// could then not tell which node serves it.
+    /// Sends file bytes to a member that makes a copy, or refuses. A member is never redirected, since it could then
+    /// not tell which node serves it.
     private func serveMember(_ request: FileRequest) {
         guard !services.account.isSuspended else { return refuseSuspended() }
         guard request.file.own.covers(request.bytes) else {

@@ -36,7 +36,7 @@ extension Connection {
     }
 
     /// Tests whether the proxy in front of this node buffers whole responses. The proxy's client is also this node, and
-    /// reads only very slowly. So if the proxy soon takes the whole response, it buffers.
+    /// reads only very slowly. So a proxy that takes the whole response quickly must be buffering it.
     private func testBuffers() {
         head.keepsAlive = false
         outgoing.beginHead(.ok, date: date.text(at: services.wallTime()))
@@ -102,8 +102,8 @@ extension Connection {
         }
     }
 
-    /// Runs an asynchronous question outside the event loop. Nothing is read from the client until the answer has
-    /// arrived.
+    /// Runs the asynchronous closure `question` outside the event loop. Nothing is read from the client until the
+    /// answer has arrived.
     func ask<Answer: Sendable>(
         _ question: @escaping @Sendable () async -> Answer,
         then answer: @escaping @Sendable (Connection, Answer) -> Void

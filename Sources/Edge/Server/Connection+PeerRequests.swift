@@ -45,8 +45,8 @@ extension Connection {
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
         guard isAnswered || mayWithdraw else { return refuseForLackOfAllowance(isStranger: isStranger) }
-        // A member that asks to join again gets one of the members' slots: other nodes may have taken all the slots for
-        // joining.
+        // If a member asks to join again, it gets one of the members' slots, because strangers may have taken all the
+        // slots for joining.
         let limiter = isStranger ? shared.joinBodies : shared.bodies
         guard limiter.take(for: signed.signer) == .taken else {
             head.keepsAlive = false
@@ -89,8 +89,8 @@ extension Connection {
         return true
     }
 
-    /// Marks the response as a node's refusal, so that the requesting node can tell it from the response of another
-    /// server at a wrong address.
+    /// Marks the response as a node's refusal. Without the mark, the requesting node could not tell whether it has
+    /// reached a node, or an unrelated server at a wrong address.
     static func markRefusal(_ buffer: inout ByteBuffer) {
         buffer.write(field: "Potluck-Refusal: ", "1")
     }
@@ -111,8 +111,8 @@ extension Connection {
         return signed
     }
 
-    /// The target as the signing node wrote it. Proxies may encode paths differently, merge slashes and drop the last
-    /// slash. But nodes write each path in only one way, so this property can restore it.
+    /// The request target as the signing node wrote it. Proxies may encode paths differently, merge slashes and drop
+    /// the last slash. But nodes write each path in only one way, so the original can be restored.
     private var signedTarget: String {
         let path =
             switch try? head.target() {
@@ -165,8 +165,8 @@ extension Connection {
         }
     }
 
-    /// Answers a request. The signed statements in it are checked before the signer's membership, because a request may
-    /// contain the contact card and certificate that make its signer a member here.
+    /// Answers a request. The statements in the request are verified first, and the signer's membership afterwards,
+    /// because they may include the contact card and certificate that make the signer a member here.
     private static func answer(
         _ body: PeerBody, _ bytes: [UInt8], seenAs: IPAddress?, _ services: EdgeServices
     ) async throws(HTTPError) -> PeerResponse {
@@ -261,8 +261,9 @@ extension HTTPRequestHead {
         fields.contains { matches($0.name, "signature-input") && !isForeignSignature($0) }
     }
 
-    /// Web crawlers and some proxies also sign requests, under other names. Such a signature does not identify a node,
-    /// and does not make a node's request invalid.
+    /// Whether the field belongs to a signature that is not a node's. Web crawlers and some proxies also sign requests,
+    /// but with other labels than `potluck`. Such a signature does not identify a node, and does not make a node's
+    /// request invalid.
     func isForeignSignature(_ field: Field) -> Bool {
         (matches(field.name, "signature-input") || matches(field.name, "signature"))
             && !bytes[field.value].contains("potluck=".utf8)

@@ -10,8 +10,8 @@ extension Connection {
         let now = services.now()
         var query = query(for: request)
         query.hasWaited = request.isResolved
-        // A client that another node redirected here has a list of the nodes already tried in its `via` parameter. So
-        // only other clients are looked up in `recentRedirects`.
+        // If another node has redirected the client here, the `via` parameter lists the nodes already tried. So
+        // `recentRedirects` is consulted only for clients without such a list.
         let reader =
             query.tried.isEmpty
             ? RecentRedirects.Reader(
@@ -84,7 +84,7 @@ extension Connection {
         guard !services.account.cannotLease else { return refuseWithoutLease() }
         guard !services.account.isSuspended else { return refuseSuspended() }
         let isPromised = isPromised(request, query)
-        // Link checkers and previews use HEAD and need no further copy of the file.
+        // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
         if head.method != .head { services.routing.traffic.turnedAway(from: request.file.id) }
         let untilPeriodEnds = max(.seconds(1), services.untilPeriodEnds())
         let untilServed = services.routing.untilServed(query, at: services.now())
@@ -161,8 +161,8 @@ extension Connection {
         wait(for: link)
     }
 
-    /// Answers when a holder can serve the client, or when none can be expected any more. For a file that is already
-    /// known, the trackers are not asked.
+    /// Delays the answer until a holder can serve the client, or until no such holder can be expected any more. For a
+    /// file that is already known, the trackers are not asked.
     private func wait(for link: RequestedLink) {
         let backend = services.backend
         ask {

@@ -22,14 +22,14 @@ extension Connection {
     func refuse(_ error: HTTPError, isStranger: Bool = false) {
         respond(error.status, text: error.sentence, isStranger: isStranger) {
             if let pause = error.pause { $0.write(field: "Retry-After: ", decimal: pause.secondsRoundedUp) }
-            // Each start of this node begins a run with a new name. By signing this name with its next request, the
-            // other node can prove that the request is not a replay from before the start.
+            // This node chooses a new run name each time it starts. The other node includes this name in its next
+            // signed request, which proves that the request is not a replay from before the start.
             guard error.status == .unauthorized, let run = services.verifier.run else { return }
             $0.write(field: "Potluck-Run: ", run.name.utf8)
         }
     }
 
-    /// Sends one sentence as plain text. If it tells a reader about an error, the operator's details follow.
+    /// Sends one sentence as plain text. In an error response to a reader, the operator's details follow the sentence.
     func respond(
         _ status: HTTPStatus, text: String, isStranger: Bool = false, fields: (inout ByteBuffer) -> Void = { _ in }
     ) {
@@ -108,9 +108,9 @@ extension Connection {
         askToRetry(after: .unreachablePause, "This node serves no files now. Its operator has been told why.")
     }
 
-    /// Tells the client when to retry. Programs follow `Retry-After`. Browsers follow `Refresh`: it is in no standard,
-    /// but all of them support it. It is sent only for short pauses. Its URL omits the `via` parameter, which lists the
-    /// nodes already tried, so that these nodes can be chosen again.
+    /// Tells the client when to retry. Programs follow `Retry-After`. Browsers follow `Refresh`, a field that is in no
+    /// standard but that all browsers support. `Refresh` is sent only for short pauses. Its URL omits the `via`
+    /// parameter, which lists the nodes already tried, so that these nodes can be chosen again.
     private func writePause(_ pause: Duration, into buffer: inout ByteBuffer) {
         let seconds = pause.wholeMilliseconds / 1000
         buffer.write(field: "Retry-After: ", decimal: seconds)
@@ -187,7 +187,7 @@ extension Connection {
         finishResponse()
     }
 
-    /// Gives back what is reserved for a response, because the connection ends before the response is paid.
+    /// Gives back the reservation of a response whose connection ends before the response is paid.
     func drop(_ response: UnpaidResponse) {
         services.account.release(response.cost, of: response.traffic)
         record(response.status, response.traffic, sent: .zero, isComplete: false)

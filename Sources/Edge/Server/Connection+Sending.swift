@@ -74,7 +74,7 @@ extension Connection {
             isWatched: isWhole && isWatched, services.verification)
     }
 
-    /// The response has ended, but its last bytes may still be on their way.
+    /// Called when the response has ended. Its last bytes may still be on their way.
     func fileResponseEnded(isComplete: Bool) {
         guard isComplete else {
             phase = .idle
@@ -147,7 +147,7 @@ extension Connection {
         return ClientReservation(prefix: nil, copy: grant)
     }
 
-    /// The address and the prefix that a request is counted for.
+    /// The address and the prefix whose quotas a request counts against.
     private func quotaClient(_ client: IPAddress, _ prefix: AddressRange?) -> ClientQuotas.Client {
         guard let prefix else { return ClientQuotas.Client(address: peer.household, prefix: peer.sitePrefix) }
         let isNamed = prefix != client.sitePrefix

@@ -6,7 +6,7 @@ import Transport
 // Responses are paid for in advance. The kernel knows how many bytes the connection has really used on the wire, so the
 // payments are corrected before each slice of a file and at the end of the connection.
 extension Connection {
-    /// The cost of bytes on this connection.
+    /// Converts bytes of a response into bytes on the wire for this connection.
     var cost: PacketOverhead { usage?.cost ?? .payload }
 
     /// The cost of opening and closing the connection, which is paid with the next response.
@@ -55,8 +55,8 @@ extension Connection {
         peer.isLoopback || channel.localAddress?.ipAddress.flatMap { IPAddress($0) } == peer
     }
 
-    /// Makes the connection free of charge if this node sent the request to itself, the connection begins and ends on
-    /// this machine, and it carries no other request.
+    /// Makes the connection free of charge if this node sent the request to itself. The connection must begin and end
+    /// on this machine, and carry no other request.
     func waiveOwnRequestCost() {
         guard usage?.isUnused == true, isOwnRequest, isOnThisMachine else { return }
         usage?.waive()

@@ -43,7 +43,7 @@ final class Connection: ChannelDuplexHandler {
     /// The address at the other end of the connection, and its place, which is looked up once.
     private(set) var peer = IPAddress.v4(0)
     var peerPlace: Place??
-    /// Whether the client uses TLS. Its first bytes decide that.
+    /// Whether the client uses TLS. The first bytes from the client show this.
     var encryption = Encryption.undecided(ByteBuffer())
     /// Whether bytes have arrived since this flag was last reset. With TLS, `EncryptedSocketAdapter` requests more
     /// bytes if none have arrived here.
@@ -148,9 +148,9 @@ final class Connection: ChannelDuplexHandler {
         if context.channel.isWritable, case .idle = phase { advance() }
     }
 
-    /// Ignores the channel's own requests to read: this class decides when to read. The channel also calls this after a
-    /// failed write, before it closes without notice. If the other side has reset the connection, this call is the last
-    /// chance to find out what was sent.
+    /// Ignores the channel's own requests to read: this class decides when to read. The channel also calls this method
+    /// after a failed write, and then closes without notice. If the other side has reset the connection, this call is
+    /// the last chance to find out what was sent.
     func read(context: ChannelHandlerContext) {
         switch phase {
         case .sending: settleUsageIfDead()
@@ -184,7 +184,7 @@ final class Connection: ChannelDuplexHandler {
                 guard takeHead() else { break loop }
                 answer()
                 // A client may send many requests without reading the small responses. So the responses are handed to
-                // the channel, which reports when it has too many.
+                // the channel, which becomes unwritable when too many are waiting.
                 if outgoing.readableBytes > Self.readSize { flush() }
             case .receiving(let body):
                 guard let bytes = reader.takeBody(body.length) else {
@@ -199,8 +199,8 @@ final class Connection: ChannelDuplexHandler {
         flush()
     }
 
-    /// Reads the next request head. If there is none, asks for more bytes or begins to end the connection, and returns
-    /// false.
+    /// Reads the next request head. Returns false if there is none; the connection then reads more bytes or begins to
+    /// close.
     private func takeHead() -> Bool {
         do throws(HTTPError) {
             guard let length = try reader.headLength() else {
@@ -328,8 +328,9 @@ final class Connection: ChannelDuplexHandler {
         }
     }
 
-    /// Ends the connection of a stranger that gets no answer. A reset takes the fewest packets. But it would discard
-    /// earlier responses that are on their way, perhaps to other clients of a proxy.
+    /// Ends the connection of a stranger that gets no answer. A TCP reset needs the fewest packets. It is not used
+    /// while earlier responses are on their way, because it would discard them, and they may be for other clients of a
+    /// proxy.
     func leaveUnanswered() {
         guard outgoing.readableBytes == 0, socket.unacknowledged == 0 else { return linger() }
         usage?.resetUnanswered(services.account)

@@ -10,10 +10,10 @@ import Transport
 /// retransmissions), the difference is paid as soon as it is known. If it sends less, the difference is given back.
 struct ConnectionUsage {
     /// The packets that every connection needs besides its responses: the SYN-ACK, the acknowledgement of the first
-    /// request, and two to close it, or one to reset it.
+    /// request, and two packets to close the connection (or one to reset it).
     static let framesAround: Int64 = 4
-    /// The same for a connection that is reset without any response: the SYN-ACK and the reset. The kernel reports
-    /// whether it has acknowledged the request separately.
+    /// The packets of a connection that is reset without any response: the SYN-ACK and the reset. If the request was
+    /// acknowledged in a separate packet, the kernel reports that packet.
     private static let framesOfReset: Int64 = 2
     /// The SYN-ACK has this many more bytes of TCP options than other packets.
     private static let optionsOfSynAck: Int64 = 8
@@ -47,8 +47,8 @@ struct ConnectionUsage {
         pay(counted.bytes, for: traffic)
     }
 
-    /// The cost of opening and closing the connection, which is paid with the next response. Zero if it was already
-    /// paid in this period.
+    /// The cost of opening and closing the connection, which is paid with the next response. Zero if this cost was
+    /// already paid in this period.
     var opening: Int64 { paid == .zero ? costAround : 0 }
 
     private var costAround: Int64 {
@@ -56,7 +56,7 @@ struct ConnectionUsage {
             ? Self.framesOfReset * cost.frame + Self.optionsOfSynAck : Self.framesAround * cost.frame + handshake
     }
 
-    /// Also counts the bytes that a proxy adds to the responses that it passes on.
+    /// Notes that the other side is a proxy. From now on, the cost includes the bytes that the proxy adds to responses.
     /// - Parameters:
     ///   - isLocal: whether the proxy runs on this machine.
     ///   - isSecure: whether readers use HTTPS.
@@ -88,9 +88,9 @@ struct ConnectionUsage {
 
     mutating func waive() { isFree = true }
 
-    /// Call this before the connection is reset because a stranger gets no answer. It moves the cost to the class
-    /// `serving`: anybody can open thousands of connections, which must not use up the allowance of the other classes.
-    /// If a response was sent on the connection, this method does nothing.
+    /// Call this before the connection is reset because a stranger gets no answer. The method moves the connection's
+    /// cost to the traffic class `serving`. Anybody can open thousands of connections, and these must not use up the
+    /// allowance of the other classes. If a response was sent on the connection, this method does nothing.
     mutating func resetUnanswered(_ account: LockedAllowance) {
         guard isUnused, !isFree, account.periodNumber == periodNumber else { return }
         account.credit(paid[traffic], to: traffic, debitedIn: periodNumber)

@@ -2,7 +2,7 @@ import NIOCore
 import Primitives
 
 /// The time at which the current phase of a connection has to be over. One timer serves all deadlines: when it fires,
-/// it checks whether the deadline has moved.
+/// `isOver` checks whether the deadline has moved.
 struct DeadlineTimer {
     /// Starts a timer that fires at this time.
     typealias Start = (NIODeadline) -> Scheduled<Void>

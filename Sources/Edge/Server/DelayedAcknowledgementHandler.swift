@@ -4,9 +4,9 @@ import Transport
 /// Makes the kernel delay its acknowledgements on new connections while strangers get no answers (`StrangerBudget`).
 /// The node then resets a stranger's connection before the request is acknowledged, which saves one of three packets.
 ///
-/// Connections take the option over from the listening socket. It would be too late to set it on each connection,
-/// because the request usually arrives before the connection is accepted. Downloads by slow readers take more packets
-/// with delayed acknowledgements, so `Connection` switches them off at the first request that is not a POST.
+/// Connections inherit the option from the listening socket. Setting it on each connection would be too late, because
+/// the request usually arrives before the connection is accepted. Delayed acknowledgements add packets to the downloads
+/// of slow readers, so `Connection` switches the delay off at the first request that is not a POST.
 final class DelayedAcknowledgementHandler: ChannelInboundHandler {
     typealias InboundIn = any Channel
 
@@ -27,7 +27,7 @@ final class DelayedAcknowledgementHandler: ChannelInboundHandler {
 }
 
 extension NIOBSDSocket.Option {
-    /// `TCP_QUICKACK`: whether the kernel acknowledges a request at once, in a packet of its own. Otherwise, it waits
-    /// for 40 ms whether a response follows.
+    /// `TCP_QUICKACK`: whether the kernel acknowledges a request at once, in a packet of its own. Otherwise, the kernel
+    /// waits up to 40 ms for a response that can carry the acknowledgement.
     static let quickAcknowledgements = NIOBSDSocket.Option(rawValue: 12)
 }

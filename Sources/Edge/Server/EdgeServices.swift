@@ -9,7 +9,7 @@ public import Transport
 /// change at a time, so the event loops hardly wait for it.
 public final class RoutingTable: Sendable {
     private let router: Mutex<Router>
-    /// Bytes sent to readers. They decide how many copies a file needs.
+    /// Counts the bytes sent to readers, which decide how many copies a file needs.
     public let traffic = FileDemandCounter()
 
     public init(_ router: sending Router) {
@@ -39,7 +39,7 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.untilServed(query, at: now) }
     }
 
-    /// Permits sending bytes of a file to a member; nil if its branch has already received several copies.
+    /// Permits sending bytes of a file to a member; nil if the member's branch has already received several copies.
     func grantCopy(of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant) -> CopyGrant? {
         router.withLock { $0.grantCopy(of: file, size: size, to: member, at: now) }
     }
@@ -100,8 +100,8 @@ public struct EdgeServices: Sendable {
     public var wallTime: @Sendable () -> WallTime
     /// Time until the allowance's period ends.
     public var untilPeriodEnds: @Sendable () -> Duration
-    /// Time until this node can afford to send this many bytes to clients: used for `Retry-After` when no node has any
-    /// allowance left.
+    /// Time until this node can afford to send this many bytes to clients. It is sent as `Retry-After` when no node has
+    /// any allowance left.
     public var untilAffordable: @Sendable (ByteCount) -> Duration
     /// The URL at which others reach this node.
     public var url: @Sendable () -> String
@@ -110,8 +110,8 @@ public struct EdgeServices: Sendable {
     public var ownRequestToken = OwnRequestToken()
     /// The certificates for connections with TLS. Without one, the server answers only over HTTP.
     public var certificates = ServerCertificates()
-    /// Answers to certificate authorities that check the network's name; nil if the settings of this node contain no
-    /// such name.
+    /// The challenge responses for certificate authorities that check the network's name; nil if this node's settings
+    /// contain no such name.
     public var networkNameAnswers: NetworkNameAnswers?
     /// Whether the web server in front of this node uses HTTPS. Used for requests in which that server does not say
     /// whether its client uses HTTPS.
@@ -123,7 +123,7 @@ public struct EdgeServices: Sendable {
     /// Called for every response, on the event loop.
     var log: (@Sendable (ResponseRecord) -> Void)?
     /// Called on the event loop each time that a connection cannot be accepted because file descriptors or memory have
-    /// run out, with the system's error number; called with nil when the shortage is over.
+    /// run out. The argument is the system's error number, or nil when the shortage is over.
     public var shortage: @Sendable (Int32?) -> Void
     /// Called each time that a failed listening socket cannot be reopened; called with nil when it is open again.
     public var listenerFailed: @Sendable ((any Error)?) -> Void

@@ -8,13 +8,13 @@ public struct EdgeSettings: Sendable {
     /// connection is idle or slow, the new one is closed without a response. The number is a guess. Memory would allow
     /// more, since ten thousand connections use only 30 MB.
     public var connectionLimit = 8192
-    /// How many of the connections are reserved for members, so that other clients cannot shut them out; at most a
-    /// quarter. This number is enough: even in a network of ten thousand nodes, a node has only six neighbours and a
-    /// few members that copy from it.
+    /// How many connections are reserved for members, so that other clients cannot shut members out. At most a quarter
+    /// of `connectionLimit` is reserved. This number is enough: even in a network of ten thousand nodes, a node has
+    /// only six neighbours and a few members that copy from it.
     public var memberReserve = 256
-    /// Connections per prefix (/24 or /48), which may be a mobile carrier, a university or one person's script. Beyond
-    /// this, a new connection replaces an idle or slow one of the same prefix. Trusted proxies are exempt: their
-    /// clients are counted by request.
+    /// The most connections per prefix (/24 or /48). A prefix may belong to a mobile carrier, a university or one
+    /// person's script. Beyond this limit, a new connection replaces an idle or slow one of the same prefix. Trusted
+    /// proxies are exempt: the requests of their clients are counted instead.
     public var prefixConnectionLimit = 2048
     /// Connections per member. A member might copy files, send requests and introduce itself at the same time. A
     /// connection counts as a member's once the member has signed a request on it.
@@ -38,8 +38,8 @@ public struct EdgeSettings: Sendable {
     /// Closes a connection whose client takes nothing of its response for this time. A phone that loses its connection
     /// in a tunnel is usually back by then.
     public var stallLimit: Duration = .seconds(300)
-    /// Replaces `stallLimit` while the allowance has no room to send the whole file once more. Other clients then need
-    /// the bytes that are reserved for this client, which might have disappeared.
+    /// Replaces `stallLimit` while the allowance has no room to send the whole file once more. The stalled client might
+    /// have disappeared, and other clients then need the bytes that are reserved for it.
     public var scarceStallLimit: Duration = .seconds(60)
     /// Replaces `stallLimit` for a proxy. A proxy may take bytes long before its reader does, and then pause: nginx
     /// buffers 1 GB, and a reader with 2 Mbit/s needs an hour for that.
@@ -61,19 +61,20 @@ public struct EdgeSettings: Sendable {
     public var prefixRequestLimit = 2048
     /// Whether the node limits how many bytes one client gets (Sources/README.md, *Fairness*).
     public var limitsClients = true
-    /// Request bodies of members held at the same time. Beyond this, members are asked to retry later.
+    /// The most request bodies of members that the server holds at the same time. Beyond this, members are asked to
+    /// retry later.
     public var bodyLimit = 64
-    /// Request bodies held at the same time for one member, so that a member that never completes its requests does not
-    /// block the others.
+    /// The most request bodies that the server holds for one member at the same time. So a member that never completes
+    /// its requests does not block the others.
     public var memberBodyLimit = 16
-    /// Request bodies held at the same time for nodes that ask to join. They do not count towards `bodyLimit`, so that
-    /// these nodes cannot take the members' places.
+    /// The most request bodies that the server holds at the same time for nodes that ask to join. These bodies do not
+    /// count towards `bodyLimit`, so that such nodes cannot take the members' slots.
     public var joinBodyLimit = 16
     /// A node that asks to join has to send its request body within this time: enough for 4 KiB at 8 kbit/s.
     public var joinTimeLimit: Duration = .seconds(5)
-    /// Look-ups within `lookUpPause`. Beyond this, clients are asked to retry later. Each look-up sends signed requests
-    /// to the trackers, measured at 2 KB. The limit allows 13 look-ups per second, so that a flood of them exhausts
-    /// neither the processor nor the allowance for traffic between nodes.
+    /// The most look-ups of unknown files within `lookUpPause`. Beyond this, clients are asked to retry later. Each
+    /// look-up sends signed requests to the trackers, at a measured cost of 2 KB. The limit allows 13 look-ups per
+    /// second, so that a flood of them exhausts neither the processor nor the allowance for traffic between nodes.
     public var lookUpLimit = 64
     /// Look-ups per prefix within `lookUpPause`: enough for a page with a few links, but not for a client that guesses
     /// links.
@@ -84,8 +85,8 @@ public struct EdgeSettings: Sendable {
 
     // MARK: Allowance
 
-    /// The highest rate at which this server sends, measured on the wire. All responses count towards it, but only the
-    /// bytes of files wait when it is reached. To change it later, use `PublicServer.setRate`.
+    /// The highest rate at which this server sends, measured on the wire. All responses count towards the rate, but
+    /// only the bytes of files are delayed to keep to it. To change the rate later, use `PublicServer.setRate`.
     public var rate: BitRate?
     /// Whether the allowance is charged for all bytes on the wire, including packet headers and retransmissions. If
     /// false, it is charged only for the bytes of the responses themselves.
@@ -93,7 +94,7 @@ public struct EdgeSettings: Sendable {
 
     public init() {}
 
-    /// How often the server looks at one response, so that it notices a client that has stopped.
+    /// How often the server checks each response, in order to notice a client that has stopped.
     var paceCheckInterval: Duration { min(progressCheckInterval, stallLimit / 2) }
 
     /// Lowers `connectionLimit` to what this number of file descriptors allows: a connection can need a second

@@ -9,9 +9,9 @@ import Transport
 
 /// A response in progress whose body comes from a file.
 ///
-/// It pays for the body slice by slice, and hands each slice to the channel when its bytes are in memory and verified.
-/// The bytes go from the page cache to the socket without being copied into this process. All of this happens on the
-/// connection's event loop. Only loading and verifying happen on other threads.
+/// It pays for the body slice by slice. Each slice is handed to the channel once it is in memory and verified. The
+/// bytes go from the page cache to the socket without being copied into this process. Loading and verifying happen on
+/// other threads, and everything else on the connection's event loop.
 final class FileResponse {
     /// After this many slices in a row, other connections of the event loop get their turn.
     private static let slicesInARow = 4
@@ -23,9 +23,9 @@ final class FileResponse {
     /// fit into the 128 KiB of memory that each slow connection may use.
     private static let mostEncrypted: Int64 = 124 << 10
     /// Bytes sent to a reader are added to the file's demand (`FileDemandCounter`) in steps of at least this size.
-    /// Smaller steps would cost more, since each may have to look up the place of a reader behind a proxy.
+    /// Smaller steps would cost more, since each step may have to look up the place of a reader that is behind a proxy.
     private static let leastCounted: Int64 = 4 << 20
-    /// The range of pauses between checks whether the withheld end of a response can be sent.
+    /// The shortest and the longest pause before checking again whether the withheld end of a response can be sent.
     private static let checkPauses = TimeAmount.microseconds(100)...TimeAmount.milliseconds(100)
 
     /// A permission to send some bytes, which is needed while the node's sending rate is limited.
@@ -56,7 +56,7 @@ final class FileResponse {
     private let isOver = AtomicFlag()
     /// Bytes handed to the channel.
     private var written: Int64 = 0
-    /// Bytes handed to the channel that had not left this machine at the last check.
+    /// Bytes that were handed to the channel, but had not left this machine at the last check.
     private var unsent: Int64 = 0
     /// Bytes of the file already counted as reader traffic.
     private var counted: Int64 = 0
@@ -185,7 +185,7 @@ final class FileResponse {
         let last = data.popLast() ?? .byteBuffer(ByteBuffer())
         for part in data { context.write(connection.wrapOutboundOut(part), promise: nil) }
         let future = context.writeAndFlush(connection.wrapOutboundOut(last))
-        // Often the socket takes everything at once, and the future has already succeeded. Then the caller's loop
+        // Often the socket takes everything at once, and `future` has already succeeded. Then the caller's loop
         // continues the download, not this closure. Otherwise, the stack would grow with each slice that a fast reader
         // takes.
         var isReturned = false
@@ -232,8 +232,8 @@ final class FileResponse {
     /// acknowledged cannot change. Bytes in the receive queue of a program on this machine can still change, because
     /// the queue refers to the page cache until the program reads them.
     ///
-    /// Two kinds of programs are not detected: those in another container of this machine, and those that pass bytes on
-    /// with `splice`, without reading them. Bytes that they acknowledge count as taken.
+    /// This check misses two kinds of programs: those in another container of this machine, and those that pass bytes
+    /// on with `splice`, without reading them. For such programs, acknowledged bytes count as taken.
     private var untaken: Int64 {
         let left = connection.socket.unacknowledged
         guard mayBeHere else { return left }
@@ -244,7 +244,7 @@ final class FileResponse {
 
     // MARK: The limits of the client and of the node
 
-    /// Checks how fast the client takes the response. False when it is not worth waiting any longer.
+    /// Checks how fast the client takes the response. Returns false if the response has stalled for too long.
     func keepsPace() -> Bool {
         let (settings, isHolding) = (connection.settings, bodyEnd.isHolding)
         let left = isHolding ? untaken : connection.socket.unacknowledged
@@ -263,7 +263,7 @@ final class FileResponse {
             return silence < settings.leaseLimit
         }
         // A proxy that buffers takes everything at once, and then nothing until its reader has caught up. A program on
-        // this machine behaves in the same way while it has the rest in its receive queue.
+        // this machine behaves in the same way while the rest of the response is in its receive queue.
         let isBuffering = connection.isFromProxy || isHolding && connection.socket.unacknowledged == 0
         connection.slot?.report(pace == .still && isBuffering ? .slow : pace)
         if isScarce { return silence < min(settings.scarceStallLimit, settings.stallLimit) }
@@ -313,15 +313,15 @@ final class FileResponse {
         shared.rate.charge(size == .max ? sent : sent - size)
     }
 
-    /// The bytes that are encrypted at once: whole packets, so that all slices together need no more packets than were
-    /// reserved.
+    /// How many bytes are encrypted at once. They fill whole packets, so that all slices together need no more packets
+    /// than were reserved.
     private var encryptedSlice: Int64 {
         let cost = budget.cost
         return cost.frame > 0 ? max(1, Self.mostEncrypted / cost.segment) * cost.segment : Self.mostEncrypted
     }
 
-    /// How many bytes of the file fit into the turn: whole packets, so that several turns need no more packets than one
-    /// large slice.
+    /// How many bytes of the file fit into the turn. They fill whole packets, so that several turns need no more
+    /// packets than one large slice.
     private var payloadOfTurn: Int64 {
         guard case .granted(let size) = turn, size != .max else { return ResponseBudget.slice }
         let cost = budget.cost
@@ -330,7 +330,7 @@ final class FileResponse {
     }
 
     /// Counts the bytes that have left this machine for a reader since the last count. Only these bytes decide how many
-    /// copies a file needs. So a request has no influence if its client does not follow the redirect or takes no bytes.
+    /// copies a file needs. So a request causes no copies if its client does not follow the redirect or takes no bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
         guard budget.traffic == .serving, more >= least else { return }
@@ -368,8 +368,8 @@ final class FileResponse {
     /// Ends a response of which nothing was sent. The client gets a different response instead.
     private func giveUp(because failure: SendFailure) {
         budget.settle(account)
-        // The first slice may have been paid. If packets are counted, the kernel's data on the connection shows that it
-        // was not sent, and the payment is given back.
+        // The first slice may have been paid. If packets are counted, the kernel's data on the connection shows that
+        // the slice was not sent, and the payment is given back.
         if connection.usage != nil {
             _ = connection.settleUsage()
         } else {
@@ -391,9 +391,9 @@ final class FileResponse {
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)
         if budget.sent > 0 { connection.logAccess(status, body: bodyOnWire) }
         if isLoading {
-            // The reading thread still uses the descriptor; its completion handler closes it.
+            // The reading thread still uses the descriptor. The completion handler in `load` closes the file.
         } else if isWriting {
-            // The channel still uses the descriptor to write a slice. It ends the write before it closes.
+            // The channel still uses the descriptor to write a slice. That write is over once the channel has closed.
             connection.channel.closeFuture.assumeIsolated().whenComplete { _ in self.file?.close() }
         } else {
             file?.close()

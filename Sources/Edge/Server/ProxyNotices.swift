@@ -3,7 +3,7 @@ import Synchronization
 
 /// Tells the operator about proxies that are not set up well. Each problem is reported only once.
 final class ProxyNotices: Sendable {
-    /// The operator is told about at most this many proxies. No node has more in front of it.
+    /// The operator is told about at most this many proxies. No node is behind more proxies than this.
     private static let limit = 8
     /// After a proxy begins to send client addresses, notices about missing addresses pause for this long. Otherwise,
     /// another program on the proxy's machine that sends no such addresses could fill the log with alternating notices.

@@ -30,9 +30,9 @@ public final class PublicServer: Sendable {
 
     public var counts: EdgeCounts { shared.counts }
 
-    /// How long the client has to wait for the whole file because it has reached the limit for one reader; nil if it
-    /// need not wait. If a client uses a proxy that is missing from `trustedProxies`, the server counts its downloads
-    /// under the proxy's address, so the result may be wrong for that client.
+    /// How long the limit for one reader keeps this client from downloading the whole file; nil if the client need not
+    /// wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the server
+    /// counts such downloads under the proxy's address.
     public func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
         shared.refusal(of: file, length, to: client)
     }
@@ -101,8 +101,8 @@ public final class PublicServer: Sendable {
             .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Connection.readSize))
     }
 
-    /// Also answers on another port until the result is closed. A certificate authority checks a host on port 80 or
-    /// 443, and this server may use a different port.
+    /// Listens on a second port too, until the returned listener is closed. A certificate authority checks a host on
+    /// port 80 or 443, and this server may use a different port.
     public func listen(alsoOn port: UInt16) async throws -> ExtraListener {
         let other = Endpoint(address: endpoint.address, port: port)
         return ExtraListener(channel: try await Self.listen(on: other, group: group, shared: shared).get())
@@ -148,8 +148,8 @@ public final class PublicServer: Sendable {
         let channel = channel.withLock { $0 }
         let ended = shared.stop(on: channel.eventLoop)
         try? await channel.close()
-        // The signal to stop was queued on each connection's event loop. So it has been delivered once a task queued
-        // after it has run.
+        // The signal to stop was queued on each connection's event loop. So when a later task has run on a loop, the
+        // signal has reached the connections of that loop.
         for loop in group.makeIterator() { try? await loop.submit {}.get() }
         return RemainingResponses(shared: shared, ended: ended)
     }

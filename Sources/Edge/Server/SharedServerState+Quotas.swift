@@ -22,8 +22,8 @@ extension SharedServerState {
                 : nil)
     }
 
-    /// How long this node would refuse to send the whole file to the client because the client has reached its limit;
-    /// nil if it would send the file, or if the client is a proxy. This call reserves nothing.
+    /// How long the limit for one reader keeps this client from downloading the whole file; nil if the client need not
+    /// wait, or is a proxy. This call reserves nothing.
     func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
         guard settings.limitsClients, !settings.trustedProxies.contains(client) else { return nil }
         let reader = ClientQuotas.Client(address: client.household, prefix: client.sitePrefix)

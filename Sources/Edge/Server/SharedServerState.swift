@@ -22,8 +22,8 @@ final class SharedServerState: Sendable {
     let rate: SendingRateLimiter
     let proxies: ProxyNotices
     let forecast = Mutex(AllowanceForecast())
-    /// Threads that read from the disk, so that the event loops do not wait for it; one per core. Their queue cannot
-    /// grow without limit, since each connection has at most one response in it.
+    /// Threads that read from the disk, so that the event loops do not wait for it; one per core. Their queue is
+    /// bounded, since each connection adds at most one task at a time.
     static let loaders = NIOThreadPool.singleton
     private let state: Mutex<State>
 
@@ -94,7 +94,7 @@ final class SharedServerState: Sendable {
         }
     }
 
-    /// Makes a change, and closes the connection that loses its slot by it, if any.
+    /// Changes the state. If the change takes a connection's slot away, closes that connection.
     private func displacing<Outcome: Sendable>(
         _ change: (inout sending State) -> (Outcome, displaced: (any Channel)?)
     ) -> Outcome {
@@ -131,7 +131,8 @@ final class SharedServerState: Sendable {
 
     // MARK: Requests
 
-    /// Whether a client that is not a member is served now. This can close another connection that is idle or slow.
+    /// Whether a client that is not a member is served now. This call can close another connection that is idle or
+    /// slow.
     func servesStranger(_ ticket: Ticket) -> Bool {
         displacing { state in
             switch state.limiter.serveStranger(ticket) {
@@ -204,7 +205,8 @@ final class SharedServerState: Sendable {
         for channel in open { Self.cut(channel) }
     }
 
-    /// Notifies the connection instead of closing its channel, so that it can first account for what it has sent.
+    /// Tells the connection to close. If the channel were closed directly, the connection could not first account for
+    /// the bytes that it has sent.
     private static func cut(_ channel: any Channel) {
         channel.pipeline.fireUserInboundEventTriggered(CloseSignal.cut)
     }

@@ -3,12 +3,12 @@ public import Primitives
 /// Learns this node's network coordinate from measured round trips. Nodes send each other their coordinates, to predict
 /// round trips that they have not measured.
 ///
-/// The algorithm is Vivaldi with height vectors (Dabek, Cox, Kaashoek and Morris, SIGCOMM 2004, section 5.4), with two
-/// additions for real networks (Ledlie, Gardner and Seltzer, "Network Coordinates in the Wild", NSDI 2007): the median
-/// of each neighbour's samples, and a pull towards the origin against drift (`gravity`). In this file, a neighbour is
-/// any member to which this node has measured a round trip. To use each sample well, the node keeps the last samples of
-/// recent neighbours in a window. With every new sample, it applies some earlier samples again, with the present
-/// coordinates of their neighbours.
+/// The algorithm is Vivaldi with height vectors (Dabek, Cox, Kaashoek and Morris, SIGCOMM 2004, section 5.4). It has
+/// two additions for real networks (Ledlie, Gardner and Seltzer, "Network Coordinates in the Wild", NSDI 2007): the
+/// median of each neighbour's samples, and a pull towards the origin against drift (`gravity`). In this file, a
+/// neighbour is any member to which this node has measured a round trip. To use each sample well, the node keeps the
+/// last samples of recent neighbours in a window. With every new sample, it applies some earlier samples again, with
+/// the present coordinates of their neighbours.
 public struct Vivaldi: Sendable {
     /// A position in milliseconds. It has named fields instead of a vector type, because tests run this code very often
     /// without optimisation.
@@ -22,17 +22,16 @@ public struct Vivaldi: Sendable {
         var offset: Double { (x * x + y * y + z * z).squareRoot() }
     }
 
-    /// The largest move for one sample, as a part of the difference between the measured and the predicted round trip
-    /// (c_c in the paper).
+    /// The largest move for one sample, as a fraction of the difference between the measured and the predicted round
+    /// trip (c_c in the paper).
     static let movement = 0.25
-    /// After this many samples, moves are scaled by `fullMovementSamples / count`. Large moves find a position quickly,
-    /// but would then keep the node moving around this position for ever, because no coordinates match all real round
-    /// trips exactly. With the smaller moves, the median relative error of round trips predicted between real hosts is
-    /// 0.073 after a thousand samples, instead of 0.079. Choosing the nearest of three hosts by prediction then costs
-    /// on average 2.1 ms more than the best choice, instead of 2.4 ms.
+    /// After this many samples, moves are scaled by `fullMovementSamples / count`. Large moves find a position quickly.
+    /// But the node would then move around this position for ever, because no coordinates match all real round trips
+    /// exactly. Scaling lowers the median relative error of predictions between real hosts from 0.079 to 0.073, after a
+    /// thousand samples. When the nearest of three hosts is chosen by prediction, its round trip is then on average
+    /// 2.1 ms longer than the shortest of the three, instead of 2.4 ms.
     static let fullMovementSamples = 250.0
-    /// However many samples there were, the largest move never falls below this part of the difference, because the
-    /// network changes.
+    /// The scaling never takes `movement` below this value, because the network keeps changing.
     static let leastMovement = 0.05
     /// The weight of a sample in the estimate of this node's relative error (c_e in the paper).
     static let learning = 0.1

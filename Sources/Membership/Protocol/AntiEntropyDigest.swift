@@ -1,19 +1,19 @@
 internal import Primitives
 
 /// A hash over the quiet news: cards and statuses of present members, and departures of former ones. News is quiet if
-/// it is older than `Settings.quietAge`, so that all members should have it. Two members compare their hashes to notice
-/// that one of them missed some news.
+/// it is older than `Settings.quietAge`; by then, all members should have it. Two members compare their hashes to
+/// notice that one of them missed some news.
 ///
 /// The version of news is the time at which it was signed, by the signer's clock. Each hash is sent with a point in
 /// time, rounded down to the minute. Whether news is old enough for the hash depends on its age at that time. Two nodes
-/// with the same news therefore compute the same hash, even if they received the news at different times. Members that
-/// are dead or that left weeks ago are not included, because nodes forget them at different times. The hash need not be
-/// cryptographic: a member that pretends to have the same hash only misses news itself.
+/// with the same news therefore compute the same hash, even if they received the news at different times. The hash
+/// omits dead members and members that left weeks ago, because nodes forget them at different times. The hash need not
+/// be cryptographic: a member that pretends to have the same hash only misses news itself.
 ///
 /// To save time, news that has been quiet for long is "settled": its hashes are combined into one number for each
-/// bucket (group) of members. Only younger news is examined item by item for each hash. News that became quiet only
-/// minutes ago is not settled yet: a member with a slow clock leaves it out of its hash, and this node must be able to
-/// do the same.
+/// bucket (group) of members. Computing a hash then examines only the younger news item by item. News that became quiet
+/// only minutes ago is not settled yet: a member with a slow clock does not hash this news yet, so this node must be
+/// able to leave it out too.
 struct AntiEntropyDigest: Sendable {
     /// The hash of one statement.
     struct Item: Equatable, Sendable {
@@ -51,10 +51,10 @@ struct AntiEntropyDigest: Sendable {
     /// Younger news. An item is removed by appending it a second time: items that occur twice do not count.
     private var young: [Item] = []
     private var departures: [Item] = []
-    /// The length of `young` at which removed items are deleted from it.
+    /// When `young` grows beyond this length, items that occur twice are deleted.
     private var tidyAt = 64
-    /// The last hash over `young`, and the version up to which it includes news. It is cached because all pulses within
-    /// a minute contain it.
+    /// The last hash over `young`, and the version up to which it includes news. The hash is cached because all pulses
+    /// within a minute need the same one.
     private var last: (version: UInt64, hash: UInt64)?
 
     init() {}
@@ -137,7 +137,7 @@ struct AntiEntropyDigest: Sendable {
         floor = version
         last = nil
         for item in young where item.version <= version { settle(item) }
-        // This is a new array, because the old one would keep its large capacity from start-up.
+        // Uses a new array, because the old one would keep the large capacity that it needed at start-up.
         var younger: [Item] = []
         younger.reserveCapacity(young.count { $0.version > version })
         for item in young where item.version > version { younger.append(item) }

@@ -1,7 +1,8 @@
 internal import Primitives
 
-/// The news that this node has received or signed since it started, in order; each item is a change. Changes that newer
-/// news has replaced are no longer sent. To keep the log short, old changes are dropped once all neighbours have them.
+/// The news that this node has received or signed since it started, in order; each item is a change. A change is no
+/// longer sent once newer news has replaced it. To keep the log short, old changes are dropped once all neighbours have
+/// them.
 struct ChangeLog: Sendable {
     struct Change: Sendable {
         let position: UInt64
@@ -26,8 +27,8 @@ struct ChangeLog: Sendable {
     /// The position of each author's card.
     private var cards: [ShortID: UInt64] = [:]
     private var compactedCount = 0
-    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to go. Only the newest value
-    /// beyond that age is kept.
+    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to be dropped. Of the values
+    /// that have reached this age, only the newest is kept.
     private var pastHeads: [(at: Instant, position: UInt64)] = []
 
     mutating func append(_ news: MemberNews, isIntroduction: Bool = false) {
@@ -46,7 +47,7 @@ struct ChangeLog: Sendable {
 
     func change(_ digest: UInt32) -> Change? { index(of: digest).map { changes[$0] } }
 
-    /// Counts how often the change at this position was sent in full.
+    /// Records that the change at this position was sent in full, `times` more times.
     mutating func told(_ position: UInt64, times: Int = 1) {
         guard let index = index(of: position) else { return }
         changes[index].fullSends = UInt8(clamping: Int(changes[index].fullSends) + times)

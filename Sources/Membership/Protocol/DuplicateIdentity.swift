@@ -10,9 +10,9 @@ public struct DuplicateIdentity: Equatable, Sendable {
 /// Detects another process with this node's key by its statements: they are newer than any that this node has signed.
 ///
 /// One newer status proves nothing: a status is sent before it is on disk, so this node might have signed it before a
-/// restart and forgotten it. This node answers with an even newer status. If a second one outdoes that, another process
-/// has reacted. A third such status removes any doubt. A single newer card is enough, because this node's own cards are
-/// on disk before they are sent.
+/// restart and forgotten it. This node answers with an even newer status. If a status with a still higher version then
+/// arrives, another process has reacted. A third such status removes any doubt. A single newer card is enough, because
+/// this node's own cards are on disk before they are sent.
 struct DuplicateIdentityWatch: Equatable, Sendable {
     static let statusLimit = 3
 

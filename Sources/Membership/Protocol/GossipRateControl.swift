@@ -7,9 +7,9 @@ internal import Primitives
 /// mentions (short identifiers of news), probes, requests over HTTP, members that come and go. It is also a reserve for
 /// nodes with more neighbours than most: one node in a hundred spends 50 % more than the median.
 ///
-/// Pulses cost their sender one datagram for each neighbour in each interval. Each status costs every member about 240
-/// bytes: a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
-/// therefore follows from the budget of the smaller members, not from the signer's budget.
+/// In each interval, a node sends one pulse datagram to each neighbour. Each status costs every member about 240 bytes:
+/// a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
+/// therefore depends on the budget of the members with small shares, not on the signer's budget.
 ///
 /// Pulses are usually at most ten minutes apart, even if they then take more than their quarter. They are further apart
 /// only if the budget might otherwise not last until the period ends.
@@ -18,7 +18,7 @@ struct GossipRateControl: Equatable, Sendable {
     var monthly: ByteCount
     /// The lower quartile of the members' shares for a month.
     var quartile: ByteCount
-    /// The bytes a month at which the rest of the gossip budget lasts until the period ends.
+    /// The rate, in bytes a month, at which the remaining gossip budget lasts until the period ends.
     var pace = ByteCount.max
 
     /// The gossip budget is `max(share / part, least)`.
@@ -29,9 +29,10 @@ struct GossipRateControl: Equatable, Sendable {
     /// The average cost of a status for each member: some ninety bytes, sent about two and a half times.
     private static let statusBytes: Int64 = 240
     private static let intervals: ClosedRange<Duration> = .seconds(1) ... .seconds(600)
-    /// Slowed pulses take `pace / pacePart`. The rest is for traffic that this node cannot slow down.
+    /// When pulses have to slow down, they may use `pace / pacePart`. The rest of `pace` is for traffic that this node
+    /// cannot slow down.
     private static let pacePart: Int64 = 4
-    /// Bounds for the number of statuses signed in a burst, which is otherwise a sixteenth of a month's statuses.
+    /// A node may sign a sixteenth of a month's statuses in one burst, within these bounds.
     private static let bursts = 2...8
 
     /// The monthly budget for pulses in bytes: a quarter of the gossip budget. The budget for statuses is the same.
@@ -46,8 +47,8 @@ struct GossipRateControl: Equatable, Sendable {
         return min(max(interval(for: Self.budget(monthly)), Self.intervals.lowerBound), Self.intervals.upperBound)
     }
 
-    /// The probes that this node may send to members to which it redirects clients. Half of the month's probes may be
-    /// sent at once, because even a small node may redirect a very large number of clients.
+    /// How often this node may probe the members to which it redirects clients. Half of the month's probes may be sent
+    /// at once, because even a small node may redirect a very large number of clients.
     var watching: TokenRate { TokenRate(monthly: Self.budget(monthly) / HolderHealthCheck.probeSize.bytes) }
 
     /// How often a node may sign a new status in a network with this many members.

@@ -1,25 +1,26 @@
 public import Primitives
 
-/// Checks a member that this node redirects many clients to. It detects within two seconds that the member is dead, and
-/// costs a thousandth of the bytes that the redirected clients request.
+/// Checks a member that this node redirects many clients to. The check detects the member's death within two seconds,
+/// and costs a thousandth of the bytes that the redirected clients request.
 ///
 /// When a probe is not answered in time, three more follow, 50 ms apart. If none of the four is answered, the member is
-/// passed over: it gets no more clients from this node until something arrives from it. For a dead member, this takes
-/// at most `interval + 2 * wait + 100 ms`. The interval between probes keeps this sum within two seconds.
+/// passed over: this node redirects no more clients to the member until it hears from the member again. For a dead
+/// member, this takes at most `interval + 2 * wait + 100 ms`. The interval between probes is chosen so that this sum
+/// stays within two seconds.
 ///
 /// A live member can be passed over by mistake if datagrams are lost. If a tenth is lost in each direction, 19 % of the
-/// probes are not answered, and four in a row with a probability of 0.13 %. If a fifth is lost in each direction, these
-/// numbers are 36 % and 1.7 %.
+/// probes are not answered, and four probes in a row fail with a probability of 0.13 %. If a fifth is lost in each
+/// direction, these numbers are 36 % and 1.7 %.
 struct HolderHealthCheck: Sendable {
     /// The size of a probe with its envelope, the encryption overhead, and UDP and IPv6 headers.
     static let probeSize = ByteCount(7 + 46 + 48)
-    /// For each probe byte, redirected clients must request this many bytes.
+    /// The check may send one byte of probes for this many bytes that redirected clients request.
     static let part = 1_000
     /// The shortest interval between probes, however many bytes redirected clients request.
     static let shortestInterval = Duration.milliseconds(500)
-    /// A safety factor on the interval between probes that the budget requires.
+    /// A safety factor: the interval between probes is this many times as long as the budget requires.
     static let reserve = 1.05
-    /// The weight of one probe in `lateness`, the part of recent probes that were not answered in time.
+    /// The weight of one probe in `lateness`, the fraction of recent probes that were not answered in time.
     static let learning = 1.0 / 32
     /// The most probes that can be saved up, for times when more datagrams are lost than usual.
     static let creditLimit = 64
@@ -29,11 +30,11 @@ struct HolderHealthCheck: Sendable {
     static let promise = Duration.milliseconds(1_950)
     static let unansweredLimit = 4
     /// If the node's budget has few probes left, they are spread over this time. The node then still detects a dead
-    /// member within half a minute. Without probes, it would hear of the death minutes later.
+    /// member within half a minute. Without probes, the node would hear of the death only after minutes.
     static let thrift = Duration.seconds(3_600)
     /// All checks share one budget. The node begins to spread its probes when fewer than `burst / keptPart` are left.
     static let keptPart = 8
-    /// The time until the budget is checked again, if it does not suffice for a probe.
+    /// If the budget does not suffice for a probe, it is checked again after this time.
     static let patience = Duration.milliseconds(250)
     /// The time between the repetitions of an unanswered probe.
     static let spacing = Duration.milliseconds(50)
@@ -65,7 +66,7 @@ struct HolderHealthCheck: Sendable {
     /// Whether the member has answered a probe before. The first answer can include the handshake between the two
     /// endpoints, so it does not measure the round trip.
     private var isAcquainted = false
-    /// The part of recent regular probes that were not answered in time.
+    /// The fraction of recent regular probes that were not answered in time.
     private var lateness = 0.0
 
     enum Step: Equatable {
@@ -129,7 +130,7 @@ struct HolderHealthCheck: Sendable {
         return .probe
     }
 
-    /// Records that something arrived from the member. Returns true if it was passed over until now.
+    /// Records that something arrived from the member. Returns true if the member was passed over until now.
     mutating func heard(at now: Instant) -> Bool {
         guard unanswered > 0 else { return false }
         let wasPassedOver = isPassedOver
@@ -141,7 +142,7 @@ struct HolderHealthCheck: Sendable {
         return wasPassedOver
     }
 
-    /// Records the answer to a probe. Returns the round trip if the answer measures it.
+    /// Records the answer to a probe. Returns the round trip, unless the probe is unknown or this is the first answer.
     mutating func answered(_ number: UInt32, at now: Instant) -> Duration? {
         guard let sent = sentDatagrams.time(of: number) else { return nil }
         sentDatagrams.remove(number)
@@ -167,7 +168,8 @@ struct HolderHealthCheck: Sendable {
     private var interval: Duration {
         let seconds = Double(Self.probeSize.bytes * Int64(Self.part)) / Double(max(1, rate.bytes)) * Self.reserve
         let repeating = 1 + lateness * Double(Self.unansweredLimit - 1)
-        // Any budget beyond what `promise` requires is saved for times when more datagrams are lost than usual.
+        // If the budget allows more probes than `promise` requires, the rest is saved for times when more datagrams are
+        // lost than usual.
         let latest = (Self.promise - wait(roundTrips.median) * 2 - Self.spacing * 2) / .seconds(1)
         // Probes are not sent more often than `promise` requires, because even a small node may redirect a very large
         // number of clients.
@@ -178,7 +180,7 @@ struct HolderHealthCheck: Sendable {
 
 extension MembershipProtocol {
     /// Whether this node has stopped redirecting clients to this member, because the member does not answer the probes
-    /// of its health check. This does not depend on what other members say about it.
+    /// of its health check. The votes of other members do not affect the result.
     public func isPassedOver(_ id: NodeID) -> Bool {
         guard let place = position(ofHealthCheck: id.short) else { return false }
         return healthChecks[place].isPassedOver
@@ -239,7 +241,7 @@ extension MembershipProtocol {
     }
 
     /// The shortest interval between probes that the budget allows; zero while enough of the budget is left. The
-    /// interval has an upper limit, because a check continues for one interval after the last client.
+    /// interval has an upper limit, because a check continues for one interval after the last client was redirected.
     private func affordableInterval(at now: Instant) -> Duration {
         let left = healthCheckBudget.left(of: rateControl.watching, at: now)
         guard left < rateControl.watching.burst / HolderHealthCheck.keptPart else { return .zero }

@@ -1,20 +1,20 @@
 internal import Primitives
 
-/// An estimate of how reliably this node receives messages, and other nodes receive messages from it. The worse the
-/// estimate, the longer this node waits before it accuses others.
+/// An estimate of how reliably messages to and from this node arrive. The worse the estimate, the longer this node
+/// waits before it accuses others.
 ///
 /// It is Lifeguard's local health multiplier (Dadgar, Phillips and Currey, DSN 2018, section IV.A), from 0 (healthy) to
 /// 8. It rises when this node handles one of its own deadlines late, and when a member suspects this node or considers
-/// it dead. It also rises when this node asks other members (helpers) to reach a silent member, and the helpers do not
-/// reply either. It falls with every pulse that is answered at once.
+/// it dead. The score also rises when this node asks other members (helpers) to reach a silent member, and the helpers
+/// do not reply either. It falls with every pulse that is answered at once.
 struct LocalHealth: Equatable, Sendable {
     /// The highest score, as in the paper.
     static let worst = 8
 
     private(set) var score = 0
 
-    /// The highest score that silent helpers can cause. The limit is low because this node may be healthy: helpers are
-    /// also silent when most of the network has died at once.
+    /// Helpers that do not reply can raise the score only up to this value. The limit is low because this node may be
+    /// healthy: helpers are also silent when most of the network has died at once.
     static let worstByHelpers = 4
 
     mutating func worsen() { score = min(score + 1, Self.worst) }
@@ -37,9 +37,9 @@ struct LocalHealth: Equatable, Sendable {
 }
 
 extension MembershipProtocol {
-    /// Reports each unanswered indirect probe to the member on whose behalf this node sent it. Without these reports,
-    /// the requesting members could not tell whether the probed member, the helpers or they themselves are cut off
-    /// (section IV.A.2).
+    /// Reports each unanswered indirect probe to the member that asked for the probe. Without the report, the asking
+    /// member could not tell which node is cut off: the probed member, the helper, or the asking member itself (section
+    /// IV.A.2).
     mutating func reportFailedProbes(at now: Instant, _ effects: inout Effects) {
         for place in requests.indices {
             guard let due = requests[place].due, due <= now else { continue }
@@ -61,7 +61,7 @@ extension MembershipProtocol {
                 silence.stage != .direct, silence.helpersUnheard > 0, silence.sentDatagrams.time(of: number) != nil
             else { continue }
             silence.helpersUnheard -= 1
-            // The score was worsened when this reply was missing, so it improves again.
+            // The reply is late, and its absence has already worsened the score. So the score improves again.
             if silence.stage != .indirect { health.improve() }
             table[link: index].phase = .waiting(silence)
             return

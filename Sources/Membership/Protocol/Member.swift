@@ -18,11 +18,12 @@ public struct Member: Equatable, Sendable {
     public internal(set) var since: Instant
     /// When `liveness` last changed since this node started.
     public internal(set) var conditionSince = Instant.zero
-    /// When the member stopped answering, or said that it stops. Nil once it answers again, or has left.
+    /// When the member stopped answering, or announced that it is shutting down. Nil once it answers again, or has
+    /// left.
     public internal(set) var silentSince: Instant?
     /// The member's departure, unless a later status revokes it.
     public internal(set) var departure: Verified<Departure>?
-    /// The failure votes against the member that no later status refutes, in order of issuer.
+    /// The failure votes against the member, in order of issuer. Votes that a later status refutes are removed.
     public internal(set) var votes: [Verified<FailureVote>] = []
 
     public var id: NodeID { card.value.nodeID }
@@ -32,15 +33,15 @@ public struct Member: Equatable, Sendable {
     /// Whether the member takes part in the network: it is not dead, has not left, and is not banned.
     public var isPresent: Bool { liveness.isPresent && !isBanned }
 
-    /// Whether the member's last status says that it stops.
+    /// Whether the member's last status announces that the member is shutting down.
     public var hasStopped: Bool { status?.value.isFarewell ?? false }
 
-    /// The highest version of the member's own card and status. A member signs a new card at each start, and later
-    /// statuses with higher versions. After this node restarts, it knows no status of the member yet. The card is then
+    /// The highest version of the member's own card and status. A member signs a new card at each start, and gives its
+    /// later statuses higher versions. After this node restarts, it knows no status of the member yet. The card is then
     /// enough to recognise votes from before the member's last start: their versions are lower than the card's.
     var version: UInt64 { max(status?.value.version ?? 0, card.value.version) }
 
-    /// The highest version of the member that is known here, including the versions that votes against it mention.
+    /// The highest known version of the member's statements, including the versions that votes against it mention.
     var newestVersion: UInt64 {
         votes.reduce(max(version, departure?.value.version ?? 0)) { max($0, $1.value.version) }
     }
@@ -54,7 +55,7 @@ public struct Member: Equatable, Sendable {
     }
 }
 
-/// A member's part in the network, as this node sees it.
+/// A member's state in the network, as this node sees it.
 public enum Condition: Hashable, Sendable {
     case alive
     /// The member does not answer this node. This node tells its suspicion only to the member itself.
@@ -77,11 +78,11 @@ public enum Condition: Hashable, Sendable {
 }
 
 /// Whether a member answers. This is tracked for banned members too: nodes that do not follow the ban still vote on
-/// them, and all nodes need the same news to compare.
+/// such members, and all nodes need the same news so that their hashes match.
 enum Liveness: Hashable, Sendable {
     case alive, suspect, dead, left
 
-    /// Whether the member is neither dead nor has left.
+    /// False if the member is dead or has left.
     var isPresent: Bool {
         switch self {
         case .alive, .suspect: true
@@ -90,7 +91,7 @@ enum Liveness: Hashable, Sendable {
     }
 }
 
-/// A change to the membership data that is kept over a restart.
+/// A change to the stored membership data, which survives a restart.
 public enum StoredMemberChange: Equatable, Sendable {
     /// Replaces older stored news of the same kind: a card or departure of the same member, or a vote by the same
     /// issuer against the same member.

@@ -1,8 +1,8 @@
 internal import Primitives
 
 /// The other members in order of ID. Rows are small, because in a simulation of ten thousand nodes, each node has a row
-/// for every other node: a hundred million rows in all. Each takes some thirty bytes. The signed cards and statuses
-/// take more, but all tables in a process share them.
+/// for every other node: a hundred million rows in all. Each row takes about thirty bytes. The signed cards and
+/// statuses take more, but all tables in a process share them.
 struct MemberArray: Equatable, Sendable {
     /// Data that only few members have.
     private struct RareFacts: Equatable, Sendable {
@@ -66,7 +66,8 @@ struct MemberArray: Equatable, Sendable {
         return card
     }
 
-    /// Reserves capacity for the expected members. Arrays that grow by themselves take up to twice their size.
+    /// Reserves capacity for the expected members. An array that grows by itself can take twice the memory that its
+    /// elements need.
     mutating func reserve(_ count: Int) {
         ids.reserveCapacity(count)
         liveness.reserveCapacity(count)

@@ -15,17 +15,18 @@ extension MembershipProtocol {
 
     // MARK: Votes
 
-    /// Whether the votes are independent, rather than from one member with several identities. They are if they come
-    /// from different branches, or if this node has voted too. In a network with few branches, each node therefore
-    /// checks by itself whether the subject answers.
+    /// Whether the votes are independent, rather than from one member with several identities. They count as
+    /// independent if they come from different branches, or if this node has voted too. In a network with few branches,
+    /// each node therefore checks by itself whether the subject answers.
     func areIndependent(_ voters: [Member], against subject: Member) -> Bool {
         guard !invitations.isFlat, !voters.contains(where: { $0.id == own.id }) else { return true }
         let branches = Set(voters.compactMap { invitations.branch(of: $0.id, seenFrom: subject.id) })
         return branches.count >= min(settings.quorum, voters.count)
     }
 
-    /// The issuer of a stored vote that adds no branch, and that the new vote can replace. Nil unless the new vote adds
-    /// a branch or is this node's own. This keeps one branch from crowding out the others.
+    /// The issuer of a stored vote that the new vote can replace, because the stored vote's branch is unknown or has
+    /// voted more than once. Nil unless the new vote is this node's own, or comes from a branch without a vote. This
+    /// keeps one branch from crowding out the others.
     func redundantVoter(beside vote: FailureVote, against subject: Member) -> ShortID? {
         func branch(_ voter: ShortID) -> NodeID? {
             table.member(voter).flatMap { invitations.branch(of: $0.id, seenFrom: subject.id) }

@@ -1,8 +1,8 @@
 internal import Primitives
 
 /// Finds news that one of two nodes missed. The nodes first compare one hash over all quiet news, which is old enough
-/// to have reached all members. Then they compare one hash for each bucket of members, then a few bytes for each member
-/// in the buckets that differ.
+/// to have reached all members. Then they compare one hash for each bucket of members. Finally, they compare a few
+/// bytes for each member in the buckets that differ.
 extension MembershipProtocol {
     mutating func compareQuiet(
         _ pulse: Pulse, on index: Int, isSettled: Bool, at now: Instant, _ effects: inout Effects
@@ -38,8 +38,8 @@ extension MembershipProtocol {
 
     /// Processes a neighbour's digests of the members in some buckets.
     mutating func received(_ rows: MemberDigests, from index: Int, at now: Instant, _ effects: inout Effects) {
-        // These digests make this node send a lot. They are therefore accepted only shortly after this node sent the
-        // hashes or digests that they reply to.
+        // These digests make this node send a lot. They are therefore accepted only as a prompt reply to hashes or
+        // digests that this node has sent.
         let asked = rows.isQuestion ? table[link: index].compared : table[link: index].questioned
         guard let asked, now - asked < interval(of: index) else { return }
         let own = table.rows(in: rows.buckets, at: rows.minute, age: settings.quietAge)

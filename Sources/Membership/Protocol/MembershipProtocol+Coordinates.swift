@@ -21,9 +21,10 @@ struct CoordinateProbeSchedule: Equatable, Sendable {
 }
 
 extension MembershipProtocol {
-    /// Pulses carry this node's coordinate if it is more than this many milliseconds from the one in its status.
+    /// Pulses carry this node's coordinate if it is more than this many milliseconds from the one in the last status.
     private static let notable = 4.0
-    /// Pulses also carry the coordinate if its error differs by more than this, in 255ths.
+    /// Pulses also carry the coordinate if its error differs from the error in the last status by more than this, in
+    /// 255ths.
     private static let notableError = 32
     /// A status is renewed early if this node's coordinate has moved by more than this fraction of the mean round trip,
     /// and by more than `leastFar` milliseconds.
@@ -32,7 +33,7 @@ extension MembershipProtocol {
     /// The number of random members that are tried to find one that is not a neighbour.
     private static let draws = 8
 
-    /// This node's coordinate; nil if the one in its status is about the same.
+    /// This node's coordinate; nil if the last status contains about the same coordinate.
     var untoldCoordinate: NetworkCoordinate? {
         guard let coordinate = vivaldi.coordinate else { return nil }
         guard let told = own.status?.value.coordinate else { return coordinate }
@@ -64,8 +65,8 @@ extension MembershipProtocol {
     // MARK: Members that are not neighbours
 
     /// Now and then, measures the round trip to a member that is not a neighbour, because the neighbours alone are too
-    /// few for a precise coordinate. A member that does not answer two probes in a row may be dead. It becomes a
-    /// neighbour, so that pulses show whether it is.
+    /// few for a precise coordinate. A member that does not answer two probes in a row may be dead. This node makes it
+    /// a neighbour, so that pulses show whether it is alive.
     mutating func probeRandomMember(at now: Instant, _ effects: inout Effects) {
         guard let due = distantProbe.due, due <= now else { return }
         distantProbe.due =

@@ -15,8 +15,8 @@ extension MembershipProtocol {
             || member.votes.contains { $0.value.version < version }
     }
 
-    /// Drops the votes that the member's newest status refutes, and this node's own suspicion. Unless it signed a later
-    /// departure, the member then counts as alive, and the next pulse to it is due at once.
+    /// Drops this node's own suspicion of the member, and the votes that the member's newest status refutes. Unless the
+    /// member signed a later departure, it then counts as alive, and the next pulse to it is due at once.
     mutating func acquit(_ index: Int, at now: Instant, _ effects: inout Effects) {
         let version = table.members.version(index)
         let charges = table.news(of: table.members.ids[index]).count
@@ -85,8 +85,8 @@ extension MembershipProtocol {
         return voters
     }
 
-    /// Whether this node heard the member so recently that votes do not count. For a neighbour, this means within the
-    /// last one and a half pulse intervals, unless it has failed to answer several pulses since. Members that are not
+    /// Whether this node heard the member so recently that votes do not count. A neighbour must have been heard within
+    /// the last one and a half pulse intervals, and must not have missed several pulses since. Members that are not
     /// neighbours are only heard by chance, so the time for them is shorter (`nonNeighbourFreshness`).
     private func isFresh(_ index: Int, at now: Instant) -> Bool {
         guard let heard = table.members.heard(index) else { return false }
@@ -129,7 +129,7 @@ extension MembershipProtocol {
         noteComingOrGoing(of: table.members.id(index))
     }
 
-    /// Forgets members that have been absent for too long, and probes a random dead one. With these probes, the two
+    /// Forgets members that have been absent for too long, and probes a random dead member. With these probes, the two
     /// sides of a partition find each other again.
     mutating func reviewAbsentMembers(at now: Instant, _ effects: inout Effects) {
         guard let due = deadProbeDue, due <= now else { return }
@@ -156,7 +156,7 @@ extension MembershipProtocol {
     /// not know of the death. This node probes the dead member, because an answer would show that it is alive. If no
     /// answer has come after a pulse interval, this node sends `source` the votes against the member. `source` would
     /// not get them otherwise, because they are no longer in the change log. If the member signed a newer card before
-    /// it fell silent, `source` would ignore these votes, so this node votes again.
+    /// it fell silent, these votes are outdated and `source` would ignore them. This node then votes again.
     mutating func probeDisputedMember(_ index: Int, by source: ShortID, at now: Instant, _ effects: inout Effects) {
         guard table.members.condition(index) == .dead, let source = table.index(of: source), source != index,
             table[link: source].probes.spend(settings.probes, at: now)
@@ -181,7 +181,7 @@ extension MembershipProtocol {
         member.votes.contains { $0.value.issuer == own.id.short && isStanding($0.value, against: member) }
     }
 
-    /// Whether the member counts as dead because of votes that a newer card has outdated.
+    /// Whether the member counts as dead, although a newer card has made the votes against it outdated.
     func lacksStandingVotes(_ member: Member) -> Bool {
         let standing = member.votes.count { isStanding($0.value, against: member) }
         return member.condition == .dead && standing < min(settings.quorum, member.votes.count)
@@ -201,21 +201,22 @@ extension MembershipProtocol {
         deadProbeDue = now + part(of: interval)
     }
 
-    /// Picks a member with too few votes against it to be dead, and makes it a neighbour in order to check it.
+    /// Picks a member that has votes against it but does not count as dead yet, and checks it by making it a neighbour.
     private mutating func watchAccused(at now: Instant) {
         let accused = table.accused.compactMap { table.index(of: $0.member) }.filter { index in
             table.members.isPresent(index) && !table.members.votes(index).contains { $0.value.issuer == own.id.short }
         }
-        // The new neighbour would replace the oldest random one. If that one is still being checked, it stays: a check
-        // takes several pulses, and would never end if more members were accused than there are such slots.
+        // The new neighbour would replace the oldest random one. That neighbour stays if it is still being checked. A
+        // check takes several pulses, so otherwise no check would finish while accused members outnumber the random
+        // slots.
         let oldest = view.slots.first { $0.role == .random }.flatMap { table.index(of: $0.id) }
         if let oldest, accused.contains(oldest), !isFresh(oldest, at: now) { return }
         if let index = accused.randomElement(using: &generator) { watch(index, at: now) }
     }
 
     /// Whether the member has been absent for too long, counted from when this node noticed the absence, or from the
-    /// date of the member's last statement. The date is needed because this node forgets the first time when it
-    /// restarts, and might never notice the death of a banned member.
+    /// date of the member's last statement. The date is needed because a restart makes this node forget when it noticed
+    /// the absence. Also, this node might never notice the death of a banned member.
     private func hasBeenGoneForLong(_ index: Int, at now: Instant) -> Bool {
         guard !table.members.isPresent(index) else { return false }
         let member = table.members[index]
@@ -226,7 +227,7 @@ extension MembershipProtocol {
 
     var deadProbeInterval: Duration { isLikelyPartitioned ? partitionProbeInterval : pulse * settings.deadProbeSpacing }
 
-    /// The time between two probes of the other side of a partition. It has an upper limit, because the pulse interval
-    /// of a node with a small share is too long for this.
+    /// The time between two probes of the other side of a partition. It has an upper limit, because a node with a small
+    /// share has a long pulse interval, and would find the other side too late.
     var partitionProbeInterval: Duration { min(pulse, .seconds(60)) }
 }

@@ -44,8 +44,8 @@ extension MembershipProtocol {
         if table.log.needsCompaction { tidyLog() }
     }
 
-    /// Whether the author's limit allows passing its news on at once. Without a limit, one member could make all others
-    /// send continuously.
+    /// Whether this author's news may be passed on at once, according to the author's rate limit. Without a limit, one
+    /// member could make all others send continuously.
     private mutating func mayHasten(_ author: ShortID, at now: Instant) -> Bool {
         guard let index = table.index(of: author) else { return author == own.id.short }
         return table[link: index].urgentTraffic.spend(settings.urgentTraffic(pulse), at: now)
@@ -60,7 +60,8 @@ extension MembershipProtocol {
         take(cards + known.filter { $0.value.cardholder == nil }, .none, at: .zero, &nothing)
     }
 
-    /// Whether the other members probably have this node's card, because it is the same as before the last restart.
+    /// Whether the other members probably have this node's card, because the card is the same as before the last
+    /// restart.
     var isOwnCardKnown: Bool { ownStatements.persistedCard == own.card.value }
 
     private mutating func take(
@@ -87,7 +88,7 @@ extension MembershipProtocol {
             table.replace(index, with: news)
             noteInviter(on: card.certificate)
             note(news, forwarding)
-            // A node signs a new card at each start. For members that are not neighbours, this is the only sign of a
+            // A node signs a new card at each start. If the member is not a neighbour, the card is the only sign of its
             // restart.
             if ownStatements.isParticipating, !view.contains(card.nodeID) { beganAnew(index, at: now, &effects) }
             effects.records.append(.news(news))
@@ -152,7 +153,7 @@ extension MembershipProtocol {
         return isUrgent || isReuniting(at: now)
     }
 
-    /// If a member's status says that it stops, the member counts as silent until it sends another status.
+    /// If a member's status announces a shutdown, the member counts as silent until it sends another status.
     private mutating func noteSilence(
         of index: Int, after status: ResourceStatus, since before: Instant?, at now: Instant
     ) {
@@ -166,16 +167,17 @@ extension MembershipProtocol {
     ) -> Bool {
         if let issuer = table.index(of: vote.issuer), table.members.isBanned(issuer) { return false }
         guard vote.subject != own.id.short else {
-            // A vote about a version that this node never used is invalid, and is ignored. If this node used the
-            // version before a restart and has forgotten it, the vote can be ignored too: other members send back the
-            // status with this version, and this node then signs a newer one.
+            // A vote about a version that this node never used is invalid, and is ignored. The vote can also be ignored
+            // if this node used the version before a restart and has forgotten it. Other members then send back the
+            // status with this version, and this node signs a newer status.
             if vote.version <= ownStatements.lastVersion { refute(vote.version, at: now, &effects) }
             return false
         }
         guard let index = table.index(of: vote.subject), vote.issuer != vote.subject, table.isKnown(vote.issuer)
         else { return false }
         let subject = table.members[index]
-        // Votes against a member that is already dead change nothing, unless other nodes need them.
+        // A vote against a dead member is ignored, unless the stored votes are outdated: other nodes then need new
+        // ones.
         guard subject.liveness.isPresent || lacksStandingVotes(subject), vote.version >= subject.version else {
             return false
         }
@@ -186,15 +188,16 @@ extension MembershipProtocol {
             $0.votes.insert(verified, at: place)
         }
         note(verified.part(MemberNews.vote), forwarding)
-        // A vote about a version that this node does not know might never count, so it is not written to disk.
+        // If this node does not know the version that the vote is about, the vote might never count, and is not written
+        // to disk.
         if isStanding(vote, against: table.members[index]) {
             effects.records.append(.news(verified.part(MemberNews.vote)))
         }
         return true
     }
 
-    /// The issuers whose votes against the member are replaced by a new vote; nil if the new vote is not accepted. The
-    /// new vote replaces the older vote of its own issuer. If there is no room left, it replaces a vote about an
+    /// The issuers of the stored votes that a new vote replaces; nil if the new vote is not accepted. The new vote
+    /// replaces the older vote of its own issuer. If there is no room left, the new vote replaces a vote about an
     /// unknown version, or one of two votes from the same branch. Such votes could otherwise keep out all others.
     private func replacedIssuers(by vote: FailureVote, against subject: Member) -> [ShortID]? {
         if let held = subject.votes.first(where: { $0.value.issuer == vote.issuer })?.value {
@@ -237,7 +240,7 @@ extension MembershipProtocol {
         return (left.first, left.second) > (right.first, right.second)
     }
 
-    /// If a member sends an outdated statement about itself, this node sends it the newer one.
+    /// If a member sends an outdated statement about itself, this node sends the newer statement back.
     private mutating func remind(_ source: NodeID?, of member: ShortID, unless isSame: Bool) -> Bool {
         if !isSame, let source, source.short == member, let index = table.index(of: source) {
             enqueue(member, on: index)
@@ -265,12 +268,12 @@ extension MembershipProtocol {
         swap(&log, &table.log)
     }
 
-    /// Drops older changes that all neighbours have. Also drops links (the state of the exchanges with a member) whose
-    /// last exchange was long ago.
+    /// Drops older changes that all neighbours have. Also drops links whose last exchange was long ago; a link is the
+    /// state of the exchanges with one member.
     mutating func dropOldChanges(at now: Instant) {
         let links = view.members.compactMap { table.index(of: $0) }
         let acknowledged = links.map { table[link: $0].acknowledged }.min()
-        // A neighbour asks for mentioned news only with its next pulse, which can be much later than this node's.
+        // A neighbour asks for mentioned news only with its next pulse, which can come long after the mention.
         let age = links.reduce(max(settings.quietAge, pulse * 4)) { max($0, interval(of: $1) * 2) }
         table.log.drop(acknowledged: acknowledged ?? table.log.head, olderThan: age, at: now)
         let neighbours = Set(view.members.map(\.short))

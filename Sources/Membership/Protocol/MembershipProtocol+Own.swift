@@ -17,7 +17,7 @@ struct OwnStatements: Sendable {
     var phase = Phase.silent
     /// The highest version that any of this node's own statements ever had.
     var lastVersion: UInt64
-    /// The version of the last status that must reach all members at once.
+    /// The version of the last urgent status, which must reach all members at once.
     var urgentVersion: UInt64 = 0
     /// The length of a file that clients request, but for which this node has too little allowance left.
     var unaffordableLength = ByteCount.zero
@@ -29,8 +29,8 @@ struct OwnStatements: Sendable {
     var hasNewCard = false
     /// This node's card from before the last restart, as it was stored. The other members have this card.
     var persistedCard: ContactCard?
-    /// Members that this node considers dead or departed, and that suspect this node in turn. This node sends them its
-    /// next status.
+    /// Members that suspect this node, while this node considers them dead or departed. This node sends them its next
+    /// status.
     var statusRecipients: [NodeID] = []
 
     /// Limits how often this node signs a new status.
@@ -80,8 +80,9 @@ extension MembershipProtocol {
         return at + max(pulse, untilAffordable(at: at))
     }
 
-    /// How long the rate control delays a new status. `kept` is the number of statuses that must be left over. A new
-    /// coordinate can wait, so some statuses are kept for changes of the remaining bytes and the load.
+    /// How long the rate control delays a new status. `kept` is the number of statuses that must remain in the budget.
+    /// A status for a new coordinate can wait, so it leaves some of the budget for changes of the remaining bytes and
+    /// the load.
     private func untilAffordable(keeping kept: Int = 0, at now: Instant) -> Duration {
         guard settings.pulse == nil else { return .zero }
         var rate = statusRate
@@ -92,8 +93,8 @@ extension MembershipProtocol {
     /// How often the rate control allows a new status.
     private var statusRate: TokenRate { rateControl.statuses(members: table.members.presentCount + 1) }
 
-    /// Whether the measured values have changed enough for a new status. The load changes all the time, so one step
-    /// counts only while at least half of the budget for statuses is left.
+    /// Whether the measured values have changed enough for a new status. The load changes all the time, so a change by
+    /// one level counts only while at least half of the budget for statuses is left.
     private func isWorthTelling(since drafted: OwnStatements.Facts, at now: Instant) -> Bool {
         let facts = ownStatements.facts
         guard drafted.remaining == facts.remaining, drafted.freeDisk == facts.freeDisk else { return true }
@@ -108,9 +109,9 @@ extension MembershipProtocol {
         return min(max(age, settings.firstMovedAge), settings.movedAge)
     }
 
-    /// Whether other members must know the change at once. There are three such cases: this node can send nothing more,
-    /// or can send something again; it can no longer send a file that clients request; or the remaining bytes have
-    /// changed with a new card.
+    /// Whether other members must know the change at once. This is so if this node has run out of allowance, or has
+    /// some again. It is also so if this node can no longer afford a file that clients request, or if the remaining
+    /// bytes have changed together with the card.
     private func isUrgentChange(from drafted: OwnStatements.Facts) -> Bool {
         let (before, remaining) = (drafted.remaining, ownStatements.facts.remaining)
         let fallsShort =
@@ -125,9 +126,9 @@ extension MembershipProtocol {
         raiseVersion(urgently: isUrgentChange(from: drafted), at: now, &effects)
     }
 
-    /// Drafts a status with a new version. The status is sent before its version is on disk: it may refute votes
-    /// against this node, and must not wait for a slow disk. If the node stops before the version is on disk, it does
-    /// not remember the version. Members that have the status then send it back, and the node signs a newer one.
+    /// Drafts a status with a new version. The status may refute votes against this node, so it must not wait for a
+    /// slow disk, and is sent before its version is stored. If the node stops in between, it forgets the version.
+    /// Members that have the status then send it back, and the node signs a newer one.
     mutating func raiseVersion(urgently isUrgent: Bool, at now: Instant, _ effects: inout Effects) {
         ownStatements.lastVersion = StatementVersion.next(after: ownStatements.lastVersion, at: wallTime(at: now))
         if isUrgent { ownStatements.urgentVersion = ownStatements.lastVersion }
@@ -226,7 +227,7 @@ extension MembershipProtocol {
         isViewStale = true
     }
 
-    /// Sends the new card to the other members at once, because an older one may contain an address that is no longer
+    /// Sends the new card to the other members at once, because the old card may contain an address that is no longer
     /// valid.
     mutating func renewed(_ card: Verified<ContactCard>, at now: Instant, _ effects: inout Effects) {
         guard card.value.nodeID == own.id, card.value.version > own.card.value.version else { return }
@@ -239,7 +240,7 @@ extension MembershipProtocol {
         table.log.append(.card(card.value))
         passOnAtOnce(.card(card.value), at: now)
         // If the operator changes this node's limits, both the card and the status change. The status may have been
-        // signed before the card, so it is passed on here too.
+        // signed before the card, so this node passes the status on here too.
         if let status = own.status?.value { passOnAtOnce(.status(status), at: now) }
     }
 

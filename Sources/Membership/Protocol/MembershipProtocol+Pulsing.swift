@@ -85,7 +85,7 @@ extension MembershipProtocol {
         effects.append(.send(Envelope(.pulseReply(reply), news: load.news), to: table.members.id(index)))
         guard table.phase(index) != .idle else { return }
         // The two nodes take turns to start an exchange, so that both measure the round trip and notice if the other is
-        // silent. The random part keeps them from starting at the same moment.
+        // silent. The random jitter keeps them from starting at the same moment.
         let interval = interval(of: index)
         table[link: index].phase = .resting(until: now + interval - part(of: interval / 64))
     }
@@ -112,8 +112,9 @@ extension MembershipProtocol {
         // schedules no further pulse.
         guard table.phase(index) != .idle else { return }
         // If not all news fitted into the pulse, the next pulse follows at once, as long as the neighbour acknowledges
-        // news. If the neighbour has more news, the next pulse follows after a short pause. News that the neighbour
-        // asks for waits for the regular pulse, because the neighbour may have received it from other members by then.
+        // news. If the neighbour has more news, the next pulse follows after a short pause. If the neighbour asks for
+        // news, this node sends it only with the next regular pulse, because the neighbour may get the news from other
+        // members in the meantime.
         let isCatchingUp = !table[link: index].catchUp.isEmpty
         let isBehind = isCatchingUp || hasUnacknowledged(index)
         let isHeeded = table.acknowledged(index) > before.acknowledged || caughtUp > 0
@@ -144,8 +145,8 @@ extension MembershipProtocol {
             if received != .none, table[link: index].urgentTraffic.spend(settings.urgentTraffic(self.pulse), at: now) {
                 beganAnew(index, at: now, &effects)
             }
-            // One of the two nodes has restarted. The member assumes that this node has received its log up to the end
-            // of the range, so this node continues from there.
+            // One of the two nodes has restarted. The member assumes that this node has received the member's log up to
+            // the end of the range, so this node continues from there.
             table[link: index].received = Cursor(epoch: range.epoch, position: range.through)
         } else if range.after <= received.position, range.through > received.position {
             table[link: index].received.position = range.through

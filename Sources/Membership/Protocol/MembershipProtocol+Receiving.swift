@@ -8,7 +8,7 @@ struct IndirectProbe: Equatable, Sendable {
     let asker: NodeID
     /// The number of the asker's request.
     let askedNumber: UInt32
-    /// When to tell the asker that there was no answer; nil once it was told.
+    /// When to tell the asker that there was no answer; nil once the asker was told.
     var due: Instant?
 }
 
@@ -32,13 +32,13 @@ extension MembershipProtocol {
         if charge(for: message, index, at: now) { answer(message, index, at: now, &effects) }
     }
 
-    /// Charges a message to its sender's limits. Returns false if they are exhausted.
+    /// Counts a message against its sender's rate limits. Returns false if the sender has reached them.
     private mutating func charge(for message: Message, _ index: Int, at now: Instant) -> Bool {
         if case .probe = message { return table[link: index].probes.spend(settings.probes, at: now) }
         return table[link: index].answers.spend(settings.answers(pulse), count: Self.cost(of: message), at: now)
     }
 
-    /// The cost of a message, measured in answers: how much it makes this node send or compute.
+    /// How much a message makes this node send or compute. One simple answer costs 1.
     private static func cost(of message: Message) -> Int {
         switch message {
         case .pulse, .probe, .suspicion, .indirectProbe: 1
@@ -72,8 +72,8 @@ extension MembershipProtocol {
     }
 
     /// Handles a message from a member that is considered dead, or has left. This node tells the member so, and sends
-    /// the failure votes against it. To return, the member signs a status with a higher version. Until then, only the
-    /// member's suspicions are answered, since it may consider this node dead, too.
+    /// the failure votes against it. To return, the member signs a status with a higher version. Until then, this node
+    /// answers only the member's suspicions, since the member may consider this node dead, too.
     private mutating func receiveFromAbsent(
         _ message: Message, _ index: Int, at now: Instant, _ effects: inout Effects
     ) {
@@ -92,7 +92,7 @@ extension MembershipProtocol {
         table[link: index].toldAbsentAt = now
         let version = max(member.version, member.departure?.value.version ?? 0)
         var news = member.votes.prefix(settings.quorum).map { MemberNews.vote($0.value) }
-        // The member's last status is sent in case the member has forgotten its version.
+        // The member's last status is sent in case the member has forgotten the version of that status.
         if let status = member.status?.value { news.append(.status(status)) }
         if let status = own.status?.value { news.append(.status(status)) }
         effects.append(.send(Envelope(.suspicion(number: nextNumber(), version: version), news: news), to: member.id))
@@ -126,8 +126,8 @@ extension MembershipProtocol {
         let news = own.status.map { $0.value.version > version ? [MemberNews.status($0.value)] : [] } ?? []
         effects.append(.send(Envelope(.probeReply(number: number), news: news), to: table.members.id(index)))
         guard news.isEmpty, version <= ownStatements.lastVersion else { return }
-        // A member that this node considers dead or departed gets no other answers, so this node signs a new status at
-        // once.
+        // If this node considers the member dead or departed, it answers none of the member's other messages. So it
+        // signs a new status at once.
         guard table.members.isPresent(index) else { return refute(version, at: now, &effects) }
         let pause = max(settings.suspicionPause, interval(of: index) * 2)
         let earlier = table[link: index].suspicion.flatMap { now - $0.last < pause ? $0 : nil }
@@ -172,8 +172,8 @@ extension MembershipProtocol {
                 silence.stage != .direct, silence.sentDatagrams.time(of: number) != nil
             else { continue }
             if table.members.heard(index) == nil {
-                // The member lives, but may not know this node's key, and then cannot read its datagrams. So this node
-                // sends its card over HTTP.
+                // The member is alive, but may lack the key that it needs to read this node's datagrams. So this node
+                // sends its own card over HTTP.
                 introduceIfUnknown(index, &effects)
             } else {
                 table.heard(index, at: now)

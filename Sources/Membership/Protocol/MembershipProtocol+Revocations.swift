@@ -1,15 +1,15 @@
 public import Primitives
 
-/// Limits how many revoked keys are remembered. A revocation is never forgotten, since its key would be valid again. So
-/// further ones are refused at the limit, and their keys can only be banned.
+/// Limits how many revoked keys are remembered. A revocation is never forgotten, since its key would then be valid
+/// again. So at the limit, new revocations are refused, and their keys can only be banned.
 extension MembershipProtocol {
     /// The most revoked keys in the network.
     static let revokedKeyLimit = 1_024
-    /// The most revoked keys among a member that the founder has invited and all nodes that have joined through it. One
-    /// member can make many identities, but they cannot use up the room of the others.
+    /// The most revoked keys in one branch: a member that the founder has invited, with all nodes that have joined
+    /// through that member. A member can create many identities, but cannot use up the room of other branches.
     static let revokedKeysPerBranch = 128
 
-    /// Whether members keep a revocation of this key.
+    /// Whether the limits leave room for a revocation of this key, so that members would keep it.
     public func hasRoom(toRevoke node: NodeID) -> Bool {
         let revoked = rules.revokedKeys
         guard !revoked.contains(node), revoked.count >= Self.revokedKeysPerBranch else { return true }
@@ -23,7 +23,8 @@ extension MembershipProtocol {
         statement.revocation.map { hasRoom(toRevoke: $0.node) } ?? true
     }
 
-    /// The node or inviter of it that the founder has invited; nil if the known certificates do not lead to one.
+    /// Follows the chain of invites up from `node`, and returns the node that the founder has invited; nil if the known
+    /// certificates do not lead to one.
     private func firstInvitee(above node: NodeID) -> NodeID? {
         var invited = node
         for _ in 0..<rules.limits.inviters {

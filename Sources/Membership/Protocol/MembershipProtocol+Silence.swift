@@ -12,8 +12,8 @@ extension MembershipProtocol {
         return min(health.scaled(wait, interval: interval), interval / 2)
     }
 
-    /// Handles a missing reply: sends the pulse again, then asks other members (helpers) to probe the member, then
-    /// tells the member that it is suspected, then votes against it.
+    /// Handles a missing reply, in four stages. This node first sends the pulse again, and then asks other members
+    /// (helpers) to probe the member. Next, it sends the member a suspicion. Finally, it votes against the member.
     mutating func noReply(_ index: Int, _ before: PendingReply, at now: Instant, _ effects: inout Effects) {
         var silence = before
         silence.unanswered += 1
@@ -36,8 +36,8 @@ extension MembershipProtocol {
             tellSuspicion(index, &silence, at: now, &effects)
             silence.deadline = now + max(wait, interval(of: index) / 8)
         case .suspected:
-            // A member that was never heard may not know this node yet, because this node's card is still on its way.
-            // So this node sends its card again, and waits longer before it votes.
+            // If this node has never heard from the member, the member may not have received this node's card yet. So
+            // this node sends its card again, and waits longer before it votes.
             let isStranger = table.members.heard(index) == nil
             if isStranger, silence.unanswered.isMultiple(of: settings.voteProbes) {
                 table[link: index].isIntroduced = false

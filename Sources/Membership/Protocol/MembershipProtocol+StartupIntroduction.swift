@@ -1,6 +1,7 @@
 internal import Primitives
 
-/// After a start, this node asks members for their tables (all news that they have about members), one after the other.
+/// The requests for other members' tables after a start. This node asks one member after the other. A table is all news
+/// that a node has about members.
 struct StartupTableRequests: Equatable, Sendable {
     var due: Instant
     var asked: [NodeID]
@@ -37,8 +38,8 @@ extension MembershipProtocol {
         }
     }
 
-    /// Sends this node's card over HTTP to a member from which it has never heard. The member may not know this node's
-    /// key, and then cannot read its datagrams.
+    /// Sends this node's card over HTTP if this node has never heard from the member. The member may lack the key that
+    /// it needs to read this node's datagrams.
     mutating func introduceIfUnknown(_ index: Int, _ effects: inout Effects) {
         guard table.members.heard(index) == nil, !table[link: index].isIntroduced else { return }
         table[link: index].isIntroduced = true

@@ -10,7 +10,7 @@ extension MembershipProtocol {
         var mentions: [UInt32] = []
         /// The position in the log up to which the envelope covers the changes.
         var through: UInt64 = 0
-        /// The number of entries of the link's `catchUp` whose news is in the envelope.
+        /// How many entries of the link's `catchUp` the envelope covers.
         var catchUpCount = 0
         var hasMore = false
         /// The space left in the envelope.
@@ -108,7 +108,8 @@ extension MembershipProtocol {
         return true
     }
 
-    /// Adds an item with the votes or departure that belong to it, or without them if not everything fits.
+    /// Adds an item with the votes or departure that belong to it. Omits those if even an empty envelope is too small
+    /// for all.
     private func tell(_ item: MemberNews, to load: inout EnvelopeNews, on index: Int) -> Bool {
         append([item] + absenceNews(beside: item), to: &load, on: index)
             || load.news.isEmpty && append([item], to: &load, on: index)
@@ -128,7 +129,7 @@ extension MembershipProtocol {
         return standing.prefix(settings.quorum).map { .vote($0.value) }
     }
 
-    /// All relevant news about a member. It fits into one envelope.
+    /// All relevant news about a member. The result fits into one envelope.
     private func summary(of entry: CatchUp) -> [MemberNews] {
         guard let member = table.member(entry.member) else { return [] }
         let votes = member.votes.filter { isStanding($0.value, against: member) }.prefix(settings.quorum)
@@ -141,7 +142,7 @@ extension MembershipProtocol {
         } + votes.map { .vote($0.value) }
     }
 
-    /// Adds all items or none. If the receiver lacks an author's card, adds that first, unless `alone` is true.
+    /// Adds all items or none. If the receiver lacks an author's card, adds the card first, unless `alone` is true.
     private func append(_ items: [MemberNews], to load: inout EnvelopeNews, on index: Int, alone: Bool = false) -> Bool
     {
         var added: [MemberNews] = []

@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// Chooses the active view: the neighbours of this node. Two near members keep the paths of most news short. Two random
-/// members keep the number of steps between any two members small, even among thousands. Two distant members keep
+/// members keep the number of hops between any two members small, even among thousands. Two distant members keep
 /// continents connected.
 extension MembershipProtocol {
     /// The number of members with this role: a third of the view, so two of six.
@@ -12,7 +12,8 @@ extension MembershipProtocol {
         }
     }
 
-    /// Adapts the view to the members that are present, once for each event, after all of its news is stored.
+    /// Adapts the view to the members that are present. This happens once for each event, after all news of the event
+    /// is stored.
     mutating func redrawStaleView(at now: Instant) {
         guard isViewStale, ownStatements.isParticipating else { return }
         isViewStale = false
@@ -38,8 +39,8 @@ extension MembershipProtocol {
         settle(before, at: now)
     }
 
-    /// Makes a member that might be dead a neighbour, in place of a random neighbour. Only neighbours notice a death,
-    /// and the member might have too few for a quorum: it has only just started, or its neighbours have died.
+    /// Replaces a random neighbour with a member that might be dead. Only neighbours notice a death, and the member
+    /// might have too few neighbours for a quorum, because it has only just started or they have died.
     mutating func watch(_ index: Int, at now: Instant) {
         guard table.members.presentCount > settings.viewLimit, !view.contains(table.members.id(index)) else { return }
         let before = view.members
@@ -95,8 +96,8 @@ extension MembershipProtocol {
     }
 
     /// Whether the two sides of a partition have just met. Members that were considered dead then sign new statuses.
-    /// All members must receive these statuses soon, even members on the signer's own side, which never considered it
-    /// dead.
+    /// All members must receive these statuses soon, even those on the signer's own side, which never considered the
+    /// signer dead.
     func isReuniting(at now: Instant) -> Bool { reunited.map { now - $0 < partitionProbeInterval * 2 } ?? false }
 
     // MARK: Choosing members

@@ -16,7 +16,8 @@ public import Primitives
 /// member dead.
 public struct MembershipProtocol: Sendable {
     public enum Event: Equatable, Sendable {
-        /// Starts this node, which signs a new status and announces itself. Comes once, after a first `.measured`.
+        /// Starts this node, which signs a new status and announces itself. Must come once, after the first
+        /// `.measured`.
         case start(WallTime)
         /// `nextDeadline` has come.
         case wake
@@ -40,11 +41,11 @@ public struct MembershipProtocol: Sendable {
         case renewed(Verified<ContactCard>)
         /// Measured values of this node. The node signs a new status when the quantised values change.
         case measured(remaining: ByteCount, load: UInt8, freeDisk: ByteCount)
-        /// The bytes a month at which the rest of the allowance for gossip lasts until the period ends.
+        /// The rate, in bytes a month, at which the remaining allowance for gossip lasts until the period ends.
         case gossipPace(monthly: ByteCount)
-        /// Clients request a file of this length, but this node has less allowance left. Must come before the
-        /// `.measured` event that reports the remaining allowance. The other nodes are told at once, because they would
-        /// otherwise continue to redirect clients here.
+        /// Clients request a file of this length, but this node has too little allowance left to send it. Must come
+        /// before the `.measured` event that reports the remaining allowance. The other nodes are told at once, because
+        /// they would otherwise continue to redirect clients here.
         case fallingShort(of: ByteCount)
         /// Clients were redirected to this member: the number of bytes since the last such event, and the present rate
         /// per second. Must come about every second while the rate is high enough for a health check.
@@ -96,7 +97,7 @@ public struct MembershipProtocol: Sendable {
     /// The last calendar time, and when it was read.
     var calendar: (wallTime: WallTime, at: Instant)?
     var vivaldi: Vivaldi
-    /// The coordinate has moved so far since the last status that other members should know.
+    /// Whether the coordinate has moved far enough since the last status to be worth a new status.
     var hasMoved = false
     var distantProbe = CoordinateProbeSchedule()
     /// The health checks of members that clients are redirected to, in order of ID.
@@ -111,7 +112,7 @@ public struct MembershipProtocol: Sendable {
     public internal(set) var invitations: InviteTree
     /// The certificates of nodes that are no longer in the table.
     var formerCertificates: [NodeID: MembershipCertificate] = [:]
-    /// Limits how fast statements are stored whose issuer is neither the founder nor a deputy.
+    /// Limits how fast this node stores statements from issuers other than the founder and its deputies.
     var statementBudget = TokenBucket()
     var generator: SeededGenerator
     private var lastNumber: UInt32

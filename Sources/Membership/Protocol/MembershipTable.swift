@@ -54,7 +54,7 @@ struct MembershipTable: Sendable {
     /// The next deadline of any link.
     var nextDeadline: Instant? { links.nextDeadline }
 
-    /// The times that the present members reported.
+    /// The clock readings that the present members reported.
     var told: [PeerClockReading] {
         links.compactMap { id, link in index(of: id).flatMap { members.isPresent($0) ? link.told : nil } }
     }
@@ -240,7 +240,7 @@ struct MembershipTable: Sendable {
     }
 }
 
-/// A member with votes against it. These small entries are read at every event in place of the members themselves.
+/// A member with votes against it. Every event reads these small entries instead of the full data of the members.
 struct AccusedMember: Equatable, Sendable {
     let member: ShortID
     let votes: Int

@@ -11,7 +11,7 @@ public struct PeerClockReadings: Equatable, Sendable {
     /// no member reported the time.
     public var time: WallTime?
 
-    /// For callers that ask no members.
+    /// No readings, for callers that do not ask members for the time.
     public static let none = PeerClockReadings(count: 0, possible: 0, time: nil)
     /// The largest error of a correct report: half a minute, because pulses carry whole minutes.
     public static let precision = Duration.seconds(30)
@@ -38,7 +38,7 @@ struct PeerClockReading: Equatable, Sendable {
     let time: WallTime
     let at: Instant
 
-    /// Nil if the member has not read its calendar yet.
+    /// Nil if the member has not read its wall clock yet.
     init?(minute: UInt32, at now: Instant) {
         guard minute > 0 else { return nil }
         time = WallTime(milliseconds: Int64(minute) * 60_000) + PeerClockReadings.precision

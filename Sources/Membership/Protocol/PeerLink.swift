@@ -15,8 +15,8 @@ struct PeerLink: Sendable {
     var phase = Phase.idle
     /// When the last exchange began, whichever of the two nodes started it.
     var exchanged: Instant?
-    /// The members whose complete news is queued for this link, for example after a comparison of the two tables. This
-    /// news is not acknowledged. If some of it is lost, the next comparison finds it.
+    /// The members about which this node still has to send all its news, for example after a comparison of the two
+    /// tables. This news is not acknowledged. If some of it is lost, the next comparison finds it.
     var catchUp: [CatchUp] = []
     /// Positions in this node's log that need not be sent to the member, because it has sent or mentioned the changes.
     private(set) var known = LogPositionSet()
@@ -35,16 +35,16 @@ struct PeerLink: Sendable {
     var needsComparison = true
     /// When the member was last told that this node considers it dead or departed.
     var toldAbsentAt: Instant?
-    /// Set if this node considers the member dead but another member does not: when this node began to probe it. Nil
-    /// once it answers.
+    /// When this node began to probe a dead member that another member considers alive. Nil once the probed member
+    /// answers.
     var probedSince: Instant?
     /// The number of the last pulse to the member, until its reply arrives.
     var asked: UInt32?
-    /// Limit how much the member can make this node send.
+    /// These three buckets limit how much the member can make this node send.
     var answers = TokenBucket()
     var answersWithNews = TokenBucket()
     var probes = TokenBucket()
-    /// Limits the urgent traffic that news by the member can cause in the network.
+    /// Limits the urgent traffic that the member's own news can cause in the network.
     var urgentTraffic = TokenBucket()
     /// This node has sent its card to the member over HTTP since the member was last heard.
     var isIntroduced = false
@@ -55,8 +55,8 @@ struct PeerLink: Sendable {
     /// A link without any exchange.
     static let fresh = PeerLink()
 
-    /// The most times that this node asks for the same news. If there is no answer, newer news has replaced the
-    /// requested news, or the comparison of quiet news will find it.
+    /// The most times that this node asks for the same news. If the news still does not arrive, either it is outdated,
+    /// or the comparison of quiet news will find it.
     private static let triesLimit = 3
 
     /// Records that the member has the change at this position of the log.
@@ -86,7 +86,7 @@ struct PeerLink: Sendable {
 
     /// Records that the member has received this node's log up to this position.
     mutating func acknowledge(_ position: UInt64) {
-        // Replies can arrive in a different order.
+        // Replies can arrive out of order.
         guard position > acknowledged else { return }
         acknowledged = position
         known.forget(through: position)
@@ -184,7 +184,8 @@ struct PendingReply: Equatable, Sendable {
     /// The number of datagrams to the member that were not answered in time.
     var unanswered = 0
     var deadline: Instant
-    /// Pulses whose reply measures the round trip, and requests whose answer shows that the member lives.
+    /// The pulses and requests of this exchange. A reply to a pulse measures the round trip, and an answer to a request
+    /// shows that the member is alive.
     var sentDatagrams = SentDatagrams()
     /// The number of entries of the link's `catchUp` that the pending pulse carries.
     var catchUpCount = 0
