@@ -10,10 +10,9 @@ struct DiskReconciliation {
     let database: Database
     let logger: Logger
 
-    /// When the node starts, it looks for pieces that are on disk but not in the database. For this, it hashes at most
-    /// this many bytes of each file. New pieces are recorded once a second, so those of the last second before a stop
-    /// can lack a record. A gigabit line delivers about this many bytes in a second, and hashing them takes less than a
-    /// second.
+    /// How many bytes of each file are hashed at most, to find pieces that are on disk but not in the database. The
+    /// node records new pieces once a second, so pieces that arrived in the last second before a stop may have no
+    /// record. A gigabit line delivers about this many bytes in a second, and hashing them takes less than a second.
     static let findLimit = ByteCount.mebibytes(128)
 
     /// Throws if the database is new although there are files on disk already. A new database has no records of these
@@ -31,8 +30,8 @@ struct DiskReconciliation {
         try clear(keeping: Set(holdings.map(\.file)))
     }
 
-    /// If the file has the wrong length, forgets its pieces, so that it is fetched again. Otherwise, finds pieces that
-    /// arrived just before the last stop.
+    /// Compares a file's record with the disk. If the file has the wrong length, its pieces are marked as missing, so
+    /// that the node fetches them again. Otherwise, pieces that arrived just before the last stop are added.
     private func check(_ holding: inout Holding) throws {
         let manifest = holding.manifest.value
         guard try folder.length(of: holding.file) == manifest.geometry.length else {
@@ -51,8 +50,8 @@ struct DiskReconciliation {
         holding.pieces = try folder.find(manifest, beside: holding.pieces, limit: Self.findLimit)
     }
 
-    /// Handles files on disk that have no record in the database. Those that the database lists as leftovers of an
-    /// interrupted post or deletion are deleted. All others are set aside for the operator to look at.
+    /// Handles files on disk that have no record in the database. Deletes the files that the database lists as
+    /// leftovers of an interrupted post or deletion. Sets all others aside for the operator to look at.
     private func clear(keeping kept: Set<FileID>) throws {
         let leftovers = try database.leftovers()
         for file in try folder.files() where !kept.contains(file) {

@@ -28,8 +28,9 @@ struct IdentityRenewal: Sendable {
 
     /// Renews the identity of a node that has stopped. The caller must hold the directory's lock.
     ///
-    /// One transaction decides. If the process is killed before it, the node starts with the old identity, and nothing has
-    /// changed. If it is killed after it, `Identity.init(in:_:)` puts the new keys in place.
+    /// A single database transaction commits the renewal. If the process is killed before the commit, the node starts
+    /// with the old identity, and nothing has changed. If the process is killed after the commit,
+    /// `Identity.init(in:_:)` installs the new keys at the next start.
     func perform(in directory: DataDirectory, _ database: Database, at now: WallTime) throws {
         try directory.prepare(successor: IdentityKeys(new))
         try commit(to: database, at: now)
@@ -64,7 +65,8 @@ struct IdentityRenewal: Sendable {
         return membership
     }
 
-    /// The files that the old key offers. If the node was killed while it withdrew a file, the file is still here.
+    /// The files that were posted with the old key and not withdrawn. A withdrawn file can still be among the holdings
+    /// if the node was killed during the withdrawal.
     private func postedFiles(in restored: Restored) -> [Holding] {
         let withdrawals = ownWithdrawals(in: restored)
         return restored.holdings.filter { holding in
@@ -95,7 +97,7 @@ struct IdentityRenewal: Sendable {
         return changes
     }
 
-    /// The bans of the old key, signed by the new one.
+    /// The bans that the old key issued, signed again with the new key.
     private func bans(in restored: Restored) -> [Verified<NetworkStatement>] {
         restored.statements.compactMap { statement in
             guard case .ban(let ban) = statement.value, ban.issuer == old.nodeID else { return nil }

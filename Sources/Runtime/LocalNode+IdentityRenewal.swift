@@ -3,7 +3,7 @@ import Storage
 import Transport
 
 extension LocalNode {
-    /// Renews the identity of a node that is not running. The members learn of it when the node starts.
+    /// Renews the identity of a node that is not running. The members learn of the renewal when the node starts.
     /// - Throws: a sentence for the operator, for example if the node founded its network.
     public static func renewIdentity(in data: String) throws -> IdentityRenewalView {
         let directory = try DataDirectory(existing: data)

@@ -8,7 +8,7 @@ import Transport
 
 // Commands use these functions to read and change the data directory of a node that is not running.
 extension LocalNode {
-    /// Whether the node founded its network, and no other node was ever a member of it.
+    /// Whether the node founded its network and has always been the only member.
     public static func isAlone(in data: String) throws -> Bool { try hadMembers(in: data) == false }
 
     /// Whether the node gets a new identity when it leaves its network. It does if it founded the network, and the
@@ -27,9 +27,9 @@ extension LocalNode {
         try Database(at: DataDirectory(existing: data).databasePath).posted()
     }
 
-    /// Makes the node leave its network, without telling the members. Afterwards it is alone in a new network. It keeps
-    /// its allowance record and, unless it founded the old network, its identity and postings. Copies held for others
-    /// are deleted.
+    /// Makes the node leave its network, without telling the members. Afterwards it is alone in a new network. It
+    /// always keeps its allowance record. It also keeps its identity and postings, unless it founded the old network.
+    /// Copies held for others are deleted.
     /// - Throws: a sentence for the operator, for example if there is no network to leave. In that case, nothing has
     ///   changed.
     public static func leave(_ data: String) throws {
@@ -64,7 +64,7 @@ extension LocalNode {
     }
 
     /// Changes limits in the node's settings.
-    /// - Parameter wishes: the new values, by the keys of `node.yaml`.
+    /// - Parameter wishes: the new values, keyed by their names in `node.yaml`.
     /// - Returns: what the operator has to do so that the new limits still apply after a restart.
     /// - Throws: a sentence for the operator. In that case, nothing has changed.
     @discardableResult

@@ -103,8 +103,7 @@ public enum LocalNode {
 
     private static func run(_ settings: Settings, joining goal: JoinAtStart?) async throws {
         let signals = SignalHandler()
-        // SIGXFSZ is ignored, so that writing beyond a limit on file sizes fails with an error instead of ending the
-        // process.
+        // SIGXFSZ is ignored, so that a write beyond the file size limit returns an error and does not end the process.
         signal(SIGXFSZ, SIG_IGN)
         // SIGPIPE is ignored too, so that the node keeps running when nothing reads the log any more.
         signal(SIGPIPE, SIG_IGN)

@@ -3,7 +3,7 @@ import Glibc
 import Synchronization
 
 /// Writes the log to standard error on a thread of its own, so that a slow reader or a full disk does not block the
-/// node. Lines beyond the buffer's limit are dropped; once writing works again, the log says how many.
+/// node. Lines beyond the buffer's limit are dropped; once writing works again, the log says how many were lost.
 final class LogOutput: TextOutputStream, Sendable {
     static let standardError = LogOutput(descriptor: STDERR_FILENO)
 

@@ -60,8 +60,8 @@ extension Identity {
         self.init(signingSecret: keys.signingSeed, agreementSecret: keys.agreementSecret)
     }
 
-    /// The identity of the node in a data directory. An interrupted change of identity is finished if the database
-    /// belongs to the new identity already, and undone otherwise.
+    /// The identity of the node in a data directory. If a change of identity was interrupted, this initialiser finishes
+    /// or undoes it: the change is finished if the database already belongs to the new identity.
     init(in directory: DataDirectory, _ database: Database) throws {
         let current = Identity(try directory.identity())
         guard let successor = try directory.successor() else {

@@ -87,8 +87,9 @@ struct NodeRunner {
         secureAddress = OwnHTTPSURL(card, listeningOn: settings.listen, certificates)
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
-        // Nodes need no invite to join an open network. The founder's settings decide whether the network is open. Any
-        // other member that lacks the founder's charter assumes an open network if it joined without an invite.
+        // Nodes need no invite to join an open network. The founder's settings decide whether the network is open.
+        // Other members learn this from the charter. Until a member has the charter, it assumes an open network if it
+        // joined without an invite.
         let isOpen =
             try membership.certificate == nil ? settings.isOpen : database.setting(Joiner.joinedOpenNetwork) != nil
         currentNetwork = CurrentNetwork(
@@ -159,8 +160,8 @@ struct NodeRunner {
                 })
         }
         dialBack.attach(datagrams)
-        // The card's version is saved before members can see the card. Otherwise, after a restart, the node could take
-        // its own card for that of another process with the same identity.
+        // The card's version is saved before members can see the card. Otherwise, after a restart, the node could
+        // mistake its own card for the card of another process with the same identity.
         try database.write(currentNetwork.membership)
         let executor = ActionExecutor(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, account: account,
@@ -274,8 +275,8 @@ struct NodeRunner {
     /// The endpoint at which this node receives datagrams. A node behind a web server on the same machine usually
     /// listens on loopback. Datagrams do not come through the web server, so the node receives them on every address.
     private func datagramEndpoint(beside server: Endpoint) -> Endpoint {
-        // If the card has only loopback addresses, datagrams come only from this machine. But as long as the name in
-        // --url cannot be looked up, loopback may be just a placeholder.
+        // If the card has only loopback addresses, datagrams come only from this machine. But while the host name in
+        // --url does not resolve, the loopback address on the card may be just a placeholder.
         guard server.address.isLoopback,
             card.isProvisional || card.endpoints.contains(where: { !$0.address.isLoopback })
         else { return server }
@@ -332,8 +333,9 @@ struct NodeRunner {
         try await group.run()
     }
 
-    /// On the founder, signs a charter if there is none yet, or if the setting `open` has changed since the last one.
-    /// So if a deputy opens or closes the network, a mere restart of the founder does not undo that.
+    /// Signs a charter if this node is the founder and a new charter is needed. One is needed if there is none yet, or
+    /// if the setting `open` has changed since the last charter. So if a deputy opens or closes the network, a mere
+    /// restart of the founder does not undo that.
     private func signCharter() {
         let (rules, setting) = (overlay.membership.rules, settings.isOpen ? "yes" : "no")
         let last = try? database.setting(Self.signedSetting)

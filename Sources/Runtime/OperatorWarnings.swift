@@ -32,8 +32,8 @@ extension WallTime {
 }
 
 extension TrustedClock.Reading {
-    /// Explains why a new allowance period is due but does not begin yet: even a trusted clock can be fast by up to
-    /// `lead`.
+    /// Explains why a new allowance period does not begin yet although it is due: even a trusted clock can be ahead by
+    /// up to `lead`.
     var sentenceOfWaiting: String {
         "A new allowance period is due, but this machine's clock is not synchronised and may be \(lead.inWords) "
             + "ahead. The period begins within that time, and clients get no files until then. Wait, or synchronise "

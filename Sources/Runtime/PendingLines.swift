@@ -1,7 +1,7 @@
 /// Lines that wait to be written to a log. Lines beyond the limit are dropped and counted.
 struct PendingLines {
-    /// The buffer's size in bytes. It refills while its last contents are being written, so memory use can be twice
-    /// this.
+    /// The buffer's size in bytes. The buffer fills again while its previous contents are being written, so up to twice
+    /// as much memory can be in use.
     static let limit = 1 << 20
 
     private var text: [UInt8] = []
@@ -22,7 +22,7 @@ struct PendingLines {
         return !isWriting
     }
 
-    /// Takes all lines. If there are none, returns nil, and writing has ended.
+    /// Removes and returns all lines. If there are none, returns nil and records that writing has ended.
     mutating func take() -> (text: [UInt8], lines: Int)? {
         guard !text.isEmpty else {
             isWriting = false

@@ -25,8 +25,8 @@ struct PortOccupant: Equatable {
         return nil
     }
 
-    /// The sockets that listen on a port, from one of the system's tables (proc_net(5)). Each is named as in the links
-    /// in `/proc/…/fd`, such as `socket:[16261694]`.
+    /// The sockets that listen on a port, from one of the system's tables (proc_net(5)). Each socket has the form that
+    /// the links in `/proc/…/fd` use, such as `socket:[16261694]`.
     static func sockets(in table: [String], _ port: UInt16) -> [String] {
         table.dropFirst().compactMap { line in
             // Example: "0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 16261694 …"

@@ -6,7 +6,7 @@ import Glibc
 import Synchronization
 
 /// Starts the node's program again in a new process, while this process finishes the downloads that are in progress. So
-/// an update or a new setting interrupts no download.
+/// a restart for an update or a new setting does not interrupt downloads.
 ///
 /// This works only under systemd, which can follow a service from one process to another. The node tells systemd which
 /// process is now the main one.
@@ -47,8 +47,8 @@ final class ProcessReplacement: Sendable {
         stop()
     }
 
-    /// Starts the new process, and makes it the service's main one. Call this only after the lock of the data directory
-    /// has been released.
+    /// Starts the new process, and makes it the service's main process. Call this only after the lock of the data
+    /// directory has been released.
     func start() throws {
         var process = pid_t()
         let arguments = CommandLine.arguments.map { strdup($0) } + [nil]

@@ -21,8 +21,8 @@ final class SignalHandler: @unchecked Sendable {
         case stopping
     }
 
-    /// How many seconds stopping may take: the time that running responses get (`ShutdownDeadline.limit`), and some
-    /// more to record the used allowance and close everything. This is well below the 90 seconds after which service
+    /// The time limit for stopping, in seconds. Running responses get `ShutdownDeadline.limit`, and the rest is for
+    /// recording the used allowance and closing everything. The total is well below the 90 seconds after which service
     /// managers usually kill a process.
     static let patienceSeconds = 20
 
@@ -48,7 +48,7 @@ final class SignalHandler: @unchecked Sendable {
         phase.withLock { $0 = .running(stop: stop, reload: reload) }
     }
 
-    /// Call this before the process starts its node once more. Returns false if a signal has told it to stop.
+    /// Call this before the process starts its node once more. Returns false if a signal has told the process to stop.
     func startAgain() -> Bool {
         phase.withLock { phase in
             if case .stopping = phase { return false }

@@ -48,8 +48,9 @@ struct SocketErrorAdvice {
         return "“\(holder.program)” (process \(holder.process)) listens on \(endpoint) already; stop it, \(remedy)"
     }
 
-    /// Whether the process with this data directory has this node's identity. The directory's lock rules that out,
-    /// unless the directory was replaced while the process ran, or one of the two directories is a copy of the other.
+    /// Whether the process with this data directory has this node's identity. The directory's lock normally prevents
+    /// this. But the directory may have been replaced while the process ran, or one node's directory may be a copy of
+    /// the other's.
     private func isSameNode(_ data: String) -> Bool {
         let keys = [data, settings.data].map { FileManager.default.contents(atPath: $0 + "/identity.key") }
         return data == settings.data || keys[0] != nil && keys[0] == keys[1]
@@ -79,7 +80,8 @@ struct SocketErrorAdvice {
             + "on all addresses that it has, \(everywhere)."
     }
 
-    /// Explains why datagrams cannot be sent, or why their socket cannot be opened again. The node recovers by itself.
+    /// Explains why datagrams cannot be sent, or why the UDP socket cannot be opened again. The node recovers by
+    /// itself.
     func silent(_ outage: DatagramOutage) -> String {
         switch outage {
         case .unbound(let endpoint, let error):

@@ -117,8 +117,7 @@ enum SettingValueParser {
         return URL(filePath: whole).standardizedFileURL.path(percentEncoded: false).droppingTrailingSlash
     }
 
-    /// The text of an amount, an address or a known word, with look-alike characters replaced by the ASCII characters
-    /// that were meant.
+    /// Normalises an amount, an address or a keyword: replaces characters that only look like ASCII by ASCII.
     static func typed(_ text: String) -> String { trimmed(text.withoutOuterQuotes.asciiFolded) }
 
     static func trimmed(_ text: String) -> String {
@@ -145,7 +144,7 @@ struct NodeURL: CustomStringConvertible {
         guard description.utf8.count <= Settings.urlLimit else { return nil }
     }
 
-    /// Nil if the node listens on every address (0.0.0.0 or [::]), since others cannot connect to 0.0.0.0 or [::].
+    /// Nil if the endpoint has a wildcard address (0.0.0.0 or [::]), since others cannot connect to such an address.
     init?(listeningOn endpoint: Endpoint) {
         guard endpoint.address != .v4(0), endpoint.address != .v6(high: 0, low: 0) else { return nil }
         authority = HostAndPort(endpoint)

@@ -6,7 +6,7 @@ extension Settings {
     public var file: String { "\(data)/\(SettingsFile.name)" }
 
     /// The settings from the command line as lines for `node.yaml`, such as `“share: 8GB” and “private: true”`.
-    /// - Parameter overrides: settings from the command line, by the keys of `node.yaml`.
+    /// - Parameter overrides: settings from the command line, keyed by their names in `node.yaml`.
     public static func lines(saying overrides: [String: String]) -> String {
         let overrides = inFile(overrides)
         return Key.allCases.compactMap { key in overrides[key.rawValue].map { "“\(key.line($0))”" } }.inSentence
@@ -28,9 +28,9 @@ extension Settings {
     }
 
     /// Chooses where the operator should change a setting. If the node is joining a network, the answer is always a
-    /// flag, because joining saves the flags in `node.yaml`. For any other node, a flag or variable that the node was
-    /// started with takes precedence over the file. A flag that only repeats the file's value does not count, because
-    /// the operator can omit it at the next start.
+    /// flag, because joining saves the flags in `node.yaml`. Otherwise, the answer is the flag or variable that the
+    /// node was started with, if any, since these override the file. A flag that only repeats the file's value does not
+    /// count, because the operator can omit it at the next start.
     private func source(of key: Key, joinsAtStart: Bool) -> Source {
         if joinsAtStart || Self.unsaved(launchOptions.overrides, in: data)[key.rawValue] != nil { return .flag }
         return launchOptions.environment[key.environmentVariable, default: ""].isEmpty ? .file : .environment

@@ -40,12 +40,12 @@ extension Settings {
         case accessLog
         case metrics
 
-        /// `"--trusted-proxies"`. Settings with several parts have no flag.
+        /// The setting's flag, such as `"--trusted-proxies"`. Settings with several parts have no flag.
         public var flag: String {
             "--" + words.joined(separator: "-")
         }
 
-        /// `"NODE_TRUSTED_PROXIES"`.
+        /// The setting's variable, such as `"NODE_TRUSTED_PROXIES"`.
         public var environmentVariable: String {
             "NODE_" + words.joined(separator: "_").uppercased()
         }
@@ -58,11 +58,11 @@ extension Settings {
         /// characters that look like ASCII are replaced by ASCII.
         var isFreeText: Bool { [.name, .contact, .notice].contains(self) || isPath }
 
-        /// Whether the value is the path of a file or folder. A relative path in `node.yaml` starts from the data
-        /// directory, any other from the working directory.
+        /// Whether the value is the path of a file or folder. A relative path starts from the data directory if it is
+        /// in `node.yaml`, and otherwise from the working directory.
         var isPath: Bool { [.geo, .tlsCertificate, .tlsKey, .tlsAuthority, .accessLog].contains(self) }
 
-        /// Whether the setting can be made only in `node.yaml`, because it has neither a flag nor a variable.
+        /// Whether the setting exists only in `node.yaml`, with neither a flag nor a variable.
         var isInFileOnly: Bool { nested != nil }
 
         /// The settings with several parts.
@@ -233,7 +233,7 @@ extension Settings.Key {
         }
     }
 
-    /// The end of an error message that begins with the invalid value.
+    /// The text that follows an invalid value in an error message.
     var complaint: String {
         switch self {
         case .name:

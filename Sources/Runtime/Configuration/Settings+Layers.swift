@@ -7,7 +7,7 @@ import Primitives
 extension Settings {
     /// Reads the settings from the command line, the environment and `node.yaml`.
     /// - Parameters:
-    ///   - overrides: settings from the command line, by the keys of `node.yaml`; lists are joined by commas.
+    ///   - overrides: settings from the command line, keyed by their names in `node.yaml`; lists are joined by commas.
     ///   - environment: variables such as `NODE_NAME`; an empty one counts as not set.
     ///   - data: the data directory. Its `node.yaml` may be missing.
     public init(
@@ -96,8 +96,8 @@ extension Settings {
         return nil
     }
 
-    /// Refuses amounts that are so small that their unit is probably missing. In `node.yaml`, such an amount causes
-    /// only a warning, unless it is the allowance.
+    /// Refuses amounts that are so small that their unit is probably missing. If such an amount is in `node.yaml` and
+    /// is not the allowance, it causes only a warning.
     private mutating func judgeAmounts(_ layers: SettingsLayers) throws(SettingsError) {
         guard quota.limit >= Self.quotaMinimum else {
             let period = quota.period.rawValue
@@ -206,7 +206,7 @@ struct SettingsLayers {
         }
     }
 
-    /// The setting of the first layer that has it, parsed by `read`; nil if no layer has it.
+    /// The setting's value, parsed by `read`. The first layer that has a value wins; nil if no layer has one.
     func value<Value>(of key: Settings.Key, _ read: (String) -> Value?) throws(SettingsError) -> Value? {
         guard let (content, origin) = try find(key), case .string(let text) = content else { return nil }
         return try self.read(text, as: key, from: origin, read)
@@ -221,7 +221,7 @@ struct SettingsLayers {
         } ?? nil
     }
 
-    /// The list of the first layer that has it, each item parsed by `read`; empty if no layer has it.
+    /// Like `value(of:_:)`, for a list: `read` parses each item. Empty if no layer has the setting.
     func values<Value>(of key: Settings.Key, _ read: (String) -> Value?) throws(SettingsError) -> [Value] {
         guard let (content, origin) = try find(key), case .stringArray(let items) = content else { return [] }
         let texts = items.flatMap { $0.split { [",", "，", "、"].contains($0) }.map(String.init) }
@@ -232,8 +232,8 @@ struct SettingsLayers {
         return try texts.map { text throws(SettingsError) in try self.read(text, as: key, from: origin, read) }
     }
 
-    /// The setting as an absolute path; nil for `auto`, or if no layer has it. A relative path in `node.yaml` starts
-    /// from the data directory, any other from the working directory.
+    /// The setting as an absolute path; nil for `auto`, or if no layer has it. A relative path starts from the data
+    /// directory if it is in `node.yaml`, and otherwise from the working directory.
     func path(of key: Settings.Key, relativeTo data: String) throws(SettingsError) -> String? {
         guard let (content, origin) = try find(key), case .string(let text) = content else { return nil }
         let path = try read(text, as: key, from: origin) { $0.isEmpty ? nil : $0 }

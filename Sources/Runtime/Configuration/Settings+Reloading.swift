@@ -1,5 +1,5 @@
 extension Settings {
-    /// The settings that a running node takes over from `node.yaml` when it gets SIGHUP.
+    /// The settings that a running node reloads from `node.yaml` when it gets SIGHUP.
     private static let reloadable: [Key] = [.allowance, .share, .daily, .rate, .replicas, .lists]
 
     private static let comparisons: [(key: Key, isEqual: @Sendable (Settings, Settings) -> Bool)] = [
@@ -36,13 +36,13 @@ extension Settings {
         (.metrics, { $0.metrics == $1.metrics }),
     ]
 
-    /// Takes over the settings that can change while the node runs.
+    /// Copies from `new` the settings that can change while the node runs.
     mutating func takeOver(_ new: Settings) {
         (quota, share, daily, rate) = (new.quota, new.share, new.daily, new.rate)
         (replicas, lists) = (new.replicas, new.lists)
     }
 
-    /// The settings that differ, divided into those that a running node can take over, and those that need a restart.
+    /// The settings that differ in `new`: those that a running node can reload, and those that need a restart.
     func changes(to new: Settings) -> (reloadable: [Key], others: [Key]) {
         let changed = Self.comparisons.filter { !$0.isEqual(self, new) }.map(\.key)
         return (changed.filter(Self.reloadable.contains), changed.filter { !Self.reloadable.contains($0) })

@@ -4,7 +4,7 @@ extension Settings {
     /// The `node.yaml` for a new data directory. It explains every key. Settings from the command line are written with
     /// their values. All other settings are commented out.
     ///
-    /// - Throws: the same errors as reading these overrides.
+    /// - Throws: if one of the overrides is invalid.
     public static func file(overrides: [String: String]) throws(SettingsError) -> String {
         let overrides = inFile(overrides)
         let layers = SettingsLayers(overrides: overrides, environment: [:], file: nil)

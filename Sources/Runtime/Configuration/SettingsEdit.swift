@@ -7,7 +7,7 @@ struct SettingsEdit {
     /// The resulting settings. Keys that are not changed may have values from the command line or the environment.
     let settings: Settings
 
-    /// The settings that can change while a node runs.
+    /// The settings that a command can change while a node runs.
     static let keys: [Settings.Key] = [.allowance, .share, .daily, .rate]
 
     /// - Parameter launchOptions: the settings that the node was started with, from the command line and the
@@ -52,8 +52,8 @@ struct SettingsEdit {
 }
 
 extension Settings.LaunchOptions {
-    /// What the operator has to do so that a new value still applies after a restart. Nil if the node was started
-    /// without a flag or variable for this setting.
+    /// Tells the operator how to keep a new value after a restart. Nil if the node was started without a flag or
+    /// variable for this setting.
     func advice(on key: Settings.Key) -> String? {
         let names: [Settings.Key: String] = [.daily: "daily limit", .rate: "speed limit"]
         let start: String
@@ -69,8 +69,8 @@ extension Settings.LaunchOptions {
             + "command or service that starts the node."
     }
 
-    /// Leaves out flags whose values the file contains too. When a node joins a network, it saves its flags in the
-    /// file. These flags must not override later changes to the file.
+    /// Leaves out the flags that have the same value in the file. When a node joins a network, it saves its flags in
+    /// the file. These flags must not override later changes to the file.
     func without(_ file: SettingsFile?) -> Self {
         var rest = self
         for key in SettingsEdit.keys where file?.text(of: key) == overrides[key.rawValue] {

@@ -30,14 +30,14 @@ extension Settings {
 }
 
 extension SettingsFile {
-    /// The text to change. It is empty if there is no file, and nil if the file cannot be read or is not UTF-8.
+    /// The contents of the file: empty if there is no file, and nil if the file cannot be read or is not UTF-8.
     static func text(atPath path: String) -> String? {
         guard FileManager.default.fileExists(atPath: path) else { return "" }
         return FileManager.default.contents(atPath: path).flatMap { String(validating: $0, as: UTF8.self) }
     }
 
-    /// The text of a file with new values for some keys. The new text is read back as a check. If it does not contain
-    /// exactly these changes, the result is nil.
+    /// The text of a file with new values for some keys. Parses the new text as a check, and returns nil if it does not
+    /// contain exactly these changes.
     /// - Parameter isAlone: whether a node must be able to start with this file alone, without the present flags and
     ///   variables.
     static func text(_ text: String, saying overrides: [String: String], isAlone: Bool = true) -> String? {
@@ -79,8 +79,8 @@ extension SettingsFile {
         }
     }
 
-    /// The comment at the end of a line, with the space before it: the part that can be removed without changing the
-    /// value.
+    /// The comment at the end of a line, with the space before it. A `#` begins a comment if the line has the same
+    /// value when it is cut off there.
     private static func remark(behind line: String) -> String {
         let all = values(in: line)
         for index in line.indices where line[index] == "#" {

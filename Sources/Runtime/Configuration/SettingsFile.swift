@@ -102,7 +102,7 @@ struct SettingsFile {
         if case .string(let text) = entries[key]?.content { text } else { nil }
     }
 
-    /// `"/data/node.yaml:12: share"`.
+    /// Says where a key is in the file, such as `"/data/node.yaml:12: share"`.
     func name(of key: Settings.Key) -> String {
         entries[key].map { "\(path):\($0.line): \(key.rawValue)" } ?? "\(path): \(key.rawValue)"
     }

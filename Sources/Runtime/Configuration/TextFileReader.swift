@@ -68,8 +68,8 @@ public enum TextFileReader {
 }
 
 extension TextFileReader {
-    /// Replaces characters that were meant as YAML structure but are not read as such: no-break spaces, invisible marks
-    /// and full-width colons. Values stay as they are.
+    /// Corrects no-break spaces, invisible marks and full-width colons around keys and values, since YAML does not read
+    /// these characters as syntax. The values themselves stay as they are.
     public static func yaml(_ text: String) -> String {
         guard !text.utf8.allSatisfy({ $0 < 0x80 }) else { return text }
         var structure = YAMLStructure()

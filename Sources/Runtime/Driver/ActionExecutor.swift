@@ -63,7 +63,8 @@ struct ActionExecutor: Sendable {
             fileStore.complete(file)
         case .discard(let file):
             fileStore.discard(file)
-            // The store works in order, so it reserves space for the file again only after it has deleted the file.
+            // The event can be posted at once: the store's queue is serial, so the store deletes the file before it
+            // reserves space for the same file again.
             inbox.post(.file(.discarded(file)))
         case .proveBlock(let block, let file):
             auditor.prove(block: block, of: file)

@@ -6,7 +6,7 @@ import Synchronization
 
 /// Writes records to the database in order, and then calls the closures that waited for them.
 ///
-/// Records that arrive while a transaction is being written are all written in the next one. So a slow disk gets fewer,
+/// While one transaction is being written, new records are collected for the next one. So a slow disk gets fewer,
 /// larger transactions. A write that fails is tried again until it succeeds. Until then, nothing that depends on the
 /// records is sent or done, and no files are accepted (`isRefused`).
 final class DurableWriteQueue: Sendable {
@@ -22,9 +22,8 @@ final class DurableWriteQueue: Sendable {
 
     private let database: Database
     private let alerts: ActiveAlerts
-    /// Called with true if a lease (bytes that are recorded as spent before they are sent) could be saved neither in
-    /// the database nor in the allowance file (its backup beside the database). Called with false once a lease is saved
-    /// again.
+    /// Called with true if a lease could be saved neither in the database nor in the allowance file, and with false
+    /// once a lease is saved again. The allowance file is a backup of the allowance record, beside the database.
     private let onStuck: @Sendable (Bool) -> Void
     private let queue = DispatchQueue(label: "potluck.writes")
     let state = Mutex(State())

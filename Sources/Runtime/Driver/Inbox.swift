@@ -4,7 +4,7 @@ import Synchronization
 /// The driver's queue: events from all services, and questions about the overlay's state.
 ///
 /// While the inbox is full, datagrams are dropped. Their senders can cope with this, since networks lose datagrams too.
-/// Events of transfers, disks and operators are never dropped: each service limits how many it posts.
+/// Events from transfers, disks and operators are never dropped. Instead, each service limits how many events it posts.
 final class Inbox: Sendable {
     enum Item: Sendable {
         case event(OverlayNode.Event)

@@ -17,7 +17,7 @@ final class PendingReplies<Key: Hashable & Sendable, Value: Sendable>: Sendable 
         }
     }
 
-    /// Waits for the value that `fulfil` gives to `key`. Returns nil after `limit`, or if the task is cancelled. Calls
+    /// Waits until `fulfil` provides a value for `key`. Returns nil after `limit`, or if the task is cancelled. Calls
     /// `start` once the caller is registered, so that the value cannot come too early.
     func value(for key: Key, within limit: Duration, start: () -> Void) async -> Value? {
         let number = newNumber()

@@ -6,10 +6,9 @@ import Primitives
 /// Records that wait to be written, in order, with the closures to call afterwards.
 ///
 /// The queue stays bounded even if the database refuses writes for days. If a newer record replaces an older one, only
-/// the newer one is kept. So the number of records is limited by the number of known members, files and withdrawals. Of
-/// the closures that answer other nodes, only the newest are kept (`replies`), since the nodes that wait for older
-/// answers have given up long ago. There are few other closures, because no files are accepted while the database
-/// refuses writes.
+/// the newer one is kept. So the number of records is limited by the number of known members, files and withdrawals.
+/// Some closures answer other nodes. Only the newest of these are kept (`replies`), since older requests have timed out
+/// long ago. There are few other closures, because no files are accepted while the database refuses writes.
 struct PendingWrites {
     struct Entry {
         var records: [StoredChange]
@@ -35,7 +34,7 @@ struct PendingWrites {
         if entries.count >= tidyAt { compact() }
     }
 
-    /// Puts entries that could not be written back at the front.
+    /// Returns entries to the front of the queue after a failed write.
     mutating func putBack(_ earlier: PendingWrites) {
         entries = earlier.entries + entries
         compact()
@@ -60,7 +59,8 @@ struct PendingWrites {
         tidyAt = max(Self.compactionThreshold, 2 * entries.count)
     }
 
-    /// A later record replaces an earlier one with the same key, even if others were added in between.
+    /// Identifies the subject of a record. A later record replaces an earlier one with the same key, even if other
+    /// records were added in between.
     private enum Key: Hashable {
         case ledger
         case ownVersion

@@ -6,8 +6,8 @@ import Primitives
 struct SystemClock: Sendable {
     private let origin = ContinuousClock().now
 
-    /// The time since this clock was made. It includes the time while the machine sleeps, since the other nodes keep
-    /// running then.
+    /// The time since this clock was made. It includes periods in which the machine was suspended, since the other
+    /// nodes keep running meanwhile.
     var now: Instant {
         Instant.zero + origin.duration(to: ContinuousClock().now)
     }

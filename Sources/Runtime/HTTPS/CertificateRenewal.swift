@@ -38,8 +38,8 @@ struct CertificateRenewal {
                     ? "; the present certificate is valid until \($0.notAfter.minute)"
                     : "; the last certificate expired on \($0.notAfter.minute), so links begin with http"
             } ?? ""
-        // The explanation is a whole sentence that begins with a word such as “The”. Here it becomes part of a longer
-        // one.
+        // The explanation is a whole sentence that begins with a word such as “The”. It becomes a clause here, so it
+        // loses its capital letter and full stop.
         let reason = explanation.prefix(1).lowercased() + explanation.dropFirst().dropLast()
         return "There is no new certificate for \(hosts[0]), since \(reason); the node tries again on "
             + "\(schedule.next(certificate, at: now).minute)\(present)."

@@ -75,8 +75,8 @@ struct CertificateRequests: Sendable {
                     + "server at port 80 pass /.well-known/acme-challenge/ on to \(settings.listen.onThisMachine)."
             default: "\(error)"
             }
-        // If the settings name no host for a certificate, perhaps the operator does not want one. So the explanation
-        // also says how to opt out.
+        // If the settings name no host for a certificate, perhaps the operator does not want a certificate. So the
+        // explanation also says how to opt out.
         let isUnasked = settings.domain == nil && networkName?.isFor(host) != true
         guard isUnasked else { return reason }
         return "\(reason.dropLast()); to do without, write “acme: {agree: false}” into \(settings.file)."

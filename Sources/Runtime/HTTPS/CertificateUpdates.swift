@@ -6,9 +6,9 @@ import Primitives
 import ServiceLifecycle
 import Transport
 
-/// Keeps the public server's certificates valid: reads the operator's own certificate again when its file changes, or
-/// obtains one from a certificate authority and renews it in time. The certificate for the network's name always comes
-/// from an authority.
+/// Keeps the public server's certificates valid. If the operator provides a certificate, this service reads it again
+/// when its file changes. Otherwise, the service obtains a certificate from an authority and renews it in time. The
+/// certificate for the network's name comes from an authority, unless the operator's certificate covers that name.
 ///
 /// If there is a problem, the present certificates stay in use, and `node status` explains the problem.
 struct CertificateUpdates: Service {
@@ -178,8 +178,8 @@ struct CertificateUpdates: Service {
 
     private func tell(_ renewal: CertificateRenewal, _ purpose: CertificatesInUse.Purpose) {
         guard let problem = renewal.problem(at: SystemClock.wallTime) else { return }
-        // If `domain` is not set and this node never had a certificate, perhaps the operator needs none, so the problem
-        // is only logged.
+        // If `domain` is not set and this node never had a certificate, perhaps the operator does not need one. So the
+        // problem is only logged.
         if purpose == .networkName || settings.domain != nil || renewal.certificate != nil {
             alerts.raise(purpose.alert, problem)
         } else {

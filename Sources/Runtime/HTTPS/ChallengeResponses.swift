@@ -2,10 +2,10 @@ import Certificates
 import Edge
 import Transport
 
-/// Answers the checks by which a certificate authority makes sure that a host belongs to this node.
+/// Answers ACME challenges, with which a certificate authority checks that a host belongs to this node.
 ///
-/// The authority connects to port 80 (`http-01`) or 443 (`tls-alpn-01`). If the node listens on another port, it opens
-/// one of these for the check. If both are in use, a web server there has to forward the check to the node.
+/// The authority connects to port 80 (`http-01`) or 443 (`tls-alpn-01`). If the node listens on neither port, it opens
+/// one of them for the check. If both are in use, a web server there has to forward the check to the node.
 struct ChallengeResponses: ChallengeResponder {
     let ports: ExtraPorts
     let certificates: ServerCertificates

@@ -11,8 +11,8 @@ final class MemberSecureURLs: Sendable {
         let at: WallTime
     }
 
-    /// How long the result of a check stays valid. A check costs about 5 kB, and can be rare, since certificates are
-    /// renewed long before they expire.
+    /// How long the result of a check stays valid. A check costs about 5 kB. Rare checks are enough, since certificates
+    /// are renewed long before they expire.
     private static let lifetime = Duration.seconds(3600)
     /// Once there are this many results, the old ones are removed.
     private static let tidyingSize = 1_024

@@ -7,8 +7,8 @@ import Primitives
 import Synchronization
 import Transport
 
-/// The name that several members have in common (`Settings.networkName`), and what this node knows about the members
-/// that it leads to.
+/// The host name that several members share (`Settings.networkName`), and this node's knowledge of the members at the
+/// name's addresses.
 final class NetworkName: Sendable {
     let host: String
     private let certificates: CertificatesInUse
@@ -60,8 +60,8 @@ final class NetworkName: Sendable {
     var live: [IPAddress] { led.withLock(\.addresses) }
 
     /// Updates `live`, so that it has only the addresses of nodes that are alive. Returns false if the addresses have
-    /// to be checked again at once: if an address was removed, or if another node has come alive while fewer than
-    /// `NetworkNameService.wanted` nodes answer over HTTPS.
+    /// to be checked again at once. This is needed after an address was removed. It is also needed if another node has
+    /// come online while fewer than `NetworkNameService.wanted` nodes answer over HTTPS.
     func refresh() async -> Bool {
         let present = await inbox.ask { overlay in
             Set(([overlay.membership.own] + overlay.membership.members).filter { $0.condition == .alive }.map(\.id))
@@ -72,7 +72,7 @@ final class NetworkName: Sendable {
         let known = report.addresses + report.candidates
         let answering = known.filter { $0.answer != .none && $0.node.map { present.contains($0.id) } ?? false }
         // If no node has a certificate, the addresses of nodes without one are used: a node can obtain a certificate
-        // only if the name leads to it.
+        // only if the name resolves to that node.
         let secure = answering.filter { $0.answer == .secure }
         let addresses = (secure.isEmpty ? answering : secure).compactMap { IPAddress($0.address) }
         return led.withLock { led in
@@ -84,8 +84,8 @@ final class NetworkName: Sendable {
 
     // MARK: Checks by a certificate authority
 
-    /// Sends this node's challenge answer to the members at the name's addresses, since the authority can pick any.
-    /// Returns when all members that can be reached have the answer.
+    /// Sends this node's challenge answer to the members at the name's addresses, since the authority may contact any
+    /// of them. Returns when all members that can be reached have the answer.
     func share(_ text: String, to token: String) async {
         guard let answer = ACMEChallengeResponse(host: host, token: token, text: text) else { return }
         let addresses = (await addresses() ?? []) + live

@@ -24,7 +24,7 @@ struct NetworkNameAdvice {
 
     private var working: [NetworkNameView.Address] { report.addresses.filter { $0.answer == .secure } }
 
-    /// Whether every address leads to a node with a certificate, and there are at least two.
+    /// Whether the name has at least two addresses, and each leads to a node with a certificate.
     var isInOrder: Bool { working.count == report.addresses.count && working.count > 1 }
 
     /// Tells the operator about a problem with the name; nil if there is none.
@@ -46,8 +46,8 @@ struct NetworkNameAdvice {
             + (added.map { "add \($0)." } ?? "write “networkName: \(name)” into the node.yaml of other members, too.")
     }
 
-    /// Whether this node answers at one of the addresses. If the node could not open ports 80 and 443, this shows that
-    /// a web server forwards the requests.
+    /// Whether this node answers at one of the addresses. If the node answers although it could not open ports 80 and
+    /// 443, a web server must be forwarding the requests.
     private var hasWebServer: Bool {
         (report.addresses + report.candidates).contains { $0.node?.id == own && $0.answer != .none }
     }

@@ -32,7 +32,8 @@ struct NetworkNameService: Service {
     static let wanted = 3
     /// The most members that are tried in one check to find further addresses for the name.
     private static let candidateLimit = 6
-    /// How often the name server's addresses are updated, so that it soon stops giving the address of a dead node.
+    /// How often the name server's addresses are updated, so that the server soon stops returning the address of a dead
+    /// node.
     private static let refreshPause = Duration.seconds(2)
 
     func run() async throws {
@@ -44,8 +45,8 @@ struct NetworkNameService: Service {
         await ports.closeAll()
     }
 
-    /// Runs a name server for the network's name. It gets questions only if the name's DNS zone is delegated to this
-    /// node.
+    /// Runs a name server for the network's name. The server gets queries only if the name's DNS zone is delegated to
+    /// this node.
     private func answerForName() async {
         var server: NameServer?
         var addresses: Set<IPAddress> = []
@@ -54,7 +55,8 @@ struct NetworkNameService: Service {
             if addresses != Set(current) {
                 await server?.close()
                 server = await NameServer.open(at: current, for: name.host, account) { [name, card] in
-                    // A node that has just started knows no addresses of other nodes yet, so it gives its own.
+                    // A node that has just started knows no addresses of other nodes yet, so it returns its own
+                    // addresses.
                     name.live.isEmpty && name.url != nil ? card.endpoints.map(\.address) : name.live
                 }
                 addresses = Set(current)
@@ -75,8 +77,8 @@ struct NetworkNameService: Service {
                 let advice = NetworkNameAdvice(
                     report, obstacle: obstacle, own: card.identity.nodeID, listeningOn: settings.listen)
                 fewSince = report.addresses.count > 1 ? nil : fewSince ?? .now
-                // If the DNS zone is delegated to these nodes, the DNS has too few addresses until they have found each
-                // other. So the alert is delayed.
+                // If the DNS zone is delegated to the nodes, the name has too few addresses until the nodes have found
+                // each other. So the alert is delayed.
                 let isNew = fewSince.map { .now - $0 < NetworkNameAdvice.patience } ?? false
                 if !isNew || obstacle != nil { alerts.update(.networkName, advice.alert(at: SystemClock.wallTime)) }
                 let next = pause == Self.longPause ? Self.firstPause : min(pause * 2, Self.troubledPause)

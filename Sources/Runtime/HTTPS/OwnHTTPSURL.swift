@@ -2,7 +2,7 @@ import Certificates
 import Primitives
 import Transport
 
-/// Where this node answers over HTTPS: at the port of its usual URL, with a host that its certificate is for.
+/// This node's HTTPS URL. It has the port of the node's usual URL, and a host that the node's certificate covers.
 final class OwnHTTPSURL: Sendable {
     private let card: OwnContactCard
     private let listen: Endpoint
@@ -32,8 +32,9 @@ final class OwnHTTPSURL: Sendable {
             SystemClock.wallTime < certificate.notAfter
         else { return nil }
         if certificate.subjects.contains(where: { $0.covers(authority.host) }) { return "https://\(authority)" }
-        // The certificate does not cover the usual URL's host. Its IP addresses could belong to other machines by now,
-        // and so could some of its names if it has several. So it is used only if it has exactly one host name.
+        // The certificate does not cover the usual URL's host. The IP addresses in the certificate could belong to
+        // other machines by now. If the certificate lists several names, some of those could too. So the certificate is
+        // used only if it has exactly one host name.
         let names = certificate.subjects.compactMap(\.hostName)
         return names.count == 1 ? "https://\(HostAndPort(host: names[0], port: authority.port))" : nil
     }

@@ -6,9 +6,9 @@ import Primitives
 import ServiceLifecycle
 import Transport
 
-/// Watches the addresses of this machine and of its host name while the node runs, and sends members a new contact card
-/// when these addresses change. Addresses change when a provider or router assigns new ones. If the node was started
-/// without a network or name server, its addresses become known only while it runs.
+/// Sends members a new contact card when the addresses of this machine or of its host name change. Addresses change
+/// when a provider or router assigns new ones. If the node was started without a network or name server, its addresses
+/// become known only while it runs.
 struct AddressWatch: Service {
     let settings: Settings
     let locator: AddressLocator

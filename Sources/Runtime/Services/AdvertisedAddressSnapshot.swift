@@ -18,15 +18,16 @@ struct AdvertisedAddressSnapshot: Sendable {
         return endpoints.contains(inURL) ? endpoints : endpoints + [inURL]
     }
 
-    /// An advertised address that is private, if the settings do not allow private addresses.
+    /// The first advertised address that is private; nil if there is none, or if the settings allow private addresses.
     var unusable: IPAddress? { settings.isPrivate ? nil : addresses.lazy.map(\.address).first(where: \.isPrivate) }
 
-    /// The address at which others saw this node, if it suggests that the advertised ones are wrong. Nil if others
-    /// cannot use this address, if the node advertises it, or if it is one of the machine's own.
+    /// The address at which others saw this node, if that suggests that the advertised addresses are wrong. Nil if
+    /// others cannot use this address, if the node advertises it, or if it is one of the machine's own.
     func elsewhere(_ seenAs: IPAddress?) -> IPAddress? {
         guard let seenAs, seenAs.isOfUse, settings.isPrivate || !seenAs.isPrivate else { return nil }
         let named = addresses.map(\.address)
-        // If the node advertises only IPv4 addresses, an IPv6 address at which it was seen does not contradict them.
+        // Only addresses of the same family are compared: a node that advertises only IPv4 may still be seen at an IPv6
+        // address.
         guard named.contains(where: { $0.isIPv4 == seenAs.isIPv4 }) else { return nil }
         return named.contains(seenAs) || interfaces.contains(seenAs) ? nil : seenAs
     }

@@ -26,7 +26,7 @@ struct Auditor: Sendable {
     /// Posts `.audited` to the inbox.
     func audit(_ request: AuditRequest, at card: ContactCard?) {
         guard let card else { return inbox.post(.audited(.inconclusive)) }
-        // Most readers were redirected, and so have this parameter.
+        // An audit must look like a reader's request. Most readers were redirected, so their URLs have a `via` token.
         let via = currentNetwork.via.token(for: request.posting.file, tried: [own.short], at: SystemClock.wallTime)
         Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
     }

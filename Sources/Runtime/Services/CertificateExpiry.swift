@@ -6,7 +6,8 @@ import ServiceLifecycle
 import Storage
 import Transport
 
-/// On the founder of a network that needs invites, bans the nodes that come back with an expired certificate.
+/// Bans nodes that come back with an expired membership certificate. Only the founder does this, and only if the
+/// network requires invites.
 ///
 /// A node is banned only when it comes back, since a ban would also end the links to its files.
 struct CertificateExpiry: Service {
@@ -45,7 +46,8 @@ struct CertificateExpiry: Service {
         let expired = terms.update(with: members.map(CertificateTerms.Sighting.init), at: SystemClock.wallTime)
         guard !(rules.isOpen ?? currentNetwork.isOpen) else { return }
         let banned = Set(rules.bans.filter { $0.issuer == identity.nodeID }.map(\.subject))
-        // Above the limit, the oldest bans are forgotten. Half of it is left to the operator.
+        // Members keep a limited number of the founder's bans, and forget the oldest beyond that. So this service
+        // leaves half of that number for the operator's own bans.
         let room = max(0, NetworkRules.Limits().bans / 2 - banned.count)
         for (node, end) in expired.filter({ !banned.contains($0.key) }).prefix(room) {
             guard let ban = rules.draftBan(of: node, reason: Self.reason, includingInvited: false, at: end) else {

@@ -1,21 +1,22 @@
 import Foundation
 import Primitives
 
-/// The founder's record of how long each member has been away. Each day on which a member is present renews its
-/// certificate, and the certificate expires after `term` days without that.
+/// The founder's record of how long each member has been away. A member's certificate is renewed on each day on which
+/// the member is present. The certificate expires after `term` days of absence.
 ///
-/// Only the days count on which this node runs and reaches another member. So neither a wrong clock nor this node's own
-/// absence makes certificates expire.
+/// A day counts only if this node runs and reaches another member on that day. So neither a wrong clock nor this node's
+/// own absence makes certificates expire.
 struct CertificateTerms: Codable, Equatable, Sendable {
     /// The facts about one member that is present or has left.
     struct Sighting: Sendable {
         let node: NodeID
         var hasLeft = false
-        /// Whether a message has come from the member itself. Another node can pass on a very old card.
+        /// Whether a message has come from the member itself. A card alone does not prove presence, since another node
+        /// can pass on a very old card.
         var isHeard = false
         /// When the member signed its card.
         var signedAt: WallTime
-        /// The member's inviter, and when it signed the certificate.
+        /// The member's inviter, and the time at which the inviter signed the member's certificate.
         var invitation: (inviter: NodeID, at: WallTime)?
     }
 
@@ -29,14 +30,14 @@ struct CertificateTerms: Codable, Equatable, Sendable {
 
     /// The number of days for which a certificate stays valid while its node is away.
     static let term = 365
-    /// The most members in the record. The certificates of further ones do not expire.
+    /// The maximum number of members in the record. The certificates of any further members do not expire.
     static let limit = 20_000
     /// The database key. Since it begins with "network.", the record is deleted when this node leaves its network.
     static let key = "network.certificate-terms"
     private static let millisecondsPerDay: Int64 = 86_400_000
 
     private var countedDay: Int64?
-    /// By the member's ID.
+    /// The term of each member's certificate, keyed by the member's ID.
     private var terms: [String: Term] = [:]
 
     /// - Parameter text: the saved text.
@@ -73,8 +74,9 @@ struct CertificateTerms: Codable, Equatable, Sendable {
         return expired
     }
 
-    /// Forgets a node that is banned, or whose key is revoked, unless its certificate had expired before. Otherwise a
-    /// thief could later use the revoked key, and the owner's new key would inherit the ban.
+    /// Forgets a node that is banned, or whose key is revoked, unless its certificate had expired before. If a revoked
+    /// key stayed in the record, a thief could use it after its expiry and so cause a ban. The owner's new key would
+    /// inherit that ban.
     mutating func noteExclusion(of node: NodeID) {
         if terms["\(node)"]?.hasExpired == false { terms["\(node)"] = nil }
     }

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// The pauses between repeated checks. When an operator asks for the node's status, the pause ends early, but no sooner
-/// than `shortest` after the last check.
+/// Times the pauses between repeated checks. When an operator asks for the node's status, the pause ends early, but no
+/// sooner than `shortest` after the last check.
 final class CheckTimer: Sendable {
     private struct State {
         /// The current pause.

@@ -3,7 +3,8 @@ import Storage
 import Synchronization
 import Transport
 
-/// The network that this node belongs to, shared by all services. It changes when the node joins another one.
+/// The network that this node belongs to. All services share this object, which changes when the node joins another
+/// network.
 final class CurrentNetwork: Sendable {
     private struct State {
         var membership: NetworkMembership
@@ -26,10 +27,10 @@ final class CurrentNetwork: Sendable {
     var via: RedirectHistoryTokens { state.withLock(\.via) }
 
     /// Whether nodes are admitted without an invite while there is no charter. The founder follows its own setting. Any
-    /// other member admits them if it joined without an invite itself.
+    /// other member requires no invite if it joined without one itself.
     var isOpen: Bool { state.withLock(\.isOpen) }
 
-    /// The address that this node's request to join came from, as seen by the member that admitted it.
+    /// The source address of this node's join request, as the admitting member saw it.
     var seenAs: IPAddress? { state.withLock(\.seenAs) }
 
     /// Makes this node's next card newer than `cardVersion`, if the node still belongs to this network.

@@ -3,14 +3,14 @@ import Console
 import Primitives
 import Synchronization
 
-/// Records which files this disk has changed or lost. An alert tells the operator about them until they are complete
+/// Records which files this disk has corrupted or lost. An alert tells the operator about them until they are complete
 /// again, or no longer wanted here.
 final class DamagedFiles: Sendable {
     struct File: Sendable {
         let name: String
         let isOwn: Bool
-        /// Whether the alert about changed files counts this file. It does if the disk has changed the file's content,
-        /// but not if the file is only missing.
+        /// Whether the alert about corrupted files includes this file. True if the disk has changed the file's content,
+        /// false if the file is only missing.
         var isTold: Bool
         /// The pieces that are intact.
         var sound: Bitfield
@@ -30,9 +30,9 @@ final class DamagedFiles: Sendable {
     private let alerts: ActiveAlerts
     private let state = Mutex(State())
 
-    /// - Parameter holdings: the files recorded at the start. An incomplete file counts as damaged if the disk might
-    ///   hold unrecorded intact pieces, so that the node looks for those before it fetches any. A file posted here was
-    ///   complete once, so if it is incomplete now, the disk has damaged or lost a part.
+    /// - Parameter holdings: the files in the database when the node starts. An incomplete file counts as damaged if
+    ///   the disk might hold intact pieces that have no record. The node then looks for those pieces before it fetches
+    ///   any. A file posted here was complete once, so if it is incomplete now, the disk has damaged or lost a part.
     init(_ holdings: [Holding], alerts: ActiveAlerts) {
         self.alerts = alerts
         state.withLock { state in

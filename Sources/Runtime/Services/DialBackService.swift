@@ -4,12 +4,12 @@ import Primitives
 import Synchronization
 import Transport
 
-/// Tells members whether they can be reached, by contacting them at the URL and endpoints on the card that they send.
-/// The card must be the sender's own, and calls are limited, so that members cannot use this node to flood another
-/// host.
+/// Tells a member whether it is reachable. The member sends its own card, and this node contacts the URL and endpoints
+/// on that card. Cards of other nodes are refused and calls are rate-limited, so that members cannot use this node to
+/// flood another host.
 final class DialBackService: Sendable {
-    /// The shortest time between two calls to one member. If the member asks again earlier, it gets the result of the
-    /// last call, or none if its card has changed since.
+    /// The shortest time between two calls to one member. If the member asks again sooner, it gets the result of the
+    /// last call. It gets no result if its card has changed since that call.
     static let pause = Duration.seconds(10)
     /// The most calls in a minute, to all members together.
     static let limit = 30

@@ -10,10 +10,10 @@ import Transport
 /// clients, since they would spend one allowance twice.
 ///
 /// Each process signs a contact card with its own addresses. Members send datagrams to the addresses on the newer card,
-/// so the process with the older card hears from no member any more. It then asks members over HTTP whether they hold a
-/// newer card of this identity. If they do, it signs an even newer one, which cuts off the other process in turn. So as
-/// long as both run, each process hears of the other again and again. Once one of them has stopped, the other hears
-/// nothing more of it.
+/// so the process with the older card no longer gets datagrams. That process then asks members over HTTP whether they
+/// hold a newer card of this identity. If they do, the process signs an even newer card, which cuts off the other
+/// process in turn. So as long as both run, each process hears of the other again and again. These signs of a twin end
+/// once one of the processes has stopped.
 struct DuplicateIdentityDetector: Service {
     let inbox: Inbox
     let client: PeerClient
@@ -29,7 +29,7 @@ struct DuplicateIdentityDetector: Service {
     /// network, the membership protocol chooses about this interval.
     static let usualPulse = Duration.seconds(60)
 
-    /// The longest time between two looks at the overlay's state. It can be this short, since a look is very cheap.
+    /// The longest interval at which the overlay's state is polled. It can be this short, since polling is very cheap.
     static let longestTick = Duration.seconds(5)
     /// The time limit for contacting the twin, and also for contacting members if the twin does not answer.
     static let contactLimit = Duration.seconds(3)
@@ -131,15 +131,15 @@ struct DuplicateIdentityDetector: Service {
 
 /// Decides when members are asked about a twin, and how long a twin counts as running.
 struct DuplicateIdentityEvidence {
-    /// A twin counts as gone if this node has not heard of it for this many intervals between pulses. As long as both
-    /// processes run, each hears of the other more often than that.
+    /// A twin counts as gone if this node has not heard of it for this many pulse intervals. As long as both processes
+    /// run, each hears of the other more often than that.
     static let quietPulses = 10
     /// A twin counts as running for at least this long after it was last heard from, however short the interval between
     /// pulses is.
     static let leastQuiet = Duration.seconds(30)
-    /// If a twin answered at its URL before, and nothing listens there any more, it was probably stopped. It then
-    /// counts as gone after this shorter time. A twin that does still run notices that it is cut off, and is detected
-    /// anew.
+    /// The shorter timeout for a twin that was probably stopped: it answered at its URL before, but nothing listens
+    /// there any more. If the twin is in fact still running, it notices that it is cut off, and this node detects it
+    /// again.
     static let shortQuiet = leastQuiet
     /// How many times members are asked within the timeout (`quiet`). If two attempts in a row fail, the next one still
     /// notices the twin before it counts as gone.
@@ -149,7 +149,7 @@ struct DuplicateIdentityEvidence {
     private(set) var twin: DuplicateIdentity?
     /// A twin counts as gone after a silence of this length.
     let quiet: Duration
-    /// The pause before the next question. It grows while no neighbour answers and there is no twin.
+    /// The pause before members are asked again. It grows while no neighbour answers and there is no twin.
     private var pause: Duration
     private var asked: Instant?
     /// When the twin was last heard from.
@@ -165,7 +165,7 @@ struct DuplicateIdentityEvidence {
     private enum Contact: Equatable {
         case none
         case answered
-        /// The twin used to answer, but nothing has listened at its URL since then.
+        /// The twin used to answer, but nothing has listened at its URL since the given time.
         case gone(since: Instant)
     }
 

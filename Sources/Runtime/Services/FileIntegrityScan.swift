@@ -5,8 +5,8 @@ import Primitives
 import ServiceLifecycle
 import Storage
 
-/// Reads every complete file once a week and checks its hashes, so that a piece that the disk has changed is found
-/// while other nodes still have an intact copy. The progress survives restarts.
+/// Reads every complete file once a week and checks its hashes. So the node finds corrupted pieces while other nodes
+/// still have an intact copy. The progress survives restarts.
 struct FileIntegrityScan: Service {
     let fileStore: FileStore
     let folder: PieceFolder
@@ -14,7 +14,7 @@ struct FileIntegrityScan: Service {
     let own: NodeID
     /// How often everything is read.
     var interval = Duration.seconds(7 * 86_400)
-    /// The pause after the start, when the node has other work.
+    /// The delay before the scan begins, since a node has other work just after its start.
     var firstPause = Duration.seconds(60)
     /// The pause between two reads while the machine's load exceeds its number of cores.
     var busyPause = Duration.seconds(10)
@@ -28,8 +28,8 @@ struct FileIntegrityScan: Service {
     /// How long the scan reads between two pauses: short enough that other work does not wait long for the disk, and
     /// long enough to read sequentially.
     private static let stretch = Duration.milliseconds(50)
-    /// How often the scan saves its progress. Between two passes over all files, also how often it checks whether the
-    /// next is due.
+    /// How often the scan saves its progress. After a pass over all files, the scan checks at the same interval whether
+    /// the next pass is due.
     private static let saveInterval = Duration.seconds(60)
     static let key = "diskScan"
 
@@ -40,7 +40,7 @@ struct FileIntegrityScan: Service {
             let text = try? await writeQueue.perform { try $0.setting(Self.key) }
             var progress = text.flatMap { ScanProgress($0) }
             var saved = ContinuousClock.now
-            // The files that are still to be read in this pass, in reverse order; nil until they are looked up.
+            // The files that are still to be read in this pass, in reverse order; nil until the list is made.
             var rest: [FileID]?
             guard (try? await Task.sleep(for: firstPause)) != nil else { return }
             while !Task.isCancelled {

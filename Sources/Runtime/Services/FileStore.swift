@@ -54,8 +54,8 @@ final class FileStore: Sendable {
         manifests.withLock { $0[manifest.file] = manifest }
     }
 
-    /// Moves a posted file to its place and tells the overlay. An earlier `discard` of the same file finishes first,
-    /// since the queue is serial. A later `discard` deletes nothing until `release` is called.
+    /// Moves a posted file to its final path and tells the overlay. An earlier `discard` of the same file finishes
+    /// first, since the queue is serial. A later `discard` deletes nothing until `release` is called.
     func store(_ file: IngestedFile, as manifest: Verified<Manifest>) async throws {
         claims.withLock { $0[manifest.value.file, default: Claim()].posts += 1 }
         try await queue.perform {
@@ -67,8 +67,8 @@ final class FileStore: Sendable {
     }
 
     /// Call this after each `store`, when the file's record is on disk or the caller no longer waits for it.
-    /// - Parameter isHeld: whether the overlay holds the file. The overlay learns of the file from `store`, so ask only
-    ///   after that returns.
+    /// - Parameter isHeld: whether the overlay holds the file. The overlay learns of the file from `store`, so ask the
+    ///   overlay only after `store` has returned.
     func release(_ file: FileID, isHeld: Bool) {
         let wasDiscarded = claims.withLock { claims -> Bool in
             guard var claim = claims[file] else { return false }
@@ -118,7 +118,7 @@ final class FileStore: Sendable {
 
     func discard(_ file: FileID) {
         // If the file is being posted, the overlay may have decided to delete the file before it learnt of the posting.
-        // So the file stays until `release`, whose caller knows whether the overlay holds the file.
+        // So the file stays until `release` is told whether the overlay holds the file.
         let isClaimed = claims.withLock { claims in
             claims[file]?.isDiscarded = true
             return claims[file] != nil
@@ -201,8 +201,9 @@ final class FileStore: Sendable {
         }
     }
 
-    /// Does some work on the disk. If an error has the given meaning, sends the failure event to the overlay. After any
-    /// other error, such as too many open files, tries again. Without an event, only reports errors to the operator.
+    /// Does some work on the disk. If the work fails with an error of the given `meaning`, posts `failure` to the
+    /// overlay. After any other error, such as too many open files, tries again. If `failure` is nil, errors are only
+    /// reported to the operator.
     private func attempt(
         _ failure: OverlayNode.Event?, when meaning: StorageError.Meaning,
         _ work: @escaping @Sendable () throws(StorageError) -> Void
@@ -219,8 +220,8 @@ final class FileStore: Sendable {
         }
     }
 
-    /// The first and the longest pause before a file that could not be read is read again. Both are guesses: the first
-    /// pause suits a cable that is plugged in again, and the longest pause suits a broken disk.
+    /// The first and the longest pause between attempts to read an unreadable file. Both are guesses: the first pause
+    /// suits a cable that is plugged in again, and the longest pause suits a broken disk.
     private static let firstReread = Duration.seconds(5)
     private static let lastReread = Duration.seconds(300)
 
@@ -229,7 +230,7 @@ final class FileStore: Sendable {
 }
 
 extension StorageError {
-    /// What an error says about the file that was read or written.
+    /// Classifies an error by its consequence for the file that was read or written.
     fileprivate enum Meaning {
         /// The file is damaged or missing, and has to be fetched again.
         case damage

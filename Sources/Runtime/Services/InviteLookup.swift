@@ -45,7 +45,7 @@ struct InviteLookup {
         return invite
     }
 
-    /// The ID of the invite in a text, such as a mail; nil if there is none in it.
+    /// The ID of the invite in a text, such as a mail; nil if the text contains no invite.
     private func id(inText text: String) throws(AdminError) -> String? {
         let invite: Invite
         do {

@@ -12,8 +12,8 @@ struct JoinAtStart: Sendable {
     let joined: @Sendable () -> Void
 }
 
-/// Joins a network at startup if the operator asked for that, and logs that the node is ready. The node stops if it is
-/// not admitted, and after it has left its network.
+/// Joins a network at startup if the operator asked for that, and logs that the node is ready. This task stops the node
+/// if the network does not admit it, or once the node has left its network.
 struct JoinAndLeaveTask: Service {
     /// Ends when the operator's API accepts requests.
     let opening: AsyncStream<Void>
@@ -41,7 +41,7 @@ struct JoinAndLeaveTask: Service {
         logger.info(
             "Ready.", metadata: ["node": "\(card.identity.nodeID)", "url": "\(card.url)", "data": "\(data)"])
         await cancelWhenGracefulShutdown {
-            // Joining a network cancels an unfinished leave, even if it is the network that the node was leaving.
+            // A node that joins a network stops leaving, even if it joins the network that it was leaving.
             if let unfinished, goal == nil { await goOnLeaving(until: unfinished) }
             for await _ in leaver.leaving.left {}
         }

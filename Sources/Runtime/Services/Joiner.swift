@@ -17,13 +17,13 @@ struct Joiner: Sendable {
     let leaving: LeavingState
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
 
-    /// How long to wait for a name that cannot be looked up yet, and the pause between two attempts.
+    /// How long to wait until a host name resolves, and the pause between two look-ups.
     private static let patience = Duration.seconds(120)
     private static let pause = Duration.seconds(2)
     /// How long a starting node waits to hear from a member.
     private static let contactPatience = Duration.seconds(5)
 
-    /// Joins by an invite, or by the address of a member of an open network.
+    /// Joins a network. `peer` is an invite, or the address of a member of an open network.
     /// - Parameter waiting: called once, with a sentence, if the peer's host name does not resolve yet. Without this
     ///   closure, joining does not wait for the name.
     func join(_ peer: String, waiting: ((String) -> Void)? = nil) async throws -> JoinResult {
@@ -39,8 +39,8 @@ struct Joiner: Sendable {
         try checkUsable(door, isRunning: waiting == nil)
         if let waiting { try await waitForName(in: door, waiting) }
         let joined = try await requestAdmission(at: door)
-        // The founder's ID is not enough to compare networks: a node may found another network later, which has a new
-        // key.
+        // The founder's ID is not enough to compare networks: the same node may later create another network, with a
+        // new network key.
         let wasMember = joined.founder == before.founder && joined.networkKey == before.networkKey
         try await checkFree(for: joined.founder)
         let membership =
@@ -65,8 +65,8 @@ struct Joiner: Sendable {
             advice: advertised().advice(on: seenAs))
     }
 
-    /// The result of joining if this node is already in the invite's network and in touch with its members; nil
-    /// otherwise. A node that has just started may have lost touch with the members. It then joins again to learn their
+    /// Returns a result only if no join is needed: this node is already in the invite's network and in touch with the
+    /// members. A node that has just started may have lost touch with the members. It then joins again to learn their
     /// current addresses.
     private func existingMembership(in invite: Invite, isStarting: Bool) async -> JoinResult? {
         guard invite.network == currentNetwork.membership.founder else { return nil }
@@ -161,9 +161,10 @@ struct Joiner: Sendable {
         return .open(url: url.description)
     }
 
-    /// Throws if this node has to leave its network first, since other members rely on its copies. Only a founder whose
-    /// network never had another member may join at once. It must leave even if all other members are dead or
-    /// forgotten, because the old network still uses the founder's ID. Leaving gives the founder a new identity.
+    /// Throws if this node has to leave its network first, since other members rely on its copies. A node may join at
+    /// once only if it founded its network and never had another member. Any other founder must leave first, even if
+    /// all members are dead or forgotten, because the old network still uses the founder's ID. Leaving gives the
+    /// founder a new identity.
     private func checkFree(for network: NodeID) async throws {
         let membership = currentNetwork.membership
         guard network != membership.founder else { return }
@@ -184,7 +185,7 @@ struct Joiner: Sendable {
         var membership = membership
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
-        // Joining a network cancels an unfinished leave.
+        // If the node was still leaving a network, joining cancels that.
         let settings = [
             Self.joinedOpenNetwork: isOpen ? "yes" : nil, Self.seenAs: joined.seenAs?.description,
             LeavingState.key: nil,
@@ -206,7 +207,8 @@ struct Joiner: Sendable {
 
     /// The key of a setting that is stored if this node joined an open network, which needs no invite.
     static let joinedOpenNetwork = "network.isOpen"
-    /// The name of the setting that stores this node's address, as the other node saw it when this one joined.
+    /// The key of the setting that stores the source address of this node's join request, as the admitting member saw
+    /// it.
     static let seenAs = "network.seenAs"
 }
 
@@ -219,7 +221,7 @@ extension PeerClient.JoinTarget {
         }
     }
 
-    /// The host of this target with the default port of nodes. It is tried if no node answers at port 80, since the
+    /// The same host with Potluck's default port. This target is tried if no node answers at port 80, since the
     /// operator may have given no port. Nil for an invite, for HTTPS, and for any port other than 80.
     var atUsualPort: PeerClient.JoinTarget? {
         guard case .open(let url) = self, url.hasPrefix("http://"), let authority = NodeURL(url)?.authority,
@@ -230,7 +232,7 @@ extension PeerClient.JoinTarget {
 }
 
 extension JoinFailure {
-    /// Whether the reason for the failure is probably that there is no node at the address.
+    /// Whether the failure suggests that there is no node at the address.
     var isAboutAddress: Bool {
         switch self {
         case .unreachable, .refused(_, nil), .malformed: true

@@ -33,7 +33,7 @@ struct Leaver: Sendable {
         return (handover ?? nil) ?? HandoverProgress(left: 0, of: 0)
     }
 
-    /// Saves the deadline, so that a node that is stopped or killed meanwhile continues at its next start.
+    /// Saves the deadline, so that the node continues to leave after a restart or a crash.
     private func remember(_ deadline: WallTime?) async throws {
         do {
             try await writeQueue.perform { try $0.set(deadline.map(LeavingState.text), for: LeavingState.key) }
@@ -42,7 +42,7 @@ struct Leaver: Sendable {
         }
     }
 
-    /// Continues to leave after a restart, for the rest of the time that was given.
+    /// Continues to leave the network after a restart, in the time that remains until the deadline.
     /// - Throws: a sentence for the operator if the node does not leave after all.
     func goOnLeaving(until deadline: WallTime) async throws {
         // Members take over this node's files, so this waits until a member is in touch again.

@@ -20,8 +20,8 @@ final class LeavingState: Sendable {
     /// The database key of the deadline for leaving. The deadline is deleted with the records of the network that the
     /// node leaves.
     static let key = "network.leaving"
-    /// The shortest and the longest time that a node gets to finish leaving, if it was restarted meanwhile. The
-    /// shortest is enough to hand over some files. The longest is the most that an operator may ask for.
+    /// The minimum and maximum time that a restarted node gets to finish leaving. The minimum is enough to hand over
+    /// some files. The maximum is the longest time that an operator may ask for.
     static let leastTime = Duration.seconds(60)
     static let mostTime = Duration.seconds(LeaveRequest.longestSeconds)
 
@@ -36,8 +36,8 @@ final class LeavingState: Sendable {
     /// only if the driver hangs.
     static let shutdownDeadline = Duration.seconds(15)
 
-    /// Throws if a founder that wants to leave has postings. Postings are signed with the identity that the founder
-    /// gives up when it leaves, so it could not withdraw them afterwards.
+    /// Throws if a founder that wants to leave has postings. A founder gives up its identity when it leaves. Without
+    /// the key that signed the postings, it could not withdraw them afterwards.
     static func checkNothingPosted(_ count: Int) throws(AdminError) {
         guard count > 0 else { return }
         throw AdminError(
@@ -54,7 +54,7 @@ final class LeavingState: Sendable {
     /// Whether the node has left its network. If so, it deletes the network's records once all services have stopped.
     var isOver: Bool { isDone.load(ordering: .acquiring) }
 
-    /// Call this before a post or a join, which leaving must not interrupt. Call `exit` afterwards.
+    /// Call this before a post or a join, so that the node does not begin to leave meanwhile. Call `exit` afterwards.
     func enter() throws(AdminError) {
         try gate.withLock { gate throws(AdminError) in
             guard !gate.isClosed else {

@@ -33,8 +33,7 @@ extension Restored {
 /// network, settings whose keys begin with "network." are deleted, so `key` begins with another word.
 extension LeftNetwork {
     static let key = "left.networks"
-    /// The number of networks to keep; older ones are deleted. This is a guess: few nodes leave more networks than
-    /// this.
+    /// The number of networks to keep; older ones are deleted. The number is a guess: few nodes leave more networks.
     static let limit = 16
 
     static func all(in database: Database) throws(StorageError) -> [LeftNetwork] {
@@ -42,7 +41,7 @@ extension LeftNetwork {
         return text.flatMap { try? JSONDecoder().decode([LeftNetwork].self, from: Data($0.utf8)) } ?? []
     }
 
-    /// Records the network that the node of this database is about to leave, if the node has postings there. The
+    /// Records that the node is about to leave the network of `founder`. Does nothing if the node has no postings. The
     /// members may keep copies of the posted files, and `node unpost` later reminds the operator of this.
     static func note(_ founder: NodeID, in database: Database) throws {
         guard try !database.posted().isEmpty else { return }

@@ -73,7 +73,7 @@ final class LimitChanges: Sendable {
     }
 
     /// Writes the new values to `node.yaml`, and applies them.
-    /// - Returns: what the operator has to know or do about them.
+    /// - Returns: notes and advice on the changes, for the operator.
     func change(_ question: LimitsRequest) async throws(AdminError) -> [String] {
         let wishes: [Settings.Key: String?] = [
             .allowance: question.allowance, .share: question.share, .daily: question.daily, .rate: question.rate,

@@ -8,7 +8,7 @@ struct LocationDatabaseReloader: Service {
     let locator: AddressLocator
     let alerts: ActiveAlerts
 
-    /// The interval between checks. A changed file is loaded once the next check finds no further change.
+    /// The interval between checks. A changed file is loaded only when two checks in a row find the same version.
     static let interval = Duration.seconds(10)
 
     func run() async throws {

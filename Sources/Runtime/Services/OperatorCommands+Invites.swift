@@ -39,7 +39,7 @@ extension OperatorCommands {
     func revoke(_ words: [String]) async throws -> [InviteUsageView] {
         let (own, now) = (identity.nodeID, SystemClock.wallTime)
         do {
-            // All of this is one step of the queue, so that no node joins with an invite in between.
+            // The look-up and the revocation are one job on the queue, so that no node can use an invite in between.
             let revoked = try await writeQueue.perform { database in
                 let meant = try InviteLookup(own: own, usable: database.invites(at: now)).invites(meantBy: words)
                 try database.revoke(meant.map(\.secretHash))

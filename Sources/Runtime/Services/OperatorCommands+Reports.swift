@@ -23,7 +23,7 @@ extension OperatorCommands {
         }
     }
 
-    /// Whether this node knows who has the file, or why it is no longer offered.
+    /// Whether this node knows the file's holders, or the reason why the file is no longer offered.
     private func isKnown(_ file: FileID) -> Bool { routing.file(file) != nil || routing.absence(of: file) != nil }
 
     func report(
@@ -46,11 +46,11 @@ extension OperatorCommands {
             for await (node, outcome) in group { outcomes[node] = outcome }
             return outcomes
         }
-        // Only members that this node has forgotten have no card.
+        // A member has no card only if this node has forgotten it. Such a member counts as unreached.
         return members.map { ReportRecipientView(node: $0, outcome: outcomes[$0.id] ?? .unreached) }
     }
 
-    /// The reports that this node has received, in the form for `NodeFacts`.
+    /// The reports that this node has received, in the form that `NodeFacts` needs.
     func receivedReports(naming membership: MembershipProtocol) -> [FileID: [ReceivedReportView]] {
         Dictionary(grouping: peers.reports.all(at: SystemClock.wallTime), by: \.file).mapValues { reports in
             reports.map { report in

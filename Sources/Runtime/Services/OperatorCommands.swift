@@ -81,8 +81,8 @@ struct OperatorCommands: NodeAdministration {
         return facts
     }
 
-    /// Repeats checks for an operator who looks at the node's status. The proxy and the reachability of this node are
-    /// checked again only if there is an alert about them. The network's name is always checked again.
+    /// Repeats checks for an operator who looks at the node's status. The checks of the proxy and of this node's
+    /// reachability are repeated only if they have raised an alert. The network's name is always checked again.
     func repeatFailedChecks() async {
         async let nameCheck: Void = recheckNetworkName()
         if alerts.current.contains(where: { [.proxyPaths, .proxySilent, .proxyBuffering].contains($0.kind) }) {
@@ -171,7 +171,7 @@ struct OperatorCommands: NodeAdministration {
         }
     }
 
-    /// Withdraws a file that no member knows of yet. Its bytes are deleted once the disk allows it.
+    /// Withdraws a file that no member knows of yet. The file is deleted once the disk accepts writes again.
     /// - Returns: whether the catalogue still holds the file. It does if the node also keeps a copy for another
     ///   publisher. Nil if the node is stopping.
     private func takeBack(_ file: FileID) async -> Bool? {
@@ -186,8 +186,8 @@ struct OperatorCommands: NodeAdministration {
             + "try again."
     }
 
-    /// The link to a private file. An existing private posting of the same content keeps its link, unless the request
-    /// replaces it.
+    /// The link to a private file. If the same content is already posted privately, the existing link is reused, unless
+    /// the request replaces that posting.
     private func privateLink(to content: FileID, _ request: PostRequest) async throws -> PrivateLink {
         let catalogue = await snapshot().catalogue
         let known = privateLinks.all.values.filter { $0.content == content && catalogue.isPosted(here: $0.file) }
@@ -292,7 +292,7 @@ struct OperatorCommands: NodeAdministration {
         }
     }
 
-    /// How long to wait for a disk that does not write, before telling the operator.
+    /// How long a command waits for a write to the disk before it reports a failure.
     private static let diskPatience = Duration.seconds(15)
     /// How long `node status` waits for the checks that it repeats.
     private static let checkPatience = Duration.seconds(3)

@@ -55,7 +55,7 @@ struct ContactCardUpdater: Sendable {
     let card: OwnContactCard
 
     /// Signs a new card and saves its version before members can see the card. Otherwise, after a restart, the node
-    /// could take its own card for that of another process with the same identity.
+    /// could mistake its own card for the card of another process with the same identity.
     /// - Returns: the card; nil if its version could not be saved, or the node has joined another network meanwhile.
     func renew(above version: UInt64 = 0) async -> ContactCard? {
         let membership = currentNetwork.membership

@@ -2,9 +2,9 @@ import Edge
 import Primitives
 import Transport
 
-/// Requests this node's own page at its URL, through the proxy in front of the node, if that proxy runs on the same
-/// machine. The answer does not show whether other machines can reach the node. But when the answer changes, the node
-/// should ask members whether they still reach it.
+/// Requests this node's front page through the proxy in front of the node. Only a proxy on the same machine is used.
+/// The answer does not show whether other machines can reach the node. But when the answer changes, the node should ask
+/// members whether they still reach it.
 struct OwnURLCheck: Sendable {
     enum Answer: Equatable, Sendable {
         case thisNode, someoneElse, nobody
@@ -48,7 +48,7 @@ extension AdvertisedAddressSnapshot {
     /// The address of this machine at which a proxy should answer requests to the node's URL.
     var proxyHere: IPAddress? {
         guard let authority = NodeURL(url)?.authority else { return nil }
-        // The name in the URL is not looked up each time: it usually has the same address as the endpoints.
+        // A host name in the URL is not looked up here, since it usually resolves to the addresses of the endpoints.
         let named = authority.address.map { [$0] } ?? endpoints.map(\.address)
         guard let address = named.first(where: { $0.isLoopback || interfaces.contains($0) }) else { return nil }
         let listen = settings.listen
@@ -57,8 +57,8 @@ extension AdvertisedAddressSnapshot {
     }
 }
 
-/// Decides when members are asked earlier than scheduled whether they reach this node. There are two reasons to ask
-/// early: the answer at this node's own URL has changed, or no node copies a file that was posted here.
+/// Decides when a reachability check runs earlier than scheduled. There are two reasons for an early check: the answer
+/// at this node's own URL has changed, or no node copies a file that was posted here.
 struct EarlyReachabilityChecks {
     /// How many early checks are allowed: 12 at once, and one more every two hours. A check costs about 3 kB, so a
     /// flapping proxy costs 1 MB a month.
@@ -73,7 +73,8 @@ struct EarlyReachabilityChecks {
     /// Uses up one early check. Returns false if none is left for now.
     mutating func spend(at now: Instant) -> Bool { budget.spend(Self.rate, at: now) }
 
-    /// Whether the answer differs from the last one. This may be temporary, for example while a proxy restarts.
+    /// Whether the answer differs from the last one. The difference may be temporary, for example while a proxy
+    /// restarts.
     func isNews(_ answer: OwnURLCheck.Answer) -> Bool { last.map { $0 != answer } ?? false }
 
     /// Records an answer.

@@ -2,7 +2,7 @@ import Membership
 import Overlay
 import Primitives
 
-/// Questions to several members, without waiting for those that do not answer.
+/// Sends requests to several members, without waiting for those that do not answer.
 enum PeerQueries {
     /// Polls `looks()` at this interval, and calls `ask()` whenever the result is true. Polling continues while `ask()`
     /// runs; true results during that time cause one more call afterwards. Ends when the result is nil or the task is
@@ -54,8 +54,8 @@ enum PeerQueries {
 }
 
 extension Inbox {
-    /// Up to four members in random order, those that are alive first. Members that seem dead are included: while no
-    /// datagrams arrive, all members seem dead, but they can still be asked over HTTP.
+    /// Up to four members, chosen at random. Members that are alive come first. Members that seem dead are included:
+    /// while no datagrams arrive, all members seem dead, but they can still be asked over HTTP.
     func membersToAsk() async -> [ContactCard] {
         let members = await ask { $0.membership.members.filter { ![.left, .banned].contains($0.condition) } } ?? []
         let (present, silent) = (members.filter { $0.condition == .alive }, members.filter { $0.condition != .alive })

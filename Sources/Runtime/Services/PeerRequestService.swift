@@ -46,8 +46,8 @@ struct PeerRequestService: EdgeBackend {
         return .proof(identity.sign(URLProof(node: identity.nodeID, nonce: nonce, url: card.url)).value)
     }
 
-    /// Contacts a member at the addresses on the card that it sends. If this node knows a newer card of the member, it
-    /// returns the newer card instead, and does not contact the member.
+    /// Contacts a member at the addresses on the card in its request. If this node knows a newer card of the member,
+    /// the result contains that card instead, and the member is not contacted.
     private func reach(_ card: Verified<ContactCard>, for asker: NodeID) async -> DialBackResult? {
         guard card.value.nodeID == asker else { return nil }
         if let newest = statementVerifier.card(of: asker), newest.version > card.value.version {

@@ -7,8 +7,8 @@ import Storage
 import Synchronization
 import Transport
 
-/// Stops a running node, so that its identity can be renewed. All services know the identity, so the process then builds
-/// them anew.
+/// Stops a running node, so that its identity can be renewed. All services depend on the identity, so the process
+/// creates them again after the renewal.
 final class PendingIdentityRenewal: Sendable {
     private let state = Mutex<(renewal: IdentityRenewal?, stop: @Sendable () -> Void)>((nil, {}))
 
@@ -30,10 +30,10 @@ final class PendingIdentityRenewal: Sendable {
     }
 
     /// Performs the renewal, if one was requested. Call this once all services have stopped.
-    /// - Returns: whether the node has to start again. It does so after a failure too, with the identity that its
-    ///   database has.
-    /// - Throws: a sentence for the operator if earlier records are still not written. The process then has to end, since
-    ///   they could overwrite those of the node's next run.
+    /// - Returns: whether the node has to start again. The node also starts again after a failed renewal, with the
+    ///   identity that is in its database.
+    /// - Throws: a sentence for the operator if earlier records are still not written. The process then has to end,
+    ///   since these pending writes could overwrite records of the node's next run.
     func perform(in directory: DataDirectory, _ writeQueue: DurableWriteQueue, logger: Logger) async throws -> Bool {
         guard let renewal = state.withLock({ $0.renewal }) else { return false }
         guard await writeQueue.settled(within: Self.diskPatience) else {

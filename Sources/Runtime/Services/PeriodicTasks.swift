@@ -22,27 +22,28 @@ struct PeriodicTasks: Service {
     let routing: Edge.RoutingTable
     let clock: SystemClock
 
-    /// Alerts that do not make the periodic checks more frequent. Other alerts do, since a check can clear them. These
-    /// are cleared by other code, or only by a new day or period.
+    /// The alerts that frequent checks would not clear sooner, because other code clears them, or they last until a new
+    /// day or period. While any other alert is active, the periodic checks run more often.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog,
     ]
-    /// An alert about a full or read-only disk ends when it was not raised for this long, and a small write succeeds.
+    /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
+    /// a small test write succeeds.
     static let quiet = Duration.seconds(5)
     /// Like `quiet`, but for an alert about a failing disk or too many open files.
     static let longQuiet = Duration.seconds(60)
 
     /// How often leases are reviewed. A lease is a number of bytes that are recorded on disk as spent before they are
-    /// sent. A lease should cover about a second of sending. A lease that is too large after a burst is reduced, since
-    /// all leased bytes count as sent after a crash.
+    /// sent. A lease should cover about a second of sending. A review reduces a lease that a burst has made too large,
+    /// since all leased bytes count as sent after a crash.
     static let reviewInterval = Duration.seconds(1)
 
     /// Sends the overlay its first events. Call this before any other service starts.
     func begin(_ overlay: OverlayNode) {
         Self.check(folder, alerts)
         measure(held: overlay.catalogue.heldForOthers)
-        // The first reading of `TrustedClock` shows whether this time is right.
+        // This time is unconfirmed. The first reading of `TrustedClock` will show whether it is right.
         let reading = TrustedClock.Reading(time: SystemClock.wallTime, isConfirmed: false)
         inbox.post(.start(reading.time, isConfirmed: reading.isConfirmed))
         let status = status(of: overlay.ledger.state, at: reading)
@@ -152,7 +153,7 @@ struct PeriodicTasks: Service {
         }
     }
 
-    /// Tells the operator about files that were set aside at a start because they had no record in the database. The
+    /// Tells the operator about files without a record in the database, which the node set aside when it started. The
     /// alert lasts until the operator has moved or deleted them.
     static func check(_ folder: PieceFolder, _ alerts: ActiveAlerts) {
         guard let isThere = try? folder.hasOrphans() else { return }
@@ -175,7 +176,7 @@ struct PeriodicTasks: Service {
                 + "which other programs use the machine, and who sends so many datagrams.")
     }
 
-    /// Raises an alert while non-members get no answers, which lasts until the next day or period.
+    /// Raises an alert while strangers get no answers. They get answers again when the next day or period begins.
     static func check(
         _ account: LockedAllowance, _ limits: SendingLimits.Values, _ alerts: ActiveAlerts, at now: WallTime
     ) {
@@ -197,7 +198,8 @@ struct PeriodicTasks: Service {
         inbox.post(.measured(freeDisk: min(free, max(.zero, room)), load: load))
     }
 
-    /// The load class of a node that uses this part of its rate limit. The heaviest class begins at seven eighths.
+    /// The load class of a node that uses the fraction `rateUse` of its rate limit. The heaviest class begins at seven
+    /// eighths.
     static func load(rateUse: Double) -> UInt8 {
         UInt8(min(Double(ResourceStatus.heaviestLoad), max(0, rateUse * Double(ResourceStatus.heaviestLoad + 1))))
     }
@@ -211,8 +213,8 @@ struct PeriodicTasks: Service {
 }
 
 extension LockedAllowance {
-    /// Ends the allowance period at the time that `status` gives. Nothing is leased for the next period until the
-    /// overlay has begun it, which may be later.
+    /// Ends the allowance period at the time that `status` gives. The overlay may begin the next period later than
+    /// that, and no bytes are leased for the next period until then.
     func end(by status: PeriodState) {
         guard let remaining = status.remaining else { return end(when: nil) }
         let end = ContinuousClock.now + remaining

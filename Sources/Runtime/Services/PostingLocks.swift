@@ -6,7 +6,7 @@ final class PostingLocks: Sendable {
     private struct Line {
         /// The number of posts that are waiting or running.
         var count = 0
-        /// Ends when the last of them ends.
+        /// Ends when the last of these posts ends.
         var end: Task<Void, Never>?
     }
 

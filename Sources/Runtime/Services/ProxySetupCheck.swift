@@ -4,7 +4,7 @@ import Primitives
 import ServiceLifecycle
 import Transport
 
-/// Checks whether the proxy in front of this node passes requests and answers on correctly. If it does not, tells the
+/// Checks whether the proxy in front of this node forwards requests and responses correctly. If it does not, tells the
 /// operator which line of the proxy's configuration to change. Only a proxy on the same machine is checked.
 struct ProxySetupCheck: Service {
     let httpClient: HTTPClient
@@ -70,7 +70,7 @@ struct ProxySetupCheck: Service {
     }
 
     /// Tells the operator how the proxy changes paths, and which line of its configuration to correct.
-    /// - Parameter server: how the proxy names itself.
+    /// - Parameter server: the value of the `Server` header in the proxy's response.
     static func complaint(_ echo: ProxyEcho?, _ server: String) -> String? {
         guard let echo, echo.path != ProxyEcho.requestedPath else { return nil }
         let remedy =

@@ -6,7 +6,8 @@ import Primitives
 import ServiceLifecycle
 import Transport
 
-/// Checks whether others reach this node, by asking members to contact it, and tells the operator what prevents it.
+/// Checks whether others can reach this node, by asking members to contact it. If they cannot, tells the operator what
+/// to change.
 struct ReachabilityCheck: Service {
     let inbox: Inbox
     let client: PeerClient
@@ -19,10 +20,11 @@ struct ReachabilityCheck: Service {
     let selfRequest: OwnURLCheck
     let clock: SystemClock
 
-    /// The pause after the start, in which members hear of a new node. Also the pause while there is no member to ask.
+    /// The pause before the first check, which gives members time to learn of a new node. It also applies while there
+    /// is no member to ask.
     static let firstPause = Duration.seconds(5)
-    /// The first pause while others do not reach this node. The pause doubles each time. It is short at first for
-    /// operators who have just opened a port.
+    /// The first pause while others do not reach this node. The pause doubles each time. It starts short, so that an
+    /// operator who has just opened a port soon sees the result.
     static let shortPause = Duration.seconds(15)
     /// The longest pause while others do not reach this node. At about 3 kB a check, a node that others never reach
     /// spends 26 MB a month on checks.
@@ -52,7 +54,8 @@ struct ReachabilityCheck: Service {
         }
     }
 
-    /// Waits for the next check. It comes early if the answer at this node's URL changes, or no node copies a new file.
+    /// Waits for the next check. The check comes early if the answer at this node's URL changes, or no node copies a
+    /// new file.
     /// - Returns: whether an operator waits for the check; nil if the node stops.
     private func wait(for pause: Duration, _ early: inout EarlyReachabilityChecks) async -> Bool? {
         let began = clock.now

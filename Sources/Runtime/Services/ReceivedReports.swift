@@ -4,8 +4,8 @@ import Primitives
 import Synchronization
 import Transport
 
-/// Reports about files, which other members have sent for this node's operator. Only the latest report of each member
-/// about a file is kept.
+/// The reports about files that members have sent to this node's operator. For each member and file, only the latest
+/// report is kept.
 final class ReceivedReports: Sendable {
     struct Report: Codable, Equatable, Sendable {
         let file: FileID
@@ -19,8 +19,8 @@ final class ReceivedReports: Sendable {
     static let dailyLimit = 10
     /// How long a report is kept.
     static let lifetime = Duration.month
-    /// The number of reports to keep; the oldest are dropped. It is larger than the number that one member can send
-    /// within `lifetime`, so no member can displace the reports of all others.
+    /// The number of reports to keep; the oldest are dropped. One member cannot send this many within `lifetime`, so no
+    /// member can displace the reports of all others.
     static let limit = 500
     /// The database key. Since it begins with "network.", the reports are deleted when this node leaves its network.
     static let key = "network.reports"

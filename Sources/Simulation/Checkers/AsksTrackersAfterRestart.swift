@@ -2,8 +2,8 @@ internal import Catalogue
 internal import Overlay
 internal import Primitives
 
-/// A restarted node asks a file's trackers (the nodes that list its holders) before it serves the file for another
-/// publisher. Otherwise a file that was withdrawn while the node was down could come back.
+/// Checks that a restarted node serves another publisher's file only after asking the file's trackers (the nodes that
+/// list the holders). Otherwise a file that was withdrawn while the node was down could come back.
 ///
 /// Until a tracker has answered, the node neither serves such a file nor offers it to clients. There are two
 /// exceptions: the node has no tracker to ask, or no tracker has answered within `patience`.
@@ -25,15 +25,16 @@ struct AsksTrackersAfterRestart {
         returns[node] = files.isEmpty ? nil : Return(since: now, files: files)
     }
 
-    /// The node asks a tracker about files.
+    /// Records that the node asks a tracker about files.
     mutating func asks(_ node: Int, about files: [FileID], _ call: CallID) { returns[node]?.questions[call] = files }
 
-    /// The tracker has answered.
+    /// Records that the tracker has answered.
     mutating func heard(_ node: Int, answering call: CallID) {
         for file in returns[node]?.questions.removeValue(forKey: call) ?? [] { returns[node]?.files.remove(file) }
     }
 
-    /// The node no longer holds the file, or has become a publisher of it. From then on, this checker ignores the file.
+    /// Call this when the node no longer holds the file, or has become a publisher of it. From then on, this checker
+    /// ignores the file.
     mutating func settled(_ file: FileID, at node: Int) { returns[node]?.files.remove(file) }
 
     /// Whether the node has restarted and no tracker has answered about the file yet.

@@ -22,14 +22,14 @@ enum CheckedPromise: String, CaseIterable {
 
     // MARK: Messages
 
-    /// A datagram fits every path without fragmentation.
+    /// Every datagram is small enough to cross any network path without fragmentation.
     case datagramSize = "datagram-size"
     /// Datagrams add up, in number and in bytes: sent + duplicated = arrived + dropped + in flight.
     case datagramConservation = "conservation"
     /// A node sends no answer without a request, and every message can be decoded.
     case unsolicitedAnswer = "manners"
-    /// A member has to prove that it answers at the URL on its card before other nodes redirect clients to it or send
-    /// it requests (except the request for this proof).
+    /// Nodes send clients or requests to a member only after the member has proved that it answers at the URL on its
+    /// card. The only exception is the request for this proof.
     case unprovenURL = "honesty"
     /// A node does not wake itself endlessly at one moment of virtual time. On a real machine, such a loop would keep
     /// the processor busy, and the node would do no other work.
@@ -42,12 +42,12 @@ enum CheckedPromise: String, CaseIterable {
     /// A node's records match its disk: recorded pieces are there, files marked as complete are complete, and pieces
     /// marked as verified were verified.
     case recordsMatchDisk = "whole-files"
-    /// A node uses or announces a record only once it is durable on disk, so that no crash can undo the record.
+    /// A node uses or announces a record only once the record is durable on disk, where no crash can undo it.
     case durability
     /// No accepted file is lost: see `NoDataLoss`.
     case dataLoss = "copies"
-    /// A client that does not verify files is redirected only to nodes that a publisher of the file vouches for, and
-    /// served only by such nodes.
+    /// If a client does not verify files, it is redirected to and served by only those nodes that a publisher of the
+    /// file accepts.
     case permittedServing = "audiences"
     /// If a file is posted for a list of members, only they and its publishers learn of it.
     case restrictedFiles = "discretion"
@@ -61,7 +61,8 @@ enum CheckedPromise: String, CaseIterable {
 
     // MARK: Members
 
-    /// No node sees a member's version decrease, and no member signs two different statuses with the same version.
+    /// The version of a member's news never decreases in a node's table. No member signs two different statuses with
+    /// the same version.
     case versions
     /// A member that is dead or has left counts as present again only after it has signed newer news.
     case resurrection = "graves"
