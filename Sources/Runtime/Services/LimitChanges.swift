@@ -20,6 +20,7 @@ final class LimitChanges: Sendable {
     private let settings: Mutex<Settings>
     /// The flags and variables that the node was started with, without those that a command has replaced since.
     private let launchOptions: Mutex<Settings.LaunchOptions>
+    private let unsaved = Mutex(UnsavedSettings())
 
     init(
         _ settings: Settings, limits: SendingLimits, inbox: Inbox, account: LockedAllowance, server: PublicServer,
@@ -52,7 +53,8 @@ final class LimitChanges: Sendable {
 
     /// Reads `node.yaml` again, and applies the settings that can change while the node runs.
     func reload() async {
-        let options = launchOptions.withLock(\.self)
+        var options = launchOptions.withLock(\.self)
+        for (key, value) in unsavedValues { options.overrides[key.rawValue] = value }
         let new: Settings
         do {
             new = try Settings(overrides: options.overrides, environment: options.environment, data: data)
@@ -78,7 +80,7 @@ final class LimitChanges: Sendable {
         let wishes: [Settings.Key: String?] = [
             .allowance: question.allowance, .share: question.share, .daily: question.daily, .rate: question.rate,
         ]
-        let given = wishes.compactMapValues(\.self)
+        let given = unsavedValues.merging(wishes.compactMapValues(\.self)) { _, wish in wish }
         let before = launchOptions.withLock(\.self)
         let edit: SettingsEdit
         do {
@@ -89,7 +91,10 @@ final class LimitChanges: Sendable {
         var notes = given.keys.compactMap(before.advice).sorted()
         do {
             try edit.write()
+            unsaved.withLock { $0 = UnsavedSettings() }
         } catch {
+            let file = try? SettingsFile(directory: data)
+            unsaved.withLock { $0.add(given, missingFrom: file) }
             notes.append("The change lasts only until the node stops: \(error)")
         }
         launchOptions.withLock { $0.forget(given.keys) }
@@ -98,6 +103,11 @@ final class LimitChanges: Sendable {
         let (new, old) = (SendingLimits.Values(edit.settings), limits.current)
         await apply(new)
         return notes + new.exceeded(by: account.usage, since: old)
+    }
+
+    private var unsavedValues: [Settings.Key: String] {
+        let file = try? SettingsFile(directory: data)
+        return unsaved.withLock { $0.values(beside: file) }
     }
 
     /// Applies new limits, and returns when they are in force. That takes a moment, since the driver may have to wait

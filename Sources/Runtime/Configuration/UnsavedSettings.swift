@@ -1,0 +1,15 @@
+/// Values that commands have set, but could not write to `node.yaml`. They stay in force when the file is read again.
+/// Otherwise a lowered share would go up again without a warning.
+struct UnsavedSettings {
+    private var entries: [Settings.Key: (value: String, inFile: String?)] = [:]
+
+    /// - Parameter file: the file as it is without these values.
+    mutating func add(_ values: [Settings.Key: String], missingFrom file: SettingsFile?) {
+        for (key, value) in values { entries[key] = (value, file?.text(of: key)) }
+    }
+
+    /// The values, except those whose settings the operator has since edited in the file.
+    func values(beside file: SettingsFile?) -> [Settings.Key: String] {
+        entries.filter { file?.text(of: $0.key) == $0.value.inFile }.mapValues(\.value)
+    }
+}
