@@ -33,7 +33,7 @@ public struct MetricsServer: Service {
             // If this service ended, the node would stop. So the service waits instead, and the node runs on without
             // metrics.
             logger.error("No metrics are available at \(endpoint): \(error); choose another port with “metrics”.")
-            while (try? await Task.sleep(for: .seconds(86_400))) != nil {}
+            try? await gracefulShutdown()
         }
     }
 }
