@@ -64,7 +64,9 @@ struct BackupCommand: AsyncParsableCommand {
             throw error
         }
         guard rename(draft, file) == 0 else {
-            throw CommandError("\(file) cannot be written: \(String(cString: strerror(errno))).")
+            let reason = String(cString: strerror(errno))
+            unlink(draft)
+            throw CommandError("\(file) cannot be written: \(reason).")
         }
         Terminal.print(file)
         Terminal.remark(

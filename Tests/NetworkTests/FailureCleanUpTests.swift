@@ -1,0 +1,27 @@
+import Foundation
+import Testing
+
+extension NetworkTests {
+    @Suite("After a failure") struct FailureCleanUp {
+        @Test func `a node whose port for metrics is in use still stops at once`() async throws {
+            try await TestNetwork.with(Array(TestNetwork.world.prefix(2))) { network in
+                let node = network.nodes[1]
+                try await node.restart(["--metrics", "127.0.0.1:\(network.founder.port)"])
+                let began = ContinuousClock.now
+                #expect(await node.stop() == 0)
+                #expect(began.duration(to: .now) < .seconds(8))
+                #expect(try String(contentsOf: node.log, encoding: .utf8).contains("No metrics are available"))
+            }
+        }
+
+        @Test func `a backup that cannot get its name leaves no file with secret keys`() async throws {
+            try await TestNetwork.with(Array(TestNetwork.world.prefix(1))) { network in
+                let folder = network.directory.url.appending(path: "backup.tar")
+                try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
+                let path = folder.path(percentEncoded: false)
+                #expect(try await network.founder.run(["backup", path]).errors.contains("cannot be written"))
+                #expect(!FileManager.default.fileExists(atPath: path + ".part"))
+            }
+        }
+    }
+}
