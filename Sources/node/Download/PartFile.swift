@@ -26,11 +26,10 @@ final class PartFile: Sendable {
         self.descriptor = descriptor
         let shown = path.printable
         guard descriptor >= 0 else { throw Self.complaint(errno, "“\(shown)” cannot be written") }
+        guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            throw CommandError("Another download is writing to “\(shown)”; wait for it or choose another name with -o.")
+        }
         do {
-            guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-                throw CommandError(
-                    "Another download is writing to “\(shown)”; wait for it or choose another name with -o.")
-            }
             var status = stat()
             guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
                 throw CommandError("“\(shown)” is not a regular file; choose another name with -o.")
