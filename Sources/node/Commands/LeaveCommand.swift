@@ -246,7 +246,7 @@ struct LeaveCommand: AsyncParsableCommand {
             guard MonotonicClock.now() - start < Self.grace else {
                 throw CommandError(
                     "The node has left the network but does not stop; read its log, and stop it with Ctrl-C in its terminal or "
-                        + "`systemctl --user stop potluck`.")
+                        + "`systemctl \(PackagedService.runs(directory) ? "" : "--user ")stop potluck`.")
             }
             try await Task.sleep(for: Self.pollInterval)
         }
