@@ -92,6 +92,15 @@ import Testing
         }
     }
 
+    @Test func `the advice for a file whose publisher is denied names the publisher`() throws {
+        let foreign = try Sample.manifest(publisher: Sample.other)
+        let overlay = try Sample.overlay(foreign, denials: [.publisher(Sample.other): .unwanted])
+        let reading = NodeSnapshot(facts: Sample.facts, overlay: overlay, usage: Sample.usage)
+        #expect(
+            try sentence { () throws(AdminError) in try reading.known(foreign.value.file) }
+                == "This file is denied here; `node deny --undo \(Sample.other.short)` allows it again.")
+    }
+
     @Test func `a file that was posted here can be denied for legal reasons, and still be withdrawn`() throws {
         let file = try Sample.manifest().value.file
         #expect(try reading().denial(of: "夏祭り.mp4", for: .legal) == .file(file))

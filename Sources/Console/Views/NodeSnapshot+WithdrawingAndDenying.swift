@@ -17,15 +17,14 @@ extension NodeSnapshot {
         let what = calledWithdrawn(file)
         let ending = overlay.catalogue.ending(of: file)
         let isDenied = if case .denied? = ending { true } else { false }
+        let isNamed = overlay.catalogue.denials.contains(.file(file))
+        let advice = isNamed ? "`node deny --undo \(file)` allows it again" : lifting(of: file)
         return switch !isDenied && expiry(of: file) != nil ? .expired : ending {
         case .withdrawn: AdminError(.gone, "\(what) was withdrawn by its publisher; no node offers it any more.")
         case .expired:
             AdminError(.gone, "This file has expired; no node offers it any more.")
-        case .denied(.unwanted)?:
-            AdminError(.gone, "This file is denied here; `node deny --undo \(file)` allows it again.")
-        case .denied(.legal)?:
-            AdminError(
-                .gone, "This file is denied here for legal reasons; `node deny --undo \(file)` allows it again.")
+        case .denied(.unwanted)?: AdminError(.gone, "This file is denied here; \(advice).")
+        case .denied(.legal)?: AdminError(.gone, "This file is denied here for legal reasons; \(advice).")
         case .banned: AdminError(.gone, "The publisher of this file is banned; `node ban --list` shows who banned it.")
         case nil where overlay.catalogue.isWithdrawn(file):
             AdminError(.gone, "\(what) was withdrawn by its publisher; this node knows no other node that offers it.")
