@@ -40,6 +40,13 @@ import Testing
         let taken = datagrams.map { memory.accept(epoch: $0.0, counter: $0.1) }
         #expect(taken == [true, true, false, true, false])
     }
+
+    @Test func `the epoch that was used longest ago is forgotten first`() {
+        var memory = EpochReplayWindows()
+        let datagrams: [(UInt64, UInt32)] = [(1, 1), (2, 1), (3, 1), (4, 1), (1, 2), (5, 1), (4, 1)]
+        let taken = datagrams.map { memory.accept(epoch: $0.0, counter: $0.1) }
+        #expect(taken == [true, true, true, true, true, true, false])
+    }
 }
 
 @Suite struct DatagramSealerTests {

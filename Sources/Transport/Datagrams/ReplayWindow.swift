@@ -58,7 +58,7 @@ struct EpochReplayWindows {
         }
         guard epochs[index].window.accept(counter) else { return false }
         // Moves the active epoch to the front, so that unused epochs are removed first.
-        if index > 0 { epochs.swapAt(0, index) }
+        if index > 0 { epochs.insert(epochs.remove(at: index), at: 0) }
         return true
     }
 }
