@@ -25,6 +25,14 @@ struct MeasureTests {
         return network.report(name: "small", seed: seed)
     }
 
+    @Test func `the highest fraction of a share that was spent survives when samples are merged`() {
+        var history = History()
+        for second in 0..<4000 {
+            history.add(agreement: 1, entries: 1, spent: [second == 10 ? 0.9 : 0.1], at: .zero + .seconds(second))
+        }
+        #expect(history.samples.count < 1000 && history.samples.map(\.spent.max).max() == 0.9)
+    }
+
     @Test
     func `a small run's figures are what happened in it, and the same seed gives the same bytes`() throws {
         let report = Self.smallRun(seed: 1)

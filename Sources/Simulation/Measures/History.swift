@@ -49,12 +49,13 @@ struct History: Sendable {
         if samples.count >= Self.limit { thin() }
     }
 
-    /// Merges samples in pairs, keeping the later sample but the lower agreement.
+    /// Merges samples in pairs. Keeps the later sample, but the lower agreement and the higher maximum spent.
     private mutating func thin() {
         samples = stride(from: 1, to: samples.count, by: 2).map { index in
             var sample = samples[index]
             sample.agreement = min(sample.agreement, samples[index - 1].agreement)
             sample.entries = min(sample.entries, samples[index - 1].entries)
+            sample.spent.max = max(sample.spent.max, samples[index - 1].spent.max)
             return sample
         }
         interval = interval * 2
