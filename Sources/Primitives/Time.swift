@@ -103,6 +103,6 @@ extension Duration {
         for unit in units where seconds >= 2 * unit.seconds {
             return "\((seconds + unit.seconds / 2) / unit.seconds) \(unit.name)"
         }
-        return "\(seconds) seconds"
+        return seconds == 1 ? "1 second" : "\(seconds) seconds"
     }
 }

@@ -121,6 +121,7 @@ extension Connection {
     /// For people: `"13 hours"`, rounded up.
     private static func text(_ pause: Duration) -> String {
         let seconds = pause.wholeMilliseconds / 1000
+        if seconds == 1 { return "1 second" }
         let units: [(name: String, length: Int64)] = [("days", 86_400), ("hours", 3600), ("minutes", 60)]
         let unit = units.first { seconds > $0.length * 2 } ?? ("seconds", 1)
         return "\((seconds + unit.length - 1) / unit.length) \(unit.name)"
