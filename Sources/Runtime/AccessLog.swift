@@ -47,7 +47,7 @@ final class AccessLog: Sendable {
     }
 
     private static func sentence(_ path: String, _ error: Int32?, missing: Int) -> String {
-        let loss = missing == 0 ? "" : ", and \(missing == 1 ? "1 line is" : "\(missing) lines are") missing in it"
+        let loss = missing == 0 ? "" : ", and \(missing == 1 ? "1 line is" : "\(missing) lines are") missing from it"
         guard let error else { return "The disk is too slow for the access log \(path)\(loss); check the disk." }
         return "The access log \(path) cannot be written (\(String(cString: strerror(error))))\(loss); check the disk, "
             + "and whether the node may write there."

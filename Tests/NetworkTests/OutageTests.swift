@@ -112,7 +112,7 @@ extension NetworkTests {
                 let invite = try await hub.succeed(["invite"])
                 try HostNames.write([], for: away)
                 try far.start(["join", invite] + far.settings)
-                try await says("The name hub.example of the node to ask cannot be looked up yet")
+                try await says("The host name hub.example does not resolve yet")
                 try HostNames.write([entry], for: away)
                 try await Self.know(hub, far, within: .seconds(30))
                 #expect(await far.stop() == 0)

@@ -41,7 +41,7 @@ import Testing
         let start = "The access log \(path) cannot be written (No such file or directory)"
         #expect(try await Polling.wait { alerts.current.first?.sentence.hasPrefix(start + "; ") == true })
         for _ in 0..<3 { log.write(Array("lost\n".utf8)) }
-        let loss = start + ", and 3 lines are missing in it; "
+        let loss = start + ", and 3 lines are missing from it; "
         #expect(try await Polling.wait { alerts.current.first?.sentence.hasPrefix(loss) == true })
         #expect(alerts.current.map(\.kind) == [.accessLog] && events.lines.count == 1)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -53,7 +53,7 @@ import Testing
         let alerts = ActiveAlerts(logger: events.logger)
         let log = AccessLog(at: "/dev/full", alerts: alerts)
         log.write(Array("lost\n".utf8))
-        let sentence = "(No space left on device), and 1 line is missing in it; "
+        let sentence = "(No space left on device), and 1 line is missing from it; "
         #expect(try await Polling.wait { alerts.current.first?.sentence.contains(sentence) == true })
     }
 

@@ -276,7 +276,7 @@ import Testing
                 + "revoked, or was not made here; ask for a new one”.")
         #expect(
             "This node could not join: \(JoinFailure.refused(status: 405, nil))."
-                == "This node could not join: the server there is no Potluck node, or has another version (status "
+                == "This node could not join: that server is not a Potluck node, or runs another version (status "
                 + "405); check the address.")
         let refusals: [any CustomStringConvertible] = [
             RequestRefusal.unsigned, RequestRefusal.malformed, RequestRefusal.anotherReceiver,

@@ -140,8 +140,8 @@ import Testing
         let end = " Links that begin with another member's URL go on working."
         #expect(
             LeaveCommand.remark(onLinksAt: "http://x:1", hasPosted: true)
-                == start + "Those to files posted here work again when this node runs again; the others, when it is in "
-                + "that network again." + end)
+                == start + "Links to files posted here work again when you start this node. Links to other files work "
+                + "again when it rejoins that network." + end)
         #expect(
             LeaveCommand.remark(onLinksAt: "http://x:1", hasPosted: false)
                 == start + "They work again when this node is in that network again." + end)

@@ -28,7 +28,7 @@ import Testing
         #expect(
             ReportCommand.lines(mixed, option: " --data /srv") == [
                 "“a.mp4” was reported to attic and cellar. Each node decides for itself.",
-                "barn and shed could not be reached, and den cannot read reports before an update, and loft will not "
+                "barn and shed could not be reached, and den cannot receive reports without an update, and loft will not "
                     + "take another report from this node today; you can report the file again later.",
                 advice,
             ])

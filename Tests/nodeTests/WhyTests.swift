@@ -33,7 +33,7 @@ import Testing
                 "A reader from 192.0.2.7 (at 52.52,13.40) may be sent to attic, http://192.0.2.1:8080/f/x/a.mp4.",
                 "attic and cellar are equally good; either may be chosen.",
             ])
-        let overuse = "this node has sent that address as much as one reader may have."
+        let overuse = "that address has reached this node's limit for one reader."
         var limited = decision
         (limited.choice, limited.redirect) = (.here, nil)
         limited.refusedHereUntil = WallTime(milliseconds: 1_700_000_000_000)

@@ -27,8 +27,8 @@ public enum ProxySetupNotice: Hashable, Sendable {
         case .buffering(let address):
             return
                 "The web server at \(address) stores whole files before readers have them, so this node counts bytes that "
-                + "nobody gets; let it follow its readers (nginx: remove proxy_ignore_headers X-Accel-Buffering;)"
-        case .streaming(let address): return "The web server at \(address) follows its readers."
+                + "nobody gets; turn off its buffering (nginx: remove proxy_ignore_headers X-Accel-Buffering;)"
+        case .streaming(let address): return "The web server at \(address) no longer buffers whole files."
         case .named(let address):
             return "The proxy at \(address) now sends the addresses of its readers."
         }

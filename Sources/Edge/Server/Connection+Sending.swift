@@ -122,7 +122,7 @@ extension Connection {
         case .held:
             failure = .overQuota(
                 .reservation, pause: .busyPause,
-                sentence: "Your present downloads reach this node's limit for one reader; try again when some end.")
+                sentence: "Your downloads have reached this node's limit for one reader; try again when one ends.")
         case .served(let pause):
             failure = .overQuota(
                 .reservation, pause: .seconds(pause),
@@ -142,7 +142,7 @@ extension Connection {
         else {
             throw .overQuota(
                 .reservation, pause: .unreachablePause,
-                sentence: "Your node and those of its branch have had several copies of this file; ask another holder.")
+                sentence: "Your node's branch has already downloaded this file several times; ask another holder.")
         }
         return ClientReservation(prefix: nil, copy: grant)
     }

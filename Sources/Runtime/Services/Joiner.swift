@@ -96,7 +96,7 @@ struct Joiner: Sendable {
         while await AdvertisedAddresses.isUnanswered(host), ContinuousClock.now < end {
             if !isTold {
                 waiting(
-                    "The name \(host) of the node to ask cannot be looked up yet. This is tried again for "
+                    "The host name \(host) does not resolve yet. This node keeps trying for "
                         + "\(Self.patience.components.seconds) seconds; check that this machine has a network.")
             }
             isTold = true
@@ -172,11 +172,11 @@ struct Joiner: Sendable {
         let others = membershipProtocol?.members.count(where: \.isPresent) ?? 0
         guard others > 0 || membership.certificate != nil || !statementVerifier.certificates.isEmpty else { return }
         let founder = membershipProtocol?[membership.founder]?.card.value.name
-        let name = founder.map { "“\(FileNameCheck.printable($0))” founded (\(membership.founder.short))" }
+        let name = founder.map { "“\(FileNameCheck.printable($0))” (\(membership.founder.short))" }
         throw AdminError(
             .conflict,
-            "This node belongs to the network that \(name ?? "\(membership.founder.short) founded") and cannot join "
-                + "that of \(network.short) as well; leave the former with `node leave` first, or run a second node "
+            "This node belongs to the network of \(name ?? "\(membership.founder.short)"), and cannot also join the "
+                + "network of \(network.short); run `node leave` first, or run a second node "
                 + "with its own --data.")
     }
 

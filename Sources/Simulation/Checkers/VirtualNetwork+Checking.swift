@@ -92,7 +92,7 @@ extension VirtualNetwork {
             $0.holder == announcement.holder && $0.file == announcement.file && $0.version == announcement.version
         }
         if isOvertaken {
-            judge(.durability, at: run.node, "tells that it has \(announcement.file.brief), which it had taken back")
+            judge(.durability, at: run.node, "announces \(announcement.file.brief) after withdrawing it")
         }
     }
 
@@ -235,7 +235,7 @@ extension VirtualNetwork {
         if issuers < min(Self.quorum, voters) {
             judge(
                 .failureVoteQuorum, at: run.node,
-                "takes \(id.short) for dead on the word of \(issuers), where \(voters) could speak")
+                "counts \(id.short) as dead after \(issuers) votes, although \(voters) members could vote")
         }
     }
 

@@ -98,7 +98,7 @@ extension VirtualNetwork {
     func remains(of file: FileID, core: [Int]) -> String? {
         guard expectation(of: file, core: core) == .gone else { return nil }
         let holders = core.filter { hasBytes(of: file, at: $0) }
-        return holders.isEmpty ? nil : "\(file.brief) is gone, and still lies at \(holders)"
+        return holders.isEmpty ? nil : "\(file.brief) should be deleted, but nodes \(holders) still have it"
     }
 
     // MARK: The end of a run

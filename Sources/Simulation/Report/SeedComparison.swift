@@ -61,8 +61,9 @@ public struct SeedComparison: Equatable, Sendable {
         let title = name.isEmpty ? "Unnamed topology" : name
         var text = "\(title), \(NumberFormat.count(results.count, "seed", "seeds")). "
         text += "The optimum is the most that could have been sent if all requests had been known in advance.\n"
-        text += "Parts of it: pool is what was sent; alone, what publishers could have sent without each other;\n"
-        text += "nearest, what the nearest holders with enough allowance could have sent.\n\n"
+        text +=
+            "As parts of the optimum, “pool” is what was sent, “alone” is what each publisher could have sent alone,\n"
+        text += "and “nearest” is what the nearest holders with enough allowance could have sent.\n\n"
         for row in rows {
             let cells = zip(row, widths).map { String(repeating: " ", count: $1 - $0.count) + $0 }
             text += cells.joined(separator: "  ") + "\n"

@@ -28,7 +28,7 @@ extension Joined {
             throw .untrusted("it is meant for another node")
         }
         guard own.issuer == inviter ?? own.issuer, own.network == network ?? own.network else {
-            throw .untrusted("it comes from another node than the inviter, or is for another network")
+            throw .untrusted("it does not come from the inviter, or is for a different network")
         }
         guard answer.signature.isValid(for: answer.signedBytes, by: own.issuer) else {
             throw .untrusted("its signature is not valid")
@@ -82,9 +82,9 @@ extension JoinFailure: CustomStringConvertible {
             // In quotes, so that another node's text is not mistaken for this node's own message.
             "the other node says “\(sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence)”"
         case .refused(let status, nil):
-            "the server there is no Potluck node, or has another version (status \(status)); check the address"
+            "that server is not a Potluck node, or runs another version (status \(status)); check the address"
         case .malformed(let error):
-            "the server there is no Potluck node, or has another version (\(error)); check the address"
+            "that server is not a Potluck node, or runs another version (\(error)); check the address"
         case .untrusted(let reason): "the answer cannot be trusted: \(reason); ask another member of that network"
         }
     }

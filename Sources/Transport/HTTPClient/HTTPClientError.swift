@@ -38,7 +38,7 @@ extension HTTPClientError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .badRequest(let what): "the request cannot be sent: \(what)"
-        case .unresolved: "the host's name has no address"
+        case .unresolved: "the host name cannot be resolved"
         case .unreachable: "nothing listens there"
         case .timedOut: "no answer came in time"
         case .stalled: "the transfer became too slow"

@@ -92,7 +92,7 @@ struct DenyCommand: AsyncParsableCommand {
         Table(
             ["DENIED", .flexible("NAME"), "ID"],
             rows: denials.map { denial in
-                let what = denial.kind == .file ? "file" : "all of a node"
+                let what = denial.kind == .file ? "file" : "all files of a node"
                 return [what + (denial.forLegalReasons == true ? " (legal)" : ""), denial.name ?? "–", denial.id]
             })
     }

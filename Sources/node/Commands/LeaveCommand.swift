@@ -174,7 +174,8 @@ struct LeaveCommand: AsyncParsableCommand {
     static func remark(onLinksAt url: String, hasPosted: Bool) -> String {
         let until =
             hasPosted
-            ? "Those to files posted here work again when this node runs again; the others, when it is in that network again."
+            ? "Links to files posted here work again when you start this node. Links to other files work again when it "
+                + "rejoins that network."
             : "They work again when this node is in that network again."
         return
             "Links that begin with \(url) stop working. \(until) Links that begin with another member's URL go on working."

@@ -70,7 +70,7 @@ struct PostCommand: AsyncParsableCommand {
                 + "download it. Default: every member.", valueName: "list"))
     var to: String?
 
-    @Flag(name: .customLong("private"), help: "Let only those open the file to whom you give the link.")
+    @Flag(name: .customLong("private"), help: "Keep the file private: readers need the key in its link.")
     var isPrivate = false
 
     @Option(

@@ -65,7 +65,7 @@ struct WhyCommand: AsyncParsableCommand {
         return lines
     }
 
-    private static let overuse = "this node has sent that address as much as one reader may have"
+    private static let overuse = "that address has reached this node's limit for one reader"
 
     /// Says what happens to the reader, as the second part of a sentence.
     private static func outcome(_ decision: DecisionView) -> String {
