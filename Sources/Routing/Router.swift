@@ -12,7 +12,7 @@ public struct Router: Sendable {
     private var absences: [FileID: GoneReason] = [:]
     private var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
-    private var recent = RecentRequests()
+    private var recent = RepeatedRequestFilter()
     private var retryAfter = RetryAfterEstimate()
     private var invitations: InviteTree?
     private var copyQuotas = CopyQuotas()

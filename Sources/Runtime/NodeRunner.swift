@@ -145,7 +145,7 @@ struct NodeRunner {
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             fileStore: fileStore, writeQueue: writeQueue, dialBack: dialBack,
-            reports: ReceivedReports(try database.setting(ReceivedReports.key)), refusesPrivate: !settings.isPrivate,
+            reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let server = try await server(peerRequests, routing)
         let datagrams = try await listening {
@@ -196,7 +196,7 @@ struct NodeRunner {
             client: client, joiner: joiner, leaver: leaver, locator: locator, settings: settings, card: card,
             limits: limits,
             replacement: replacement, pendingRenewal: pendingRenewal,
-            limitChanges: LimitChanges(
+            limitChanges: LiveSettings(
                 settings, limits: limits, inbox: inbox, account: account, server: server, cardUpdater: cardUpdater,
                 alerts: alerts, logger: logger),
             clock: clock, startedAt: SystemClock.wallTime, alerts: alerts, server: server, leaving: leaving,
@@ -245,10 +245,10 @@ struct NodeRunner {
         }
         let proxySetupCheck = ProxySetupCheck(
             httpClient: httpClient, advertised: advertised, mark: ownRequestToken, alerts: alerts, timer: proxyTimer)
-        let certificateExpiry = CertificateExpiry(
+        let certificateExpiry = MembershipExpiry(
             inbox: inbox, identity: identity, currentNetwork: currentNetwork, writeQueue: writeQueue,
             saved: CertificateTerms(try database.setting(CertificateTerms.key)),
-            interval: settings.pulse ?? CertificateExpiry.usualInterval, logger: logger)
+            interval: settings.pulse ?? MembershipExpiry.usualInterval, logger: logger)
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
             certificateExpiry,

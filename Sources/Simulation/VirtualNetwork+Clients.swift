@@ -95,7 +95,7 @@ extension VirtualNetwork {
             // The node cannot pay for the response. For example, its allowance covers the file, but not the HTTP head
             // as well.
             query.ownRemaining = .zero
-            response = ClientResponse(decide(query, at: run)?.choice ?? .unknown, hasWaited: query.hasWaited)
+            response = ClientAction(decide(query, at: run)?.choice ?? .unknown, hasWaited: query.hasWaited)
         }
         act(on: response, to: query, id, at: run)
     }
@@ -146,7 +146,7 @@ extension VirtualNetwork {
     }
 
     private mutating func act(
-        on response: ClientResponse, to query: RoutingQuery, _ id: ClientID, at run: Run
+        on response: ClientAction, to query: RoutingQuery, _ id: ClientID, at run: Run
     ) {
         switch response {
         case .redirect(let node):

@@ -77,7 +77,7 @@ extension NetworkTests {
         ) throws -> Holding {
             let content = (0..<2048).flatMap { _ in withUnsafeBytes(of: generator.next()) { Array($0) } }
             var tree = FileHasher()
-            var flat = FlatHasher()
+            var flat = WholeFileHasher()
             content.withUnsafeBytes {
                 tree.update($0)
                 flat.update($0)

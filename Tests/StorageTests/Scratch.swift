@@ -67,7 +67,7 @@ func mode(of path: String) -> mode_t {
 /// An unsigned manifest for these bytes.
 func manifest(of bytes: [UInt8], name: String = "a file") -> Manifest {
     var tree = FileHasher()
-    var flat = FlatHasher()
+    var flat = WholeFileHasher()
     bytes.withUnsafeBytes {
         tree.update($0)
         flat.update($0)

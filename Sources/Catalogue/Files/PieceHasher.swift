@@ -33,7 +33,7 @@ public struct PieceHasher: Sendable {
 
 /// The plain SHA-256 of a whole file, which people can check with `sha256sum`. It is separate from `FileHasher`, so
 /// that two threads can share the work.
-public struct FlatHasher: Sendable {
+public struct WholeFileHasher: Sendable {
     private var hasher = SHA256()
 
     public init() {}

@@ -40,7 +40,7 @@ extension Connection {
         var query = query(for: request)
         query.ownRemaining = .zero
         let choice = services.routing.decide(query, at: services.now()).choice
-        let response = ClientResponse(choice, hasWaited: request.isResolved)
+        let response = ClientAction(choice, hasWaited: request.isResolved)
         switch (response, failure) {
         case (.redirect, _), (_, .unaffordable): respond(response, to: request, query)
         case (_, .unreadable): refuseUnreadable()
@@ -68,7 +68,7 @@ extension Connection {
         return place
     }
 
-    private func respond(_ response: ClientResponse, to request: FileRequest, _ query: RoutingQuery) {
+    private func respond(_ response: ClientAction, to request: FileRequest, _ query: RoutingQuery) {
         switch response {
         case .redirect(let node): redirect(request, to: node, tried: query.tried + [node.id.short])
         case .wait: wait(for: request.link)

@@ -33,7 +33,7 @@ struct OperatorCommands: NodeAdministration {
     let limits: SendingLimits
     let replacement: ProcessReplacement
     let pendingRenewal: PendingIdentityRenewal
-    let limitChanges: LimitChanges
+    let limitChanges: LiveSettings
     let clock: SystemClock
     let startedAt: WallTime
     let alerts: ActiveAlerts

@@ -15,7 +15,7 @@ struct PeerRequestService: EdgeBackend {
     let fileStore: FileStore
     let writeQueue: DurableWriteQueue
     let dialBack: DialBackService
-    let reports: ReceivedReports
+    let reports: FileReportInbox
     let refusesPrivate: Bool
     let admitsNewcomers: Bool
     private let answers = PendingReplies<IncomingRequestID, PeerAnswer>()
@@ -90,7 +90,7 @@ struct PeerRequestService: EdgeBackend {
     func keep(_ report: FileReport, by member: NodeID) async -> Bool {
         guard reports.add(report, by: member, at: SystemClock.wallTime) else { return false }
         // If the reports cannot be saved, the only loss is that they are forgotten at the next start.
-        try? await writeQueue.perform { [reports] in try $0.set(reports.text, for: ReceivedReports.key) }
+        try? await writeQueue.perform { [reports] in try $0.set(reports.text, for: FileReportInbox.key) }
         return true
     }
 

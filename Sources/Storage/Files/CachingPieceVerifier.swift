@@ -66,11 +66,11 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     }
 
     fileprivate struct Record {
-        let parts: PieceParts
+        let parts: PieceSubdivision
         var stamp: Stamp
         let began: ContinuousClock.Instant
         /// The verified parts of each piece.
-        var verified: [PieceParts.Set]
+        var verified: [PieceSubdivision.Set]
         /// The pieces whose parts were all verified.
         var whole: Bitfield
     }
@@ -140,7 +140,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         let (manifest, descriptor) = (reader.manifest, reader.descriptor)
         guard let stamp = Stamp.settled(descriptor, isFilling: isFilling) else { return }
         let whole = begin(manifest, stamp)
-        let parts = PieceParts(manifest.geometry)
+        let parts = PieceSubdivision(manifest.geometry)
         let wanted = max(0, bytes.lowerBound - earlier)..<bytes.upperBound
         for piece in manifest.geometry.pieces(covering: wanted) {
             let asked = manifest.geometry.bytes(of: piece).clamped(to: bytes)
@@ -150,7 +150,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
                 let known = self.known(place, stamp)
                 return parts.covering(wanted, in: piece).filter { part in
                     let asked = parts.bytes(of: part, in: piece).clamped(to: bytes)
-                    return known & PieceParts.set([part]) == 0
+                    return known & PieceSubdivision.set([part]) == 0
                         || clinux_is_all_cached(descriptor, asked.lowerBound, Int64(asked.count)) == 0
                 }
             }
@@ -159,7 +159,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
             guard !unknown.isEmpty else { continue }
             let group = begin(place)
             defer { end(place, group) }
-            set(PieceParts.set(unknown), of: place, false, stamp)
+            set(PieceSubdivision.set(unknown), of: place, false, stamp)
             set(try hash(unknown, of: place, reader), of: place, true, stamp)
         }
     }
@@ -167,8 +167,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// Verifies these parts of a piece, or the whole piece if it was not verified before. Returns the verified parts.
     private func hash(
         _ wanted: [Int], of place: PieceKey, _ reader: borrowing PieceChecker
-    ) throws(DamagedPiece) -> PieceParts.Set {
-        let sound: PieceParts.Set?
+    ) throws(DamagedPiece) -> PieceSubdivision.Set {
+        let sound: PieceSubdivision.Set?
         do throws(StorageError) {
             if let known = hashes[place] {
                 sound = try compare(wanted, of: place, with: known, reader)
@@ -184,29 +184,29 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
 
     private func hashWhole(
         _ place: PieceKey, _ reader: borrowing PieceChecker
-    ) throws(StorageError) -> PieceParts.Set? {
+    ) throws(StorageError) -> PieceSubdivision.Set? {
         let geometry = reader.manifest.geometry
         let bytes = geometry.bytes(of: place.piece)
         clinux_read_ahead(reader.descriptor, bytes.lowerBound, Int64(bytes.count))
-        guard !PieceParts(geometry).areWhole else {
-            return try reader.isSound(place.piece) ? PieceParts.set([0]) : nil
+        guard !PieceSubdivision(geometry).areWhole else {
+            return try reader.isSound(place.piece) ? PieceSubdivision.set([0]) : nil
         }
         guard let found = try reader.hashes(ofPartsOf: place.piece) else { return nil }
         hashes.remember(found, of: place)
-        return PieceParts.set(found.indices)
+        return PieceSubdivision.set(found.indices)
     }
 
     private func compare(
         _ wanted: [Int], of place: PieceKey, with known: [Bytes32], _ reader: borrowing PieceChecker
-    ) throws(StorageError) -> PieceParts.Set? {
-        let parts = PieceParts(reader.manifest.geometry)
+    ) throws(StorageError) -> PieceSubdivision.Set? {
+        let parts = PieceSubdivision(reader.manifest.geometry)
         let places = wanted.map { parts.bytes(of: $0, in: place.piece) }
         // Requests all parts at once, so that the disk works while the first one is hashed.
         for bytes in places { clinux_read_ahead(reader.descriptor, bytes.lowerBound, Int64(bytes.count)) }
         for (part, bytes) in zip(wanted, places) {
             guard try reader.hash(bytes) == known[part] else { return nil }
         }
-        return PieceParts.set(wanted)
+        return PieceSubdivision.set(wanted)
     }
 
     /// Waits for a thread that is hashing the same piece. Returns whether there was one.
@@ -236,21 +236,21 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
             if records.count >= Self.recordLimit { records.removeAll() }
             let none = Bitfield(count: manifest.geometry.count)
             records[manifest.file] = Record(
-                parts: PieceParts(manifest.geometry), stamp: stamp, began: .now,
+                parts: PieceSubdivision(manifest.geometry), stamp: stamp, began: .now,
                 verified: Array(repeating: 0, count: none.count), whole: none)
             return none
         }
     }
 
     /// The parts of the piece that were verified in the file's current state.
-    private func known(_ place: PieceKey, _ stamp: Stamp) -> PieceParts.Set {
+    private func known(_ place: PieceKey, _ stamp: Stamp) -> PieceSubdivision.Set {
         records.withLock { records in
             guard let record = records[place.file], record.isValid(stamp) else { return 0 }
             return record.verified[place.piece]
         }
     }
 
-    private func set(_ parts: PieceParts.Set, of place: PieceKey, _ isVerified: Bool, _ stamp: Stamp) {
+    private func set(_ parts: PieceSubdivision.Set, of place: PieceKey, _ isVerified: Bool, _ stamp: Stamp) {
         records.withLock { records in
             // If the file was changed or forgotten during the verification, the result is not recorded.
             guard records[place.file]?.stamp.holds(stamp) == true else { return }
@@ -262,7 +262,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// that contains the offset `last`. Damage is reported only when a reader requests the damaged bytes.
     private func verifyAhead(after last: Int64, of manifest: Manifest, _ descriptor: Int32) {
         let geometry = manifest.geometry
-        let parts = PieceParts(geometry)
+        let parts = PieceSubdivision(geometry)
         guard let piece = geometry.pieces(covering: last..<last + 1).first,
             let part = parts.covering(last..<last + 1, in: piece).first
         else { return }
@@ -282,9 +282,9 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
 }
 
 extension CachingPieceVerifier.Record {
-    fileprivate mutating func set(_ parts: PieceParts.Set, of piece: Int, _ isVerified: Bool) {
+    fileprivate mutating func set(_ parts: PieceSubdivision.Set, of piece: Int, _ isVerified: Bool) {
         if isVerified { verified[piece] |= parts } else { verified[piece] &= ~parts }
-        whole[piece] = verified[piece] == PieceParts.set(0..<self.parts.count(of: piece))
+        whole[piece] = verified[piece] == PieceSubdivision.set(0..<self.parts.count(of: piece))
     }
 
     fileprivate func isValid(_ now: CachingPieceVerifier.Stamp) -> Bool {
@@ -296,7 +296,7 @@ extension CachingPieceVerifier.Record {
         let pieces = parts.geometry.pieces(covering: bytes)
         return whole.contains(pieces)
             || pieces.allSatisfy { piece in
-                let asked = PieceParts.set(parts.covering(bytes, in: piece))
+                let asked = PieceSubdivision.set(parts.covering(bytes, in: piece))
                 return verified[piece] & asked == asked
             }
     }

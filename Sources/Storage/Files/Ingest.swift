@@ -36,7 +36,7 @@ public final class Ingest: Sendable {
     private let incoming: IncomingFile
     private let ingestState = Mutex(IngestState())
     private let tree = SerialWorker("potluck.ingest.tree", FileHasher())
-    private let flat = SerialWorker("potluck.ingest.flat", FlatHasher())
+    private let flat = SerialWorker("potluck.ingest.flat", WholeFileHasher())
     private let disk = SerialWorker("potluck.ingest.disk", Progress())
 
     fileprivate init(in folder: PieceFolder, expecting length: ByteCount?) throws(StorageError) {

@@ -44,7 +44,7 @@ struct PieceChecker: ~Copyable {
 
     /// The hash of each part of a piece; nil if the piece does not match the manifest.
     func hashes(ofPartsOf piece: Int) throws(StorageError) -> [Bytes32]? {
-        let parts = PieceParts(manifest.geometry)
+        let parts = PieceSubdivision(manifest.geometry)
         var whole: PieceHasher? = PieceHasher(manifest.geometry)
         var hashes: [Bytes32] = []
         for part in 0..<parts.count(of: piece) {
@@ -64,7 +64,7 @@ struct PieceChecker: ~Copyable {
     /// and the leaf hashes are hashed together. The piece's hasher, `whole`, also receives the leaf hashes and the
     /// remaining bytes, so that each leaf is hashed only once.
     private func hash(_ part: Range<Int64>, also whole: inout PieceHasher?) throws(StorageError) -> Bytes32? {
-        var (leaves, rest) = ([Bytes32](), FlatHasher())
+        var (leaves, rest) = ([Bytes32](), WholeFileHasher())
         leaves.reserveCapacity(part.count / SIMDLeafHasher.leafByteCount + 1)
         let isWhole = try readBlocks(of: part) { block in
             let hashed = SIMDLeafHasher.hash(block) {

@@ -103,7 +103,7 @@ public struct PieceFolder: LocalFileOpener {
         // `opened` closes the descriptor when it is released, so it is kept until the reader has finished.
         defer { withExtendedLifetime(opened) {} }
         let reader = PieceChecker(manifest, on: opened.descriptor, path: path(of: file))
-        var flat = FlatHasher()
+        var flat = WholeFileHasher()
         var damaged: [Int] = []
         for piece in 0..<geometry.count where try !reader.isSound(piece, read: { flat.update($0) }) {
             damaged.append(piece)

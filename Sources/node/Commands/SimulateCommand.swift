@@ -96,12 +96,12 @@ struct SimulateCommand: ParsableCommand {
         let length = days.map { Duration.milliseconds(Int64(($0 * 86_400_000).rounded())) }
         let (topology, sources) = try TopologyFile.read(path, seed: seed, length: length)
         if let seeds { return try compare(seeds, of: topology.name, at: path) }
-        let page = try report.map { report throws(CommandError) in try ReportFile(report, besides: sources) }
+        let page = try report.map { report throws(CommandError) in try SimulationReportFile(report, besides: sources) }
         try simulate(topology, writing: page)
     }
 
     /// Runs one world, shows its progress, and prints its report.
-    private func simulate(_ topology: Topology, writing page: ReportFile?) throws {
+    private func simulate(_ topology: Topology, writing page: SimulationReportFile?) throws {
         let display = ProgressDisplay(topology.name, total: ByteCount(topology.length.wholeMilliseconds), unit: .days)
         _ = Interrupt {
             display.end()

@@ -51,7 +51,7 @@ enum TopologyFile {
 }
 
 /// The file for an HTML report.
-struct ReportFile {
+struct SimulationReportFile {
     /// The path with all symbolic links resolved.
     private let file: URL
 

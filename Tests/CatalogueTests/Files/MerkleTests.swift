@@ -77,7 +77,7 @@ struct MerkleTests {
     }
 
     static func flat(_ bytes: [UInt8]) -> Bytes32 {
-        var hasher = FlatHasher()
+        var hasher = WholeFileHasher()
         bytes.withUnsafeBytes { hasher.update($0) }
         return hasher.finish()
     }

@@ -10,7 +10,7 @@ import Transport
 /// network requires invites.
 ///
 /// A node is banned only when it comes back, since a ban would also end the links to its files.
-struct CertificateExpiry: Service {
+struct MembershipExpiry: Service {
     let inbox: Inbox
     let identity: Identity
     let currentNetwork: CurrentNetwork

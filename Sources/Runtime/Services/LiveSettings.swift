@@ -8,7 +8,7 @@ import Transport
 
 /// Changes settings while the node runs: the limits that the operator sets with a command, and the settings in
 /// `node.yaml` that the node reads again after SIGHUP. Bytes that were sent before a change still count.
-final class LimitChanges: Sendable {
+final class LiveSettings: Sendable {
     private let data: String
     private let limits: SendingLimits
     private let inbox: Inbox

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// The action that a node takes on a client's request for a file. The public server and the simulation both perform it.
-public enum ClientResponse: Equatable, Sendable {
+public enum ClientAction: Equatable, Sendable {
     /// Send the file from this node. If this node cannot send it after all, the caller asks the router again with
     /// `ownRemaining` set to zero. If the router then still answers `serve`, the caller treats that as `exhausted`.
     case serve
@@ -44,8 +44,8 @@ extension Decision {
 
     /// The response to the client. If the chosen holder has not answered lately, the client first has to wait while
     /// holders are checked, unless it has already waited.
-    public func response(to query: RoutingQuery, at now: Instant) -> ClientResponse {
-        mustCheckHolders(for: query, at: now) ? .wait : ClientResponse(choice, hasWaited: query.hasWaited)
+    public func response(to query: RoutingQuery, at now: Instant) -> ClientAction {
+        mustCheckHolders(for: query, at: now) ? .wait : ClientAction(choice, hasWaited: query.hasWaited)
     }
 
     /// The holders that the caller should now check over HTTP, even if the client need not wait for the result. These

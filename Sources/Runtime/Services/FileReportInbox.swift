@@ -6,7 +6,7 @@ import Transport
 
 /// The reports about files that members have sent to this node's operator. For each member and file, only the latest
 /// report is kept.
-final class ReceivedReports: Sendable {
+final class FileReportInbox: Sendable {
     struct Report: Codable, Equatable, Sendable {
         let file: FileID
         let reporter: NodeID

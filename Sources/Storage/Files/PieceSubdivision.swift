@@ -5,7 +5,7 @@ import Synchronization
 /// Divides a piece into parts that can be verified separately, once the whole piece was verified. If some bytes of a
 /// large file have left the page cache, only their part must be read again, and not a whole piece of up to 16 MiB. The
 /// size of a part is `max(pieceSize / 16, smallestPiece)`.
-struct PieceParts {
+struct PieceSubdivision {
     /// The maximum number of parts in a piece: the number of bits in `Set`. Small pieces have fewer parts.
     private static let partLimit: Int64 = 16
 

@@ -2,7 +2,7 @@ import Primitives
 import Routing
 import Testing
 
-struct ClientResponseTests {
+struct ClientActionTests {
     /// Holders in one place that have to be checked before clients are sent to them, except the last.
     private let nodes = (1...5 as ClosedRange<UInt64>).map { number in
         Table.node(number, Table.berlin, load: UInt8(number), trustedUntil: number < 5 ? .zero : nil)
@@ -31,11 +31,11 @@ struct ClientResponseTests {
 
     @Test func `without a holder, a client waits for a check, and then is told when to retry`() {
         for reason in [Unavailability.unproven, .passedOver] {
-            #expect(ClientResponse(.nobody(reason), hasWaited: false) == .wait)
-            #expect(ClientResponse(.nobody(reason), hasWaited: true) == .retry(after: .seconds(2), reason))
+            #expect(ClientAction(.nobody(reason), hasWaited: false) == .wait)
+            #expect(ClientAction(.nobody(reason), hasWaited: true) == .retry(after: .seconds(2), reason))
         }
         for hasWaited in [false, true] {
-            func response(_ choice: Choice) -> ClientResponse { ClientResponse(choice, hasWaited: hasWaited) }
+            func response(_ choice: Choice) -> ClientAction { ClientAction(choice, hasWaited: hasWaited) }
             #expect(response(.nobody(.filling)) == .retry(after: .seconds(2), .filling))
             #expect(response(.nobody(.unreachable)) == .retry(after: .seconds(30), .unreachable))
             #expect(response(.nobody(.exhausted)) == .exhausted)

@@ -5,7 +5,7 @@ import Primitives
 /// when it estimates how much allowance a holder has left.
 ///
 /// A table of fixed size, in which a newer request replaces an older one.
-struct RecentRequests: Sendable {
+struct RepeatedRequestFilter: Sendable {
     private struct Slot {
         var key: UInt64 = 0
         var until = Instant.zero

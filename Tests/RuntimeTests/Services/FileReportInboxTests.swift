@@ -4,7 +4,7 @@ import Transport
 
 @testable import Runtime
 
-@Suite struct ReceivedReportsTests {
+@Suite struct FileReportInboxTests {
     private let midnight = WallTime(milliseconds: 1_777_593_600_000)
 
     private func node(_ number: Int) -> NodeID { NodeID(Bytes32(UInt64(number), 0, 0, 0)) }
@@ -14,7 +14,7 @@ import Transport
     }
 
     @Test func `of each member, the latest report about a file is kept, also after a restart`() throws {
-        let reports = ReceivedReports("no JSON")
+        let reports = FileReportInbox("no JSON")
         #expect(reports.all(at: midnight).isEmpty)
         #expect(try reports.add(report(1), by: node(1), at: midnight))
         #expect(try reports.add(report(1, "Das ist “falsch”."), by: node(2), at: midnight + .seconds(1)))
@@ -25,12 +25,12 @@ import Transport
         #expect(kept.map(\.reason) == ["It is harmful.", "It is illegal.", "Das ist “falsch”."])
         #expect(kept.map(\.reporter) == [node(1), node(1), node(2)])
         #expect(kept.map(\.at) == [3, 2, 1].map { midnight + .seconds($0) })
-        #expect(ReceivedReports(reports.text).all(at: now) == kept)
+        #expect(FileReportInbox(reports.text).all(at: now) == kept)
     }
 
     @Test func `a member can send only so many on a day, and keeps no other from reporting`() throws {
-        let reports = ReceivedReports(nil)
-        let limit = ReceivedReports.dailyLimit
+        let reports = FileReportInbox(nil)
+        let limit = FileReportInbox.dailyLimit
         let taken = try (0...limit).map { try reports.add(report($0 % 3), by: node(1), at: midnight) }
         #expect(taken == Array(repeating: true, count: limit) + [false])
         #expect(try reports.add(report(1), by: node(2), at: midnight))
@@ -38,16 +38,16 @@ import Transport
     }
 
     @Test func `reports are forgotten after a month, and the oldest when there are too many`() throws {
-        let reports = ReceivedReports(nil)
+        let reports = FileReportInbox(nil)
         #expect(try reports.add(report(0), by: node(0), at: midnight))
-        #expect(reports.all(at: midnight + ReceivedReports.lifetime + .seconds(-1)).count == 1)
-        #expect(reports.all(at: midnight + ReceivedReports.lifetime).isEmpty)
-        for number in 1...ReceivedReports.limit {
+        #expect(reports.all(at: midnight + FileReportInbox.lifetime + .seconds(-1)).count == 1)
+        #expect(reports.all(at: midnight + FileReportInbox.lifetime).isEmpty)
+        for number in 1...FileReportInbox.limit {
             #expect(try reports.add(report(number), by: node(number), at: midnight + .seconds(1)))
         }
         let kept = reports.all(at: midnight + .seconds(1))
-        #expect(kept.count == ReceivedReports.limit && !kept.contains { $0.reporter == node(0) })
+        #expect(kept.count == FileReportInbox.limit && !kept.contains { $0.reporter == node(0) })
         // One member that sends as many as it can leaves room for others.
-        #expect(ReceivedReports.dailyLimit * 31 < ReceivedReports.limit)
+        #expect(FileReportInbox.dailyLimit * 31 < FileReportInbox.limit)
     }
 }
