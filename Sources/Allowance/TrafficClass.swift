@@ -2,8 +2,8 @@ public import Primitives
 
 /// The purpose for which bytes are sent. Each class has its own part of the allowance, so that none can starve another.
 public enum TrafficClass: UInt8, CaseIterable, Sendable, Hashable {
-    /// File bytes to clients. The packets of connections that are reset without an answer count here, too
-    /// (`StrangerBudget`).
+    /// File bytes to clients. If this node resets a connection instead of answering, the packets that it has sent count
+    /// here too (`StrangerBudget`).
     case serving
     /// File bytes to other nodes that become holders.
     case replication

@@ -11,7 +11,7 @@ public enum StoredChange: Equatable, Sendable {
 }
 
 /// Everything that a node restores from disk when it starts.
-public struct Restored: Sendable {
+public struct RestoredState: Sendable {
     public var news: [Verified<MemberNews>]
     public var statements: [Verified<NetworkStatement>]
     /// The highest version that any of this node's own statements ever had.

@@ -1,7 +1,7 @@
 import Primitives
 
-/// How good a holder is for a client: v · (1 − x⁸ / 50). v is the value of the round trip, and x is the spent fraction
-/// of the holder's allowance.
+/// How good a holder is for a client: v · (1 − x⁸ / 50). v rates the round trip from 0.05 (slow) to 1 (instant), and x
+/// is the fraction of its allowance that the holder has spent.
 enum Score {
     /// The round trip at which v is one half: v = max(smallestValue, 1 − roundTrip / (2 · slowMilliseconds)).
     static let slowMilliseconds = 400.0

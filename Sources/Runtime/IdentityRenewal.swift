@@ -67,19 +67,19 @@ struct IdentityRenewal: Sendable {
 
     /// The files that were posted with the old key and not withdrawn. A withdrawn file can still be among the holdings
     /// if the node was killed during the withdrawal.
-    private func postedFiles(in restored: Restored) -> [Holding] {
+    private func postedFiles(in restored: RestoredState) -> [Holding] {
         let withdrawals = ownWithdrawals(in: restored)
         return restored.holdings.filter { holding in
             holding.isOwn && withdrawals[holding.file]?.statement.value.voids(holding.manifest.value.posting) != true
         }
     }
 
-    private func ownWithdrawals(in restored: Restored) -> [FileID: RememberedWithdrawal] {
+    private func ownWithdrawals(in restored: RestoredState) -> [FileID: RememberedWithdrawal] {
         let own = restored.withdrawals.filter { $0.publisher == old.nodeID }
         return Dictionary(own.map { ($0.file, $0) }) { first, _ in first }
     }
 
-    private func fileChanges(in restored: Restored, at now: WallTime) -> [StoredCatalogueChange] {
+    private func fileChanges(in restored: RestoredState, at now: WallTime) -> [StoredCatalogueChange] {
         // The withdrawals below include those that were still to be signed.
         var changes = restored.owed.map { StoredCatalogueChange.withdrawalToSignRemoved($0.file) }
         let earlier = ownWithdrawals(in: restored)
@@ -98,7 +98,7 @@ struct IdentityRenewal: Sendable {
     }
 
     /// The bans that the old key issued, signed again with the new key.
-    private func bans(in restored: Restored) -> [Verified<NetworkStatement>] {
+    private func bans(in restored: RestoredState) -> [Verified<NetworkStatement>] {
         restored.statements.compactMap { statement in
             guard case .ban(let ban) = statement.value, ban.issuer == old.nodeID else { return nil }
             let draft = Ban(

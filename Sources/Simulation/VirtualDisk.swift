@@ -205,8 +205,8 @@ struct VirtualDisk {
 
     // MARK: Restarting
 
-    var restored: Restored {
-        Restored(
+    var restored: RestoredState {
+        RestoredState(
             news: knownNews, statements: statements.sorted { $0.key < $1.key }.map(\.value), lastVersion: ownVersion,
             holdings: holdings.values.sorted { $0.file < $1.file },
             withdrawals: withdrawals.values.flatMap(\.values).sorted {

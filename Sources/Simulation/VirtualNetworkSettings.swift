@@ -16,7 +16,7 @@ struct VirtualNetworkSettings {
     var period = Duration.seconds(86_400)
     /// How often a node reads its clock and its free disk space.
     var tick = Self.usualTick
-    /// Whether new nodes compare bans and charters, and audit each other.
+    /// Whether the nodes that are created from now on exchange their bans and charters, and audit each other.
     var exchangesStatements = false
 
     static let usualTick = TrustedClock.interval

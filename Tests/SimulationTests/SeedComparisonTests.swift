@@ -27,7 +27,7 @@ import Testing
         #expect(
             lines == [
                 "Bloggers, 3 seeds. The optimum is the most that could have been sent if all requests had been known in advance.",
-                "As parts of the optimum, “pool” is what was sent, “alone” is what each publisher could have sent alone,",
+                "In percent of the optimum, “pool” is what was sent, “alone” is what publishers could have sent alone,",
                 "and “nearest” is what the nearest holders with enough allowance could have sent.",
                 "seed pool alone nearest optimum refused no copy round trip ratio copying",
                 "1 97.8 % 29.2 % 70.6 % 411 GB 2.21 % 11 42 ms 1.17 9.5 %",

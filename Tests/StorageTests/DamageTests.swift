@@ -164,7 +164,7 @@ private typealias Database = Storage::Database
     }
 
     /// The data that a node would continue with; nil if it refuses.
-    private func restoredUnlessDamaged() throws -> Restored? {
+    private func restoredUnlessDamaged() throws -> RestoredState? {
         do throws(StorageError) {
             let database = try Database(at: path)
             _ = try database.setDamagedAside()

@@ -36,7 +36,8 @@ struct FileEntry: Sendable {
     var ownVersion: UInt64 = 0
     /// The trackers to which this node sends its announcements of the file.
     var trackers: [NodeID] = []
-    /// After a tracker has died, this node repeats its announcement for this many more intervals (`repetitionPause`).
+    /// When a tracker dies, this node announces the file again after 1, 2, 4, 8 and 16 pauses (`repetitionPause`). This
+    /// is the number of pauses that are left.
     var repetitionsLeft = 0
     /// The earliest time for passing on the next changed posting to the holders.
     var relaysAt = Instant.zero
@@ -53,9 +54,9 @@ struct FileEntry: Sendable {
     var goneUntil: Instant?
     /// Until when the result of a look-up is cached; `nil` for files that are held or tracked.
     var freshUntil: Instant?
-    /// Whether this node has yet to ask the trackers about the file. There are three causes: a member reported the file
-    /// unasked and this node is not one of its trackers; no known holder can serve the file any more; or its publisher
-    /// was banned.
+    /// Whether this node has yet to ask the trackers about the file. It must ask in four cases: it received a posting
+    /// unasked and does not track the file; no known holder can serve the file any more; the publisher was banned; or
+    /// it waits for a posting by the publisher's successor.
     var awaitsTrackers = false
     /// Set while this node keeps its copy only because the successor of its publisher may have posted the file.
     var awaitsSuccessorUntil: Instant?

@@ -5,8 +5,9 @@ import Synchronization
 final class ProxyNotices: Sendable {
     /// The operator is told about at most this many proxies. No node is behind more proxies than this.
     private static let limit = 8
-    /// After a proxy begins to send client addresses, notices about missing addresses pause for this long. Otherwise,
-    /// another program on the proxy's machine that sends no such addresses could fill the log with alternating notices.
+    /// After a proxy begins to send client addresses, notices about missing addresses pause for this long. Another
+    /// program may share the proxy's IP address and send no client addresses. Without the pause, its requests would
+    /// raise the notice, and the proxy's would withdraw it, again and again.
     private static let pause = Duration.seconds(60)
 
     private struct State {

@@ -3,8 +3,9 @@ import Primitives
 
 /// The audits that this node was asked to perform. They run one at a time.
 ///
-/// Each audit costs the holder a block, so audits that find nothing are limited for each branch of the tree of invites.
-/// False accusations therefore cost little, and cannot displace the accusations from other branches.
+/// In each audit, the holder has to send one block. So each branch of the tree of invites may request only a limited
+/// number of audits that find no wrong bytes. False accusations therefore cost little, and cannot displace the
+/// accusations from other branches.
 struct AuditQueue: Sendable {
     struct Entry: Sendable {
         let request: AuditRequest

@@ -18,7 +18,7 @@ final class FileStore: Sendable {
     /// Reads damaged files again. This queue is separate, since a failing disk may take minutes to read a file.
     private let rereading = DispatchQueue(label: "potluck.rereading", qos: .utility)
     /// Files that are damaged or incomplete on disk.
-    private let damages: DamagedFiles
+    private let damages: DamagedFileRegistry
     /// Damaged files that were posted here. They are read again from time to time.
     private let awaitingReread = Mutex<Set<FileID>>([])
     /// Files that are being posted.
@@ -38,7 +38,7 @@ final class FileStore: Sendable {
         self.inbox = inbox
         self.logger = logger
         self.alerts = alerts
-        damages = DamagedFiles(holdings, alerts: alerts)
+        damages = DamagedFileRegistry(holdings, alerts: alerts)
         manifests = Mutex(
             Dictionary(holdings.map { ($0.file, $0.manifest.value) }, uniquingKeysWith: { _, newer in newer }))
     }

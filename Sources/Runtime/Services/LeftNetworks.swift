@@ -22,7 +22,7 @@ extension Database {
     }
 }
 
-extension Restored {
+extension RestoredState {
     func card(of node: NodeID) -> ContactCard? {
         for entry in news { if case .card(let card) = entry.value, card.nodeID == node { return card } }
         return nil

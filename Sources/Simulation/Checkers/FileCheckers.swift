@@ -61,7 +61,7 @@ struct PermittedServing {
     /// The nodes that are allowed to know of a file: its publishers, and all nodes that it was ever posted for. A file
     /// that was ever posted for the whole network has no entry.
     private var informed: [FileID: Set<NodeID>] = [:]
-    /// How many active faults separate nodes, and since when there has been at least one such fault.
+    /// The number of faults that now partition the network, and the time since which it has been partitioned.
     private var partings = 0
     private var partedSince: Instant?
     /// Publishers that are down or paused, and since when.

@@ -62,7 +62,7 @@ public struct SeedComparison: Equatable, Sendable {
         var text = "\(title), \(NumberFormat.count(results.count, "seed", "seeds")). "
         text += "The optimum is the most that could have been sent if all requests had been known in advance.\n"
         text +=
-            "As parts of the optimum, “pool” is what was sent, “alone” is what each publisher could have sent alone,\n"
+            "In percent of the optimum, “pool” is what was sent, “alone” is what publishers could have sent alone,\n"
         text += "and “nearest” is what the nearest holders with enough allowance could have sent.\n\n"
         for row in rows {
             let cells = zip(row, widths).map { String(repeating: " ", count: $1 - $0.count) + $0 }

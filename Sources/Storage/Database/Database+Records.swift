@@ -35,12 +35,12 @@ extension Database {
 
     /// Loads everything that was written. Statements were verified before they were written, and are not verified
     /// again.
-    public func load() throws(StorageError) -> Restored {
+    public func load() throws(StorageError) -> RestoredState {
         let aside = try ledgerBackup.newest()
         return try read { database in
             let entry = try database.account()
             let news: [MemberNews] = try database.values("SELECT statement FROM news ORDER BY subject, kind, issuer")
-            return Restored(
+            return RestoredState(
                 news: news.map { Verified(checked: $0) }, statements: try database.networkStatements(),
                 lastVersion: UInt64(try Int64.fetchOne(database, sql: "SELECT version FROM own_version") ?? 0),
                 holdings: try database.holdings(), withdrawals: try database.withdrawals(),

@@ -2,11 +2,11 @@ import Catalogue
 import Primitives
 import Synchronization
 
-/// Divides a piece into parts that can be verified separately, once the whole piece was verified. If some bytes of a
-/// large file have left the page cache, only their part must be read again, and not a whole piece of up to 16 MiB. The
-/// size of a part is `max(pieceSize / 16, smallestPiece)`.
+/// Divides a piece into parts that can be verified separately, once the whole piece was verified. The node verifies
+/// bytes again after they have left the page cache. It then reads only the part that contains them, not a whole piece
+/// of up to 16 MiB. The size of a part is `max(pieceSize / 16, smallestPiece)`.
 struct PieceSubdivision {
-    /// The maximum number of parts in a piece: the number of bits in `Set`. Small pieces have fewer parts.
+    /// A piece has at most 16 parts, because a set of parts is a 16-bit mask. Small pieces have fewer parts.
     private static let partLimit: Int64 = 16
 
     /// A set of parts of one piece.

@@ -19,8 +19,8 @@ public final class RequestVerifier: Sendable {
 
     private let own: NodeID
     private let statementVerifier: StatementVerifier
-    /// This node's current run, which began with its last start. If a request lacks the run's name, the refusal tells
-    /// the sender this name.
+    /// This node's current run, which began with its last start. Each run has a random name. If a request should
+    /// contain this name and does not, the node refuses it and sends the name.
     public let run: RunID?
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)
@@ -67,7 +67,8 @@ public final class RequestVerifier: Sendable {
         try withNonces(isMember) { nonces throws(RequestRefusal) in
             try nonces.accept(claim.nonce, of: claim.signer, created: claim.created, at: now)
         }
-        // These checks come last, since their refusals are true only if the claimed signer has really signed.
+        // These checks follow the check of the signature, because their errors describe the signer, and a forged
+        // request can name any signer.
         guard claim.signer != own else { throw .itself }
         if !acceptsBanned, let ban = statementVerifier.ban(of: claim.signer) {
             let issuer = statementVerifier.card(of: ban.issuer)?.name ?? ""

@@ -109,7 +109,7 @@ struct PostCommand: AsyncParsableCommand {
         let postingOptions = try postingOptions()
         let sources = try Self.sources(files, name: name, mediaType: mediaType)
         let daemon = try data.daemon()
-        let interrupt = Interrupt { "Nothing was posted; run the command again to share it." }
+        let interrupt = InterruptHandler { "Nothing was posted; run the command again to share it." }
         var known: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         try await estimate(sources, postingOptions, among: known, daemon)
         let haveNamesakes = Set(sources.map(\.name)).count < sources.count
@@ -317,7 +317,7 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     private func post(
-        _ source: PostSource, _ postingOptions: [String: String], to daemon: DaemonClient, _ interrupt: Interrupt
+        _ source: PostSource, _ postingOptions: [String: String], to daemon: DaemonClient, _ interrupt: InterruptHandler
     ) async throws -> PostedView {
         var before: StableFile?
         for _ in 0..<StableFile.attempts {
@@ -337,7 +337,7 @@ struct PostCommand: AsyncParsableCommand {
     /// Tries once to post the file. Throws `SourceChanged` if the file changes in the meantime.
     private func post(
         _ file: StableFile, as source: PostSource, _ postingOptions: [String: String], to daemon: DaemonClient,
-        _ interrupt: Interrupt
+        _ interrupt: InterruptHandler
     ) async throws -> PostedView {
         let display = ProgressDisplay(source.name, total: file.length)
         defer { display.end() }

@@ -103,7 +103,7 @@ struct SimulateCommand: ParsableCommand {
     /// Runs one world, shows its progress, and prints its report.
     private func simulate(_ topology: Topology, writing page: SimulationReportFile?) throws {
         let display = ProgressDisplay(topology.name, total: ByteCount(topology.length.wholeMilliseconds), unit: .days)
-        _ = Interrupt {
+        _ = InterruptHandler {
             display.end()
             return "The simulation was stopped early, and no results were kept; use --days for a shorter one."
         }
@@ -154,7 +154,7 @@ struct SimulateCommand: ParsableCommand {
     /// Runs the topology with several seeds.
     private func compare(_ seeds: SeedRange, of name: String, at path: String) throws {
         let runs = try SimulationsBySeed(seeds, name: name, path: path, days: days)
-        _ = Interrupt {
+        _ = InterruptHandler {
             runs.end()
             return "The simulations were stopped early, and no results were kept."
         }
@@ -182,7 +182,7 @@ struct SimulateCommand: ParsableCommand {
             return
         }
         let run = try RandomScenarioRuns(seeds)
-        _ = Interrupt {
+        _ = InterruptHandler {
             run.end()
             return "The swarm was stopped early, and no results were kept."
         }

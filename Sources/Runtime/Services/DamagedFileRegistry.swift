@@ -5,7 +5,7 @@ import Synchronization
 
 /// Records which files this disk has corrupted or lost. An alert tells the operator about them until they are complete
 /// again, or no longer wanted here.
-final class DamagedFiles: Sendable {
+final class DamagedFileRegistry: Sendable {
     struct File: Sendable {
         let name: String
         let isOwn: Bool

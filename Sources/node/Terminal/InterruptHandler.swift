@@ -6,7 +6,7 @@ import Synchronization
 /// the status that shells expect. The signal handlers keep this object in memory until the program ends.
 ///
 /// `@unchecked Sendable` is safe because `sources` is not used after `init`, only kept in memory.
-final class Interrupt: @unchecked Sendable {
+final class InterruptHandler: @unchecked Sendable {
     private let standing: Mutex<@Sendable () -> String>
     private let sources: [any DispatchSourceSignal]
 
