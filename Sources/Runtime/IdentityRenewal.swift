@@ -58,7 +58,7 @@ struct IdentityRenewal: Sendable {
                     + "stolen, use `node leave`, which gives this node a new key and a new network, and invite the "
                     + "members to that.")
         }
-        guard try database.setting(LeavingState.key) == nil else {
+        guard try database.setting(LeavingGate.key) == nil else {
             throw AdminError(
                 .conflict, "This node is leaving its network; to stay and renew its identity, join the network again.")
         }

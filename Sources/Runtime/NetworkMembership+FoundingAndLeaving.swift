@@ -42,7 +42,7 @@ extension NetworkMembership {
         let isFounder = certificate == nil
         var next = identity
         if isFounder {
-            try LeavingState.checkNothingPosted(database.posted().count)
+            try LeavingGate.checkNothingPosted(database.posted().count)
             next = Identity.generate()
             try directory.prepare(successor: IdentityKeys(next))
         } else {

@@ -35,7 +35,7 @@ struct NodeRunner {
     let account: LockedAllowance
     private let writeQueue: DurableWriteQueue
     let alerts: ActiveAlerts
-    private let leaving = LeavingState()
+    private let leaving = LeavingGate()
     let goal: JoinAtStart?
     private let replacement: ProcessReplacement
     private let pendingRenewal = PendingIdentityRenewal()
@@ -305,7 +305,7 @@ struct NodeRunner {
         }
         let startupTask = JoinAndLeaveTask(
             opening: opening, joiner: admin.joiner, leaver: admin.leaver, goal: goal, card: card, data: settings.data,
-            unfinished: LeavingState.deadline(try database.setting(LeavingState.key)), logger: logger)
+            unfinished: LeavingGate.deadline(try database.setting(LeavingGate.key)), logger: logger)
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
                 // Each service has a name. The default name would be the service's description, which contains all its

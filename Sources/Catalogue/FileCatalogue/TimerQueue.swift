@@ -27,7 +27,7 @@ struct TimerQueue: Sendable {
         case hedgeInquiry(CallID)
         /// Pass a changed posting on to the holders.
         case relay(FileID)
-        /// Look for a posting by the successor of a held file's publisher.
+        /// The publisher of a held file has a successor. Check whether the successor has posted the file.
         case succession(FileID)
         /// Check which postings and withdrawals have ended.
         case expire

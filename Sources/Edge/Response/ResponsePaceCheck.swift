@@ -2,7 +2,7 @@ import NIOCore
 import Primitives
 
 /// Checks how fast a client takes responses that were already handed to the channel. The connection stays open as long
-/// as the client takes some bytes. While a file is sent, `FileResponse` checks the pace instead, and may close the
+/// as the client takes some bytes. While a file is sent, `FileResponseSender` checks the pace instead, and may close the
 /// connection even if the client still takes bytes slowly.
 struct ResponsePaceCheck {
     /// Succeeds when the socket has taken all bytes of these responses.

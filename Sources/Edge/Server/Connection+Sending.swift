@@ -52,7 +52,7 @@ extension Connection {
             throw .unreadable
         }
         flush()
-        let response = FileResponse(
+        let response = FileResponseSender(
             to: request, on: self, status, head: bytes, file: file, budget: budget, reservation: reservation, end: end)
         phase = .sending(response)
         socket.limitBuffer(shared.rate.part != nil)

@@ -17,7 +17,7 @@ final class Connection: ChannelDuplexHandler {
         case paying(UnpaidResponse)
         /// Waiting for an answer from another part of this node.
         case asking
-        case sending(FileResponse)
+        case sending(FileResponseSender)
         /// The last response is written; waiting for the client to close its side.
         case lingering
         case closed

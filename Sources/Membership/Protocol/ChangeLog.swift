@@ -27,8 +27,8 @@ struct ChangeLog: Sendable {
     /// The position of each author's card.
     private var cards: [ShortID: UInt64] = [:]
     private var compactedCount = 0
-    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to be dropped. Of the values
-    /// that have reached this age, only the newest is kept.
+    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to be dropped. `drop` removes
+    /// the values that are older than its `age` parameter, except the newest of them.
     private var pastHeads: [(at: Instant, position: UInt64)] = []
 
     mutating func append(_ news: MemberNews, isIntroduction: Bool = false) {

@@ -23,7 +23,7 @@ struct ActionExecutor: Sendable {
     let routing: RoutingTable
     let peerRequests: PeerRequestService
     let writeQueue: DurableWriteQueue
-    let leaving: LeavingState
+    let leaving: LeavingGate
     let secureURLs: MemberSecureURLs
     let logger: Logger
 

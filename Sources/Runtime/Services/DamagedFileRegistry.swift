@@ -31,8 +31,8 @@ final class DamagedFileRegistry: Sendable {
     private let state = Mutex(State())
 
     /// - Parameter holdings: the files in the database when the node starts. An incomplete file counts as damaged if
-    ///   the disk might hold intact pieces that have no record. The node then looks for those pieces before it fetches
-    ///   any. A file posted here was complete once, so if it is incomplete now, the disk has damaged or lost a part.
+    ///   it was complete before, or if the database lists none of its pieces. The disk may then hold intact pieces, so
+    ///   the node looks for them before it fetches any. A file that was posted here was always complete before.
     init(_ holdings: [Holding], alerts: ActiveAlerts) {
         self.alerts = alerts
         state.withLock { state in

@@ -14,7 +14,7 @@ struct Joiner: Sendable {
     let currentNetwork: CurrentNetwork
     let writeQueue: DurableWriteQueue
     let card: OwnContactCard
-    let leaving: LeavingState
+    let leaving: LeavingGate
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
 
     /// How long to wait until a host name resolves, and the pause between two look-ups.
@@ -188,7 +188,7 @@ struct Joiner: Sendable {
         // If the node was still leaving a network, joining cancels that.
         let settings = [
             Self.joinedOpenNetwork: isOpen ? "yes" : nil, Self.seenAs: joined.seenAs?.description,
-            LeavingState.key: nil,
+            LeavingGate.key: nil,
         ]
         try await writeQueue.perform { [membership] database in
             try database.enter(

@@ -10,7 +10,7 @@ struct Leaver: Sendable {
     let inbox: Inbox
     let currentNetwork: CurrentNetwork
     let writeQueue: DurableWriteQueue
-    let leaving: LeavingState
+    let leaving: LeavingGate
     let clock: SystemClock
 
     func leave(within limit: Duration) async throws -> HandoverProgress {
@@ -21,7 +21,7 @@ struct Leaver: Sendable {
                     let catalogue = overlay.catalogue
                     return catalogue.routes.count { catalogue.isPosted(here: $0.posting.file) }
                 }
-                try LeavingState.checkNothingPosted(posted ?? 0)
+                try LeavingGate.checkNothingPosted(posted ?? 0)
             }
             try await remember(SystemClock.wallTime + limit)
         } catch {
@@ -36,7 +36,7 @@ struct Leaver: Sendable {
     /// Saves the deadline, so that the node continues to leave after a restart or a crash.
     private func remember(_ deadline: WallTime?) async throws {
         do {
-            try await writeQueue.perform { try $0.set(deadline.map(LeavingState.text), for: LeavingState.key) }
+            try await writeQueue.perform { try $0.set(deadline.map(LeavingGate.text), for: LeavingGate.key) }
         } catch {
             throw AdminError(.failed, "The node cannot leave now: \(error)")
         }
@@ -49,7 +49,7 @@ struct Leaver: Sendable {
         _ = try await Polling.wait {
             await inbox.ask { $0.membership.members.contains { $0.condition == .alive } } != false
         }
-        let rest = min(max(deadline - SystemClock.wallTime, LeavingState.leastTime), LeavingState.mostTime)
+        let rest = min(max(deadline - SystemClock.wallTime, LeavingGate.leastTime), LeavingGate.mostTime)
         do {
             _ = try await leave(within: rest)
         } catch let error as AdminError where error.kind == .conflict {

@@ -38,7 +38,7 @@ struct OperatorCommands: NodeAdministration {
     let startedAt: WallTime
     let alerts: ActiveAlerts
     let server: PublicServer
-    let leaving: LeavingState
+    let leaving: LeavingGate
     let secureAddress: OwnHTTPSURL
     let networkName: NetworkName?
     let networkNameChecks: CheckTimer

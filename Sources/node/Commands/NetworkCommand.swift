@@ -20,7 +20,7 @@ struct NetworkCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Make a member a deputy.", valueName: "member"))
     var addDeputy: String?
 
-    @Option(help: ArgumentHelp("Take this right from a member.", valueName: "member"))
+    @Option(help: ArgumentHelp("Remove a member from the deputies.", valueName: "member"))
     var removeDeputy: String?
 
     @Flag(help: "Let anybody join without an invite.")

@@ -108,12 +108,12 @@ import Transport
     @Test func `a node that is stopped while it leaves knows until when and forgets that once it has left`() throws {
         try withFounder { founder in
             let deadline = WallTime(milliseconds: 1_790_000_000_123)
-            try founder.database.set(LeavingState.text(deadline), for: LeavingState.key)
-            #expect(try LeavingState.deadline(founder.database.setting(LeavingState.key)) == deadline)
+            try founder.database.set(LeavingGate.text(deadline), for: LeavingGate.key)
+            #expect(try LeavingGate.deadline(founder.database.setting(LeavingGate.key)) == deadline)
             try LocalNode.leave(founder.data.path)
-            #expect(try LeavingState.deadline(founder.database.setting(LeavingState.key)) == nil)
+            #expect(try LeavingGate.deadline(founder.database.setting(LeavingGate.key)) == nil)
         }
-        for text in [nil, "", "soon", "99999999999999999999"] { #expect(LeavingState.deadline(text) == nil) }
+        for text in [nil, "", "soon", "99999999999999999999"] { #expect(LeavingGate.deadline(text) == nil) }
     }
 
     @Test func `a founder that has posted is told to take that back first`() throws {
@@ -222,7 +222,7 @@ import Transport
     // MARK: While a node is leaving
 
     @Test func `nothing is posted or joined while the node leaves`() throws {
-        let leaving = LeavingState()
+        let leaving = LeavingGate()
         try leaving.enter()
         let busy = try #require(throws: AdminError.self) { try leaving.close() }
         #expect(busy.sentence.contains("is being posted"))
@@ -238,7 +238,7 @@ import Transport
     }
 
     @Test func `one network is joined at a time`() throws {
-        let leaving = LeavingState()
+        let leaving = LeavingGate()
         try leaving.enterJoining()
         let second = try #require(throws: AdminError.self) { try leaving.enterJoining() }
         #expect(second.kind == .conflict && second.sentence.hasPrefix("This node is joining a network already; wait"))
@@ -253,7 +253,7 @@ import Transport
     }
 
     @Test func `a goodbye that takes too long goes on`() async throws {
-        let leaving = LeavingState()
+        let leaving = LeavingGate()
         try leaving.close()
         let late = try await #require(throws: AdminError.self) {
             try await leaving.wait(atMost: .zero, shutdownDeadline: .milliseconds(10)) {}

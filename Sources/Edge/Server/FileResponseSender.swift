@@ -12,7 +12,7 @@ import Transport
 /// It pays for the body slice by slice. Each slice is handed to the channel once it is in memory and verified. The
 /// bytes go from the page cache to the socket without being copied into this process. Loading and verifying happen on
 /// other threads, and everything else on the connection's event loop.
-final class FileResponse {
+final class FileResponseSender {
     /// After this many slices in a row, other connections of the event loop get their turn.
     private static let slicesInARow = 4
     /// The most bytes of a file that can be in flight. The kernel still reads these from the page cache, so they are
@@ -43,7 +43,8 @@ final class FileResponse {
     /// Nil for an empty body.
     private var file: OutgoingFile?
     private var budget: ResponseBudget
-    /// The reservation within the limits of the reader, or of the member's branch.
+    /// The bytes that this response has reserved. They count against the reader's limit or, if the client is a member,
+    /// against its branch's limit.
     private var reservation: ClientReservation
     private var bodyEnd: WithheldBodyEnd
     private var turn = Turn.none
@@ -136,8 +137,8 @@ final class FileResponse {
         guard let file, !slice.isEmpty else { return write(slice, withHead: withHead, context) }
         let isUnchanged = self.file?.hasSameContent() ?? true
         guard withHead || isUnchanged else {
-            // The file has changed, so the client may have received wrong bytes. If it resumes the download with a
-            // range, it keeps these bytes, and only the digest in the head can reveal them.
+            // The file has changed, so the client may have received wrong bytes. A client that resumes with a range
+            // request keeps the wrong bytes, and can detect them only by checking the digest header.
             isWriting = false
             return connection.close()
         }
@@ -368,8 +369,8 @@ final class FileResponse {
     /// Ends a response of which nothing was sent. The client gets a different response instead.
     private func giveUp(because failure: SendFailure) {
         budget.settle(account)
-        // The first slice may have been paid. If packets are counted, the kernel's data on the connection shows that
-        // the slice was not sent, and the payment is given back.
+        // The first slice may have been paid. If the node counts packets, `settleUsage` sees from the kernel's TCP
+        // statistics that the slice was not sent, and refunds it. Otherwise this function refunds it.
         if connection.usage != nil {
             _ = connection.settleUsage()
         } else {

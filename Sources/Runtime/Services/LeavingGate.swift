@@ -4,7 +4,7 @@ import Synchronization
 
 /// Prevents posts and joins while the node leaves its network, and lets callers wait until it has left. The overlay
 /// reports when the node has left.
-final class LeavingState: Sendable {
+final class LeavingGate: Sendable {
     private enum Key: Hashable {
         case left
     }
@@ -43,8 +43,8 @@ final class LeavingState: Sendable {
         throw AdminError(
             .conflict,
             "This node founded its network and gets a new identity when it leaves; after that, it could not withdraw "
-                + "the \(count == 1 ? "file" : "\(count) files") that it posted. Withdraw what `node list` shows from "
-                + "this node with `node unpost` first.")
+                + "the \(count == 1 ? "file" : "\(count) files") that it posted. First use `node unpost`; `node list` "
+                + "shows what this node has posted.")
     }
 
     init() {
@@ -114,7 +114,7 @@ final class LeavingState: Sendable {
     }
 
     /// Waits until the node has left. Throws on a timeout, but the node continues to leave, and `enter` still fails.
-    func wait(atMost limit: Duration, shutdownDeadline: Duration = LeavingState.shutdownDeadline, start: () -> Void)
+    func wait(atMost limit: Duration, shutdownDeadline: Duration = LeavingGate.shutdownDeadline, start: () -> Void)
         async throws(AdminError)
     {
         guard await waiting.value(for: .left, within: limit + shutdownDeadline, start: start) == nil else { return }
