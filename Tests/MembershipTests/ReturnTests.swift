@@ -6,6 +6,13 @@ import Testing
 
 /// Nodes and networks that come back after a long time.
 @Suite struct ReturnTests {
+    private func spreadNewCard(of subject: NodeID, in world: inout World) {
+        world.renewCard(of: subject)
+        for id in world.running {
+            world.tell([.card(world[subject].card.value)], by: world.ids[id == world.ids[0] ? 1 : 0], to: id)
+        }
+    }
+
     @Test func `a node forgotten by all returns, though all but one have moved`() {
         for seed in 1...4 as ClosedRange<UInt64> {
             var world = World.settled(10, seed: seed)
@@ -71,8 +78,7 @@ import Testing
         let subject = world.ids[7]
         world.crash(subject)
         #expect(world.run(for: .seconds(60)) { $0.everyoneSees(subject, as: .dead) })
-        world.renewCard(of: subject)
-        for id in world.running { world.tell([.card(world[subject].card.value)], by: world.ids[0], to: id) }
+        spreadNewCard(of: subject, in: &world)
         // These two discard the old votes when they start, and are too few for a quorum.
         for id in world.ids[1...2] {
             world.crash(id)
@@ -88,8 +94,7 @@ import Testing
         let subject = world.ids[3]
         world.crash(subject)
         #expect(world.run(for: .seconds(60)) { $0[$0.ids[0]].membership[subject]?.votes.isEmpty == false })
-        world.renewCard(of: subject)
-        for id in world.running { world.tell([.card(world[subject].card.value)], by: world.ids[0], to: id) }
+        spreadNewCard(of: subject, in: &world)
         #expect(world.everDead.isEmpty)
         #expect(world.run(for: .seconds(60)) { $0.everyoneSees(subject, as: .dead) })
     }
