@@ -10,8 +10,9 @@ extension OverlayNode {
     /// How long clients wait for nearer holders once one holder can serve them. A holder anywhere on Earth can answer
     /// within this time.
     static let nearerPatience = Duration.milliseconds(500)
-    /// How long clients wait if no holder answers at present. In this time, a holder that has just stopped answering
-    /// datagrams is asked again at least twice. So clients are not refused because of a few lost datagrams.
+    /// How long clients wait if no holder answers at present, or if this node knows only its own incomplete copy. In
+    /// this time, a holder that has just stopped answering datagrams is asked again at least twice. So clients are not
+    /// refused because of a few lost datagrams.
     static let silentPatience = Duration.seconds(1)
     /// The most holders of one file that are asked whether they still answer. The limit is a guess. Only popular files
     /// have more holders. The holders of such files answer other requests all the time, so they need not be asked.
@@ -25,7 +26,7 @@ extension OverlayNode {
             checkHolders(of: route, at: now, into: &actions)
         }
         guard !awaitedFiles.contains(where: { $0.file == file }) else { return }
-        var held = AwaitedFile(file: file, isHere: isServedHere(file))
+        var held = AwaitedFile(file: file, isHere: isServedHere(file), isArriving: isArriving(file))
         if awaitedFiles.count < Self.heldFilesLimit, isWorthWaiting(&held, at: now) {
             awaitedFiles.append(held)
         } else {
@@ -40,6 +41,7 @@ extension OverlayNode {
         guard let position = awaitedFiles.firstIndex(where: { $0.file == file }) else { return }
         var held = awaitedFiles[position]
         held.isHere = isServedHere(file)
+        held.isArriving = isArriving(file)
         let isWaiting = isWorthWaiting(&held, at: now)
         awaitedFiles[position] = held
         guard !isWaiting else { return }
@@ -80,6 +82,10 @@ extension OverlayNode {
         catalogue.route(of: file).map { $0.own == .complete && remaining >= $0.posting.length } ?? false
     }
 
+    private func isArriving(_ file: FileID) -> Bool {
+        if case .filling? = catalogue.route(of: file)?.own { true } else { false }
+    }
+
     /// Whether clients should keep waiting. There are two such cases. First, no holder can serve the file now, but one
     /// may be able to serve it soon. Second, a holder can serve the file, but nearer holders are about to answer.
     private func isWorthWaiting(_ held: inout AwaitedFile, at now: Instant) -> Bool {
@@ -99,7 +105,7 @@ extension OverlayNode {
             held.until = nil
             return true
         }
-        guard isAwaited || !isServed && isSilent else { return false }
+        guard isAwaited || !isServed && (isSilent || held.isArriving) else { return false }
         let end = held.until ?? now + (isServed ? Self.nearerPatience : Self.silentPatience)
         held.until = end
         return now < end
@@ -143,6 +149,8 @@ struct AwaitedFile: Sendable {
     let file: FileID
     /// Whether the file is complete on this disk, the public server knows this, and there is allowance to send it.
     var isHere: Bool
+    /// Whether this node is making a copy. If it has just begun, a tracker is about to tell it of the other holders.
+    var isArriving: Bool
     /// The time until which clients wait for holders that may be nearer, or that do not answer at present. Nil while no
     /// holder can serve the file and one is being asked: clients then wait for that holder's answer.
     var until: Instant?

@@ -25,7 +25,7 @@ public enum ClientAction: Equatable, Sendable {
             case .unknown: .notFound
             case .gone(let reason): .gone(reason)
             case .nobody(.exhausted): .exhausted
-            case .nobody(.unproven) where !hasWaited, .nobody(.passedOver) where !hasWaited: .wait
+            case .nobody(let reason) where !hasWaited && [.unproven, .passedOver, .filling].contains(reason): .wait
             case .nobody(let reason): .retry(after: reason >= .withoutHTTPS ? .unreachablePause : .busyPause, reason)
             }
     }

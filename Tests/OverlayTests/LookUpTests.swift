@@ -36,6 +36,22 @@ import Testing
             #expect(network.violations.isEmpty, "seed \(seed): \(network.violations)")
         }
     }
+
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    func `a node that has just begun a copy turns no reader away`(seed: UInt64) {
+        var network = VirtualNetwork.settled(8, seed: seed)
+        let file = network.post(.mebibytes(2), on: 0, replicas: 3)
+        var clients: [ClientID] = []
+        for _ in 0..<400 where clients.count < 60 {
+            for index in 1..<8 where network.manifest(of: file, at: index) != nil {
+                clients.append(network.ask(file, at: index, near: network.nodes[index].place))
+            }
+            network.run(for: .milliseconds(10))
+        }
+        network.run(for: .seconds(60))
+        let refusals = clients.map { network.clients[$0]?.outcome }.filter { !$0.isServed }
+        #expect(clients.count >= 60 && refusals == [])
+    }
 }
 
 extension VirtualClient {

@@ -30,13 +30,12 @@ struct ClientActionTests {
     }
 
     @Test func `without a holder, a client waits for a check, and then is told when to retry`() {
-        for reason in [Unavailability.unproven, .passedOver] {
+        for reason in [Unavailability.unproven, .passedOver, .filling] {
             #expect(ClientAction(.nobody(reason), hasWaited: false) == .wait)
             #expect(ClientAction(.nobody(reason), hasWaited: true) == .retry(after: .seconds(2), reason))
         }
         for hasWaited in [false, true] {
             func response(_ choice: Choice) -> ClientAction { ClientAction(choice, hasWaited: hasWaited) }
-            #expect(response(.nobody(.filling)) == .retry(after: .seconds(2), .filling))
             #expect(response(.nobody(.unreachable)) == .retry(after: .seconds(30), .unreachable))
             #expect(response(.nobody(.exhausted)) == .exhausted)
             #expect(response(.here) == .serve)
