@@ -55,6 +55,8 @@ struct VirtualDisk {
     private(set) var isWriting = false
     /// The disk refused the last transaction.
     private(set) var isRefusing = false
+    /// Whether all records are written. A full disk has pending records even between two attempts to write them.
+    var isIdle: Bool { !isWriting && waiting.isEmpty }
 
     // MARK: Writing
 

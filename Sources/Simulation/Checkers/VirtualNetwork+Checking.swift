@@ -270,8 +270,7 @@ extension VirtualNetwork {
     /// Checks a node after it has handled an event and performed the resulting actions.
     mutating func checkHandled(_ event: OverlayNode.Event, _ withdrawalsToKeep: [Withdrawal], at run: Run) {
         for withdrawal in withdrawalsToKeep {
-            let isDiskIdle = !nodes[run.node].disk.isWriting
-            checkers.tombstones.heard(withdrawal, at: run.node, isDiskIdle: isDiskIdle)
+            checkers.tombstones.heard(withdrawal, at: run.node, isDiskIdle: nodes[run.node].disk.isIdle)
         }
         checkTables(at: run)
         switch event {
