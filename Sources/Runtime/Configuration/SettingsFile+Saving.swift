@@ -30,7 +30,7 @@ extension Settings {
 }
 
 extension SettingsFile {
-    /// The contents of the file: empty if there is no file, and nil if the file cannot be read or is not UTF-8.
+    /// Returns the text of the file. A missing file counts as empty. Nil if reading or decoding as UTF-8 fails.
     static func text(atPath path: String) -> String? {
         guard FileManager.default.fileExists(atPath: path) else { return "" }
         return FileManager.default.contents(atPath: path).flatMap { String(validating: $0, as: UTF8.self) }

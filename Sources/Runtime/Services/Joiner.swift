@@ -232,7 +232,7 @@ extension PeerClient.JoinTarget {
 }
 
 extension JoinFailure {
-    /// Whether the failure suggests that there is no node at the address.
+    /// Whether a wrong address is a likely cause of the failure.
     var isAboutAddress: Bool {
         switch self {
         case .unreachable, .refused(_, nil), .malformed: true
