@@ -5,7 +5,7 @@ import Primitives
 struct LocationData: Sendable {
     /// For the log: `"the country tables /usr/share/tor/geoip and geoip6"`.
     private(set) var name = "nothing: install tor-geoipdb, or name a *.mmdb with --geo"
-    /// The files that were found but skipped, each with its reason: a sentence for the log.
+    /// For the log: one sentence for each file that was found but skipped, with the reason.
     private(set) var skipped: [String] = []
     /// The path of the file that was read, or of the IPv4 table if there are two; empty if no file was read.
     private(set) var path = ""
@@ -27,7 +27,7 @@ struct LocationData: Sendable {
 
     var isNothing: Bool { if case .nothing = contents { true } else { false } }
 
-    /// The place of an address; nil for private addresses, and for those that the source does not know.
+    /// The place of an address; nil for private addresses, and for those that are not in the database or tables.
     func place(of address: IPAddress) -> Place? {
         guard !address.isPrivate else { return nil }
         switch contents {

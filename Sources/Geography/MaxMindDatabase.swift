@@ -4,10 +4,10 @@ import Primitives
 
 /// A MaxMind DB file (`*.mmdb`), as published by MaxMind, DB-IP, IPinfo and others, read through libmaxminddb.
 ///
-/// A private copy is read (`FileSnapshot`), so that the file can be replaced or overwritten at any time.
+/// This class reads a private copy (`FileSnapshot`), so that the original can be replaced or overwritten at any time.
 ///
 /// `@unchecked Sendable`: only `init` and `deinit` write to the memory behind the pointer. In between, libmaxminddb
-/// only reads it and the mapped file, and its documentation allows several threads to use one handle.
+/// only reads this memory and the mapped file. The library's documentation allows several threads to use one handle.
 final class MaxMindDatabase: @unchecked Sendable {
     private let handle: UnsafeMutablePointer<MMDB_s>
     let path: String

@@ -1,4 +1,4 @@
-/// Which node invited which, from the founder down.
+/// The tree that records which node invited which. The founder is its root.
 ///
 /// A member can invite any number of identities of its own. So votes and quotas are counted by branch: a node together
 /// with all nodes that it has invited, directly or through others.
@@ -13,7 +13,7 @@ public struct InviteTree: Equatable, Sendable {
 
     public init(founder: NodeID) { self.founder = founder }
 
-    /// Whether the founder has invited all nodes, so that each is a branch of its own.
+    /// Whether the founder has invited all nodes, so that each node forms a branch by itself.
     public var isFlat: Bool { inviters.isEmpty }
 
     /// Whether the node's recorded inviter is unknown, or is not the founder.

@@ -18,7 +18,7 @@ public struct NetworkCoordinate: Hashable, Sendable, WireCodable {
         self.error = error
     }
 
-    /// Takes milliseconds and rounds them to tenths.
+    /// Takes the point and the height in milliseconds, and rounds them to tenths.
     public init(at point: (x: Double, y: Double, z: Double), height: Double, error: Double) {
         func tenths<Tenths: FixedWidthInteger>(_ milliseconds: Double) -> Tenths {
             Tenths(min(max((milliseconds * 10).rounded(), Double(Tenths.min)), Double(Tenths.max)))
@@ -56,11 +56,11 @@ public struct NetworkCoordinate: Hashable, Sendable, WireCodable {
 
 extension NetworkCoordinate {
     /// Estimates a node's coordinate from its place, for nodes that have not measured any round trip. The coordinate
-    /// lies on a sphere on which distances are round trips in milliseconds.
+    /// lies on a model of the globe, which is scaled so that distances are round trips in milliseconds.
     ///
-    /// Cables follow the surface of the sphere, but the distance between two coordinates is a straight line through it
-    /// (a chord). With the chosen `radius`, the chord is 15 % too long between near places, correct at 11,500 km, and a
-    /// quarter too short between antipodes.
+    /// Cables follow the surface, but the distance between two coordinates is a straight line through the sphere (a
+    /// chord). With the chosen `radius`, the chord predicts a round trip that is 15 % too long between near places,
+    /// correct at 11,500 km, and a quarter too short between antipodes.
     public init(_ place: Place) {
         let (latitude, longitude) = (Double(place.latitude) * .pi / 18_000, Double(place.longitude) * .pi / 18_000)
         let ring = DeterministicMath.cos(latitude) * Self.radius

@@ -1,6 +1,6 @@
-/// A number of bytes, rounded down to a step. There are four steps from each power of two to the next, so each step is
-/// 19 % larger than the one before. Nodes send this value in their statuses, and thus report only notable changes. Code
-/// 0 means zero bytes; code n means at least 2^((n − 1) / 4) bytes.
+/// A number of bytes, rounded down to a step on a logarithmic scale. There are four steps from each power of two to the
+/// next, so each step is 19 % larger than the one before. Nodes send this value in their statuses, and thus report only
+/// notable changes. Code 0 means zero bytes; code n means at least 2^((n − 1) / 4) bytes.
 public struct QuantisedByteCount: Hashable, Comparable, Sendable, WireCodable {
     public let code: UInt8
 

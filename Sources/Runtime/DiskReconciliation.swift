@@ -31,7 +31,8 @@ struct DiskReconciliation {
     }
 
     /// Compares a file's record with the disk. If the file has the wrong length, its pieces are marked as missing, so
-    /// that the node fetches them again. Otherwise, pieces that arrived just before the last stop are added.
+    /// that the node fetches them again. Otherwise, pieces that arrived just before the last stop are added to the
+    /// record.
     private func check(_ holding: inout Holding) throws {
         let manifest = holding.manifest.value
         guard try folder.length(of: holding.file) == manifest.geometry.length else {

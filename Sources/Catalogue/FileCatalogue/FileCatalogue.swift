@@ -1,8 +1,8 @@
 internal import OrderedCollections
 public import Primitives
 
-/// One node's list of the files offered in the network and of their holders. It decides which files this node holds,
-/// finds files for clients, and has copies made of the files that this node tracks.
+/// One node's list of the files that are offered in the network, with the holders of each file. It decides which files
+/// this node holds, finds files for clients, and has copies made of the files that this node tracks.
 ///
 /// A pure state machine: `handle` takes events and returns actions. The runtime delivers `.wake` at `nextDeadline`.
 ///
@@ -41,12 +41,12 @@ public struct FileCatalogue: Sendable {
     /// The results of the event being handled.
     struct Turn: Sendable {
         var actions: [Action] = []
-        /// Files whose routes may have changed, in the order of the changes.
+        /// Files whose routes (`FileRoute`) may have changed, in the order of the changes.
         var changed: OrderedSet<FileID> = []
         var resolved: [(file: FileID, outcome: LookUpOutcome)] = []
         /// Files that this node has begun to track because another node announced them.
         var newlyTracked: [FileID] = []
-        /// Trackers with questions queued for them.
+        /// The trackers for which new questions were queued in `inquiries`.
         var inquired: OrderedSet<NodeID> = []
     }
 
@@ -134,7 +134,8 @@ public struct FileCatalogue: Sendable {
         case .wanted(let file): wanted(file)
         case .prepared(let file): prepared(file)
         case .noRoom(let file):
-            // Ignored in any other stage: the file was posted here or completed in the meantime.
+            // If the download is no longer being prepared, the file was posted here or completed in the meantime. The
+            // event is then ignored.
             if case .preparing? = downloads[file]?.stage { giveUp(file) }
         case .stored(let fetch, let pieces): stored(pieces, by: fetch)
         case .completed(let file, let sha256): completed(file, sha256: sha256)
@@ -242,8 +243,8 @@ public struct FileCatalogue: Sendable {
         }
     }
 
-    /// A pause that doubles with each failure, randomly shortened by up to a half, so that many nodes do not retry at
-    /// the same moment.
+    /// Returns a pause that doubles with each failure. It is shortened at random by up to a half, so that nodes do not
+    /// all retry at the same moment.
     mutating func pause(_ first: Duration, afterFailures failures: Int, longest: Duration) -> Duration {
         let pause = min(first * (1 << min(failures, 20)), longest)
         return pause * Int.random(in: 512...1024, using: &generator) / 1024

@@ -18,11 +18,12 @@ struct FileEntry: Sendable {
     /// posting represents the file, so a node that posts the same file later cannot take the first publisher's place.
     /// Withdrawn postings are removed. Expired ones may be included.
     var postings: [Verified<Posting>] = []
-    /// Withdrawals from a look-up. The withdrawals that this node stores on disk are in `WithdrawalTable`.
+    /// The withdrawals of this file that a look-up returned. The withdrawals that this node stores on disk are in
+    /// `WithdrawalTable`.
     var withdrawals: [Verified<Withdrawal>] = []
-    /// The length that the piece hashes prove.
+    /// The file's length, as proven by its piece hashes.
     var provenLength: ByteCount?
-    /// The latest announcement of each holder, including this node, in ascending order of the holders.
+    /// The latest announcement of each holder, including this node, sorted by the holders' IDs.
     var heard: [ReceivedAnnouncement] = []
     /// This node's copy on disk.
     var holding: Holding?
@@ -32,12 +33,12 @@ struct FileEntry: Sendable {
     /// Set while this node, after a restart, asks the trackers whether the file is still offered. Meanwhile, this node
     /// does not serve the file.
     var revalidation: RestartRevalidation?
-    /// The highest version this node announced.
+    /// The highest version of this node's own announcements of the file.
     var ownVersion: UInt64 = 0
     /// The trackers to which this node sends its announcements of the file.
     var trackers: [NodeID] = []
-    /// When a tracker dies, this node announces the file again after 1, 2, 4, 8 and 16 pauses (`repetitionPause`). This
-    /// is the number of pauses that are left.
+    /// For how many more pauses (`repetitionPause`) this node repeats its announcement of the file. When a tracker
+    /// dies, the announcement is repeated after 1, 2, 4, 8 and 16 pauses.
     var repetitionsLeft = 0
     /// The earliest time for passing on the next changed posting to the holders.
     var relaysAt = Instant.zero
@@ -49,8 +50,8 @@ struct FileEntry: Sendable {
     var placement: PlacementState?
     /// The bytes of the file that this node sent to readers.
     var readership: ServedBytes?
-    /// Until when clients are told that the file is gone. Set if its publishers withdrew it and no tracker knew another
-    /// publisher.
+    /// Until when clients are told that the file is gone. Set if the publishers withdrew the file and no tracker knew
+    /// another publisher.
     var goneUntil: Instant?
     /// Until when the result of a look-up is cached; `nil` for files that are held or tracked.
     var freshUntil: Instant?
@@ -58,14 +59,15 @@ struct FileEntry: Sendable {
     /// unasked and does not track the file; no known holder can serve the file any more; the publisher was banned; or
     /// it waits for a posting by the publisher's successor.
     var awaitsTrackers = false
-    /// Set while this node keeps its copy only because the successor of its publisher may have posted the file.
+    /// Until when this node waits for a posting by the publisher's successor (the publisher's new key). Set only while
+    /// this node has no other reason to keep its copy.
     var awaitsSuccessorUntil: Instant?
     /// How often the complete file turned out to be damaged.
     var damages = 0
-    /// How often pieces on this disk that had been intact were found damaged.
+    /// How often this node found damage in pieces on its disk that had been intact.
     var repairs = 0
-    /// The SHA-256 that this node computed over the complete file, if no publisher states this value. It is believed
-    /// only after a second computation with the same result.
+    /// The SHA-256 that this node computed over the complete file, if no publisher states this value. This node
+    /// believes the value only if a second computation has the same result.
     var doubted: Bytes32?
 
     init(file: FileID) {

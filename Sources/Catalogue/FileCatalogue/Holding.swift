@@ -24,7 +24,7 @@ public struct Holding: Equatable, Sendable {
 
 /// A change to the catalogue's data on disk. The changes in one `persist` action are written in one transaction.
 public enum StoredCatalogueChange: Equatable, Sendable {
-    /// A new copy, or another posting for an existing one.
+    /// Stores a new copy, or replaces the posting of an existing copy.
     case holding(Holding)
     case pieces(FileID, Bitfield)
     case complete(FileID, sha256: Bytes32)

@@ -43,7 +43,7 @@ public struct HoldingPolicy: Equatable, Sendable {
     }
 }
 
-/// The policy of this node together with the denials of its operator, and the nodes banned from the network.
+/// This node's holding policy, the files and publishers that its operator has denied, and the banned nodes.
 struct PolicyAndDenials: Sendable {
     let policy: HoldingPolicy
     var denials: [DenyRule: DenialReason]

@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// All files known to a node, and the disk space that each publisher's copies take. The disk space is updated with
-/// every change. Otherwise this node would have to go through all files for each offer.
+/// All files known to a node, and the disk space that the copies of each publisher's files take. These sums are updated
+/// with every change, so that this node need not go through all files whenever it is offered a copy.
 struct KnownFiles: Sendable {
     private var table = SortedFileDictionary<FileEntry>()
     /// The disk space taken by the copies of each publisher's files. Files that are still being fetched count with
@@ -13,8 +13,8 @@ struct KnownFiles: Sendable {
     private(set) var lookedUpCount = 0
     /// How many files this node has begun to track since its start.
     private(set) var trackedCount: UInt64 = 0
-    /// How many files each publisher has here, counted when the table is full. Only valid for a second
-    /// (`fileCountsLifetime`).
+    /// How many files each publisher has in the table. They are counted when the table is full, and the counts are
+    /// valid for only a second (`fileCountsLifetime`).
     var publisherCounts: PublisherFileCounts?
 
     struct DiskUse: Sendable {
@@ -46,7 +46,7 @@ struct KnownFiles: Sendable {
         return trackedCount
     }
 
-    /// A copy of another publisher's file, according to the posting it is held under.
+    /// The publisher and length of a copy, as stated in the posting that is stored with the copy.
     private struct Copy: Equatable {
         let publisher: NodeID
         let length: ByteCount

@@ -18,7 +18,8 @@ public struct Withdrawal: Statement {
     public var signature: Signature
 
     /// How long nodes keep a withdrawal after the withdrawn posting has expired. They keep it because a node whose
-    /// clock is slow may still consider the posting valid. Clocks should not differ by more than this time.
+    /// clock is slow may still consider the posting valid. The clocks of nodes are assumed to differ by no more than
+    /// this duration.
     public static let afterlife = Duration.seconds(86_400)
 
     /// Creates an unsigned draft if no signature is given.

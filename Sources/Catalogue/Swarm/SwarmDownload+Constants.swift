@@ -1,10 +1,10 @@
 internal import Primitives
 
 extension SwarmDownload {
-    /// How a file is fetched from many holders. A *whole* holder has the complete file, and a *peer* is still fetching
-    /// it. With these numbers, one whole holder can saturate a link of 1 Gbit/s. Eight fetches of 2 MiB at a time are
-    /// enough for a round trip of 130 ms, and eight of 4 MiB for 260 ms. Several sources together can saturate a faster
-    /// link.
+    /// The limits and pauses for fetching a file from many holders. A *whole* holder has the complete file, and a
+    /// *peer* is still fetching it. With these numbers, one whole holder can saturate a link of 1 Gbit/s. Eight fetches
+    /// of 2 MiB at a time are enough for a round trip of 130 ms, and eight of 4 MiB for 260 ms. Several sources
+    /// together can saturate a faster link.
     enum Constants {
         /// The most pieces in a *run*: consecutive pieces that are fetched together.
         static let longestRun = 8
@@ -13,7 +13,7 @@ extension SwarmDownload {
         static let runSize = ByteCount.mebibytes(4)
         /// The most fetches at a time from one peer.
         static let fetchesPerPeer = 6
-        /// The most fetches at a time from one whole holder. The members of a large group use fewer.
+        /// The most fetches at a time from one whole holder. If many members fetch the file together, each uses fewer.
         static let fetchesPerWhole = 8
         static let fetchesPerFile = 32
         /// The shortest pause between two requests for a peer's bitfield, which shows the pieces that the peer has.
@@ -21,15 +21,16 @@ extension SwarmDownload {
         /// by half each time the peer has nothing new, up to `longestPoll`.
         static let shortestPoll = Duration.milliseconds(100)
         static let longestPoll = Duration.seconds(1)
-        /// If a peer has had nothing new for longer than `patience`, the pause between two requests to it may grow
-        /// beyond `longestPoll`. Its limit is then
+        /// If a peer has had nothing new for longer than `patience`, the pause between two requests to the peer may
+        /// grow beyond `longestPoll`. The longest pause is then
         /// `min((idleTime - patience) * peerCount / idlePolls, longestIdlePoll)`. The pauses are long, because a
         /// request with its answer costs more than a kilobyte.
         static let idlePolls = 24
         static let longestIdlePoll = Duration.seconds(1800)
-        /// How long a peer may take to send its first bitfield before the others take over its runs.
+        /// How long a peer may take to send its first bitfield. After that, other members take over the runs that the
+        /// peer was to fetch from a whole holder.
         static let joinPatience = Duration.seconds(3)
-        /// How long a peer may go without new pieces before the others take over its runs. The time grows to
+        /// How long a peer may go without new pieces before other members take over its runs. The time grows to
         /// `min(patienceFactor * longestWait, longestPatience)`, where `longestWait` is this node's own longest gap
         /// between two pieces. So peers that wait for a slow publisher do not count as dead.
         static let patience = Duration.seconds(5)

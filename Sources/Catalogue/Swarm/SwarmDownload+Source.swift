@@ -31,7 +31,7 @@ extension SwarmDownload.Source {
         }
     }
 
-    /// The start of this range, up to the first piece that the peer lacks.
+    /// The first part of `pieces`, up to the first piece that the peer lacks.
     func part(of pieces: Range<Int>) -> Range<Int> {
         guard case .peer(let known?) = role else { return pieces.lowerBound..<pieces.lowerBound }
         return pieces.lowerBound..<(known.firstMissing(in: pieces) ?? pieces.upperBound)

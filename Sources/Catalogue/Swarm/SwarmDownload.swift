@@ -6,7 +6,7 @@ internal import Primitives
 /// The file is divided into *runs* of consecutive pieces. The members that fetch at the same time, the *group*, divide
 /// the runs among themselves. Each member fetches its own runs from *whole* holders, which have the complete file. It
 /// fetches all other runs from the rest of the group, its *peers*, as soon as a peer's bitfield shows that the peer has
-/// them. If a peer does not appear or stops making progress, the others take over its runs. If necessary, a single
+/// them. If a peer sends no bitfield or stops making progress, the others take over its runs. If necessary, a single
 /// member takes over all runs. So no member waits for ever, and the publisher sends almost nothing twice.
 public struct SwarmDownload: Sendable {
     struct Source: Sendable {
@@ -39,7 +39,7 @@ public struct SwarmDownload: Sendable {
 
     let own: NodeID
     let geometry: PieceGeometry
-    /// In ascending order, including this node.
+    /// The members that fetch the file at the same time, including this node, in ascending order.
     private(set) var group: [NodeID]
     private(set) var have: Bitfield
     /// Pieces that this node has or is fetching.
@@ -91,7 +91,8 @@ public struct SwarmDownload: Sendable {
             at: index)
     }
 
-    /// Notes that fetching begins only now, so that the peers get the full `joinPatience` to appear.
+    /// Notes that fetching begins only now, so that the peers have the full `joinPatience` to send their first
+    /// bitfields.
     mutating func restart(at now: Instant) {
         began = now
         lastStored = now
@@ -177,7 +178,7 @@ public struct SwarmDownload: Sendable {
         sources[index].pollPause = min(sources[index].pollPause * 3 / 2, longest)
     }
 
-    /// Asks all peers again soon. When this node makes progress after a standstill, the others probably do as well.
+    /// Asks all peers again soon. If this node receives pieces again after a standstill, its peers probably do too.
     private mutating func hurryPolls(at now: Instant) {
         for index in sources.indices where sources[index].failures == 0 {
             sources[index].pollPause = Constants.shortestPoll
@@ -198,7 +199,7 @@ public struct SwarmDownload: Sendable {
     mutating func correct(_ pieces: Range<Int>, isSound: Bool) {
         for piece in pieces where have[piece] != isSound {
             have[piece] = isSound
-            // Pieces being fetched stay closed until their fetch has ended.
+            // Pieces that are being fetched stay in `closed` until their fetch has ended.
             closed[piece] = isSound || pieceFetches.contains { $0.pieces.contains(piece) }
             if !isSound { firstOpenRun = min(firstOpenRun, piece / runLength) }
         }
@@ -362,13 +363,13 @@ public struct SwarmDownload: Sendable {
     private var leastRun: Int { max(1, runLength / 4) }
 
     /// The most fetches at a time from one whole holder. The number is lower in a large group, so that the members
-    /// together do not overload the holder. With more fetches at a time, each run would only be completed and passed on
-    /// later.
+    /// together do not overload the holder. More fetches at a time would only make each run slower, so that it would
+    /// reach the peers later.
     private var fetchesPerWhole: Int {
         max(2, min(Constants.fetchesPerWhole, 3 * Constants.fetchesPerWhole / group.count))
     }
 
-    /// The whole holder with the fewest fetches under way, and of these the one with the most allowance left.
+    /// The whole holder with the fewest fetches under way. In a tie, the one with the most allowance left is chosen.
     private func mostToSpare(of ready: [Source], _ member: (NodeID) -> MemberFacts?) -> NodeID? {
         var best: (source: Source, remaining: ByteCount)?
         for source in ready {

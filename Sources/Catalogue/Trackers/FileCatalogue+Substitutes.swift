@@ -3,8 +3,8 @@ internal import Primitives
 /// Keeps a file findable while its trackers are exhausted, that is, have no allowance left for answers.
 ///
 /// If a tracker refuses an announcement, the announcement goes to the next tracker. If all trackers refuse, the next
-/// member in rank becomes their substitute. It tracks the file until one of them accepts its records. Dynamo calls this
-/// hinted handoff (DeCandia et al., 2007, section 4.6).
+/// member in the file's ranking of members becomes their substitute. The substitute tracks the file until a regular
+/// tracker accepts the file's records. Dynamo calls this hinted handoff (DeCandia et al., 2007, section 4.6).
 extension FileCatalogue {
     /// Notes whether a member, or this node, has answered or was too exhausted to do so.
     mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
@@ -16,7 +16,7 @@ extension FileCatalogue {
         }
     }
 
-    /// If this node is exhausted, sends each file that it tracks to a tracker that still answers.
+    /// If this node is exhausted, sends the records of each tracked file to a tracker that still answers.
     /// - Parameter member: if set, only files that this member can track are considered.
     mutating func handOffTrackedFiles(concerning member: NodeID? = nil) {
         guard members.exhausted.contains(own) else { return }
@@ -40,7 +40,7 @@ extension FileCatalogue {
     }
 
     /// Called when another node has chosen this one as a tracker. If this node can only be a substitute, it passes the
-    /// file on to the regular trackers. Their answers show whether a substitute is needed, and for how long.
+    /// file's records on to the regular trackers. Their answers show whether a substitute is needed, and for how long.
     mutating func passOnAsSubstitute(_ file: FileID) {
         guard !isRegularTracker(own, of: file), isNearTracker(own, of: file) else { return }
         for tracker in trackers(of: file).prefix(while: { $0 != own }) {

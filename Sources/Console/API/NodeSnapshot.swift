@@ -5,7 +5,7 @@ import Overlay
 public import Primitives
 import Routing
 
-/// The state of a node at one moment, from which views are made: its facts, its overlay and its allowance.
+/// The state of a node at one moment. The answers of the operator's API (the views) are made from it.
 struct NodeSnapshot {
     let facts: NodeFacts
     let overlay: OverlayNode
@@ -27,7 +27,8 @@ struct NodeSnapshot {
             networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles)
     }
 
-    /// The free space as reported to other members: includes the space of copies that are no longer needed.
+    /// The free disk space that this node reports to other members. It includes the space of copies that are no longer
+    /// needed.
     private var roomForOthers: ByteCount {
         let (room, isBeyond) = overlay.freeDisk.bytes.addingReportingOverflow(overlay.catalogue.reclaimable.bytes)
         return isBeyond ? .max : ByteCount(room)

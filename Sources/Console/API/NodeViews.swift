@@ -29,22 +29,22 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var troubles: [Alert]
     public var door: PublicServerView
     public var datagrams: DatagramsView
-    /// Members that were caught sending false data since the node was started, the latest first. If there are very
-    /// many, only the latest.
+    /// Members that were caught sending false data, the latest first. If there are very many, only the latest are
+    /// listed. After a restart, only the members that sent wrong pieces are remembered.
     public var liars: [FalseDataView]
     public var outlook: AllowanceOutlook?
-    /// The daily limit and its use; nil if there is none.
+    /// The daily limit, and how much of it is used; nil if there is no such limit.
     public var today: DailyLimitView?
     /// The limit on the sending rate; nil for none.
     public var rateBitsPerSecond: Int64?
     /// The members that do not answer, ordered by the start of their silence. Members that answer datagrams but not
-    /// HTTP requests come last. If there are very many members, only the first few. Nil if all answer.
+    /// HTTP requests come last. If the list is very long, only its beginning is included. Nil if all answer.
     public var silentMembers: [SilentMemberView]?
     /// How much disk is left for copies of others' files.
     public var roomForOthers: ByteCount?
     /// Where the node answers over HTTPS; nil if it has no certificate.
     public var secureURL: String?
-    /// The name that this node has in common with other members; nil if there is none.
+    /// The host name that this node has in common with other members; nil if there is none.
     public var networkName: NetworkNameView?
     /// The ban that makes other members exclude this node; nil if there is none.
     public var ban: BanView?
@@ -67,7 +67,7 @@ public struct SilentMemberView: Codable, Equatable, Sendable {
     public var hasStopped: Bool?
 }
 
-/// The use of the daily limit.
+/// The daily limit, and how much of it is used.
 public struct DailyLimitView: Codable, Equatable, Sendable {
     public var limit: ByteCount
     /// How much was sent today or is reserved for responses in progress.
@@ -75,7 +75,7 @@ public struct DailyLimitView: Codable, Equatable, Sendable {
     /// How much the daily limit still lets readers download today. The limits of the whole period may allow less.
     public var remaining: ByteCount
     public var ends: WallTime
-    /// Whether readers could get more without this limit.
+    /// Whether readers could download more today without this limit.
     public var isBinding: Bool
     /// The lowest daily limit with which this node would answer readers today; nil if it answers them now.
     public var leastToAnswer: ByteCount?
@@ -105,7 +105,7 @@ public struct FalseDataView: Codable, Equatable, Sendable {
     public var misdeeds: FalseDataCounts
 }
 
-/// Counts of false data from a member since this node was started. Each case is proven by the file's own hashes.
+/// How often a member was caught sending false data. Each case is proven by the file's own hashes.
 public struct FalseDataCounts: Codable, Equatable, Sendable {
     /// Pieces that do not match the file's hashes.
     public var wrongPieces: Int
@@ -204,7 +204,8 @@ public struct PeerView: Codable, Equatable, Sendable {
     /// How much the node may still send to readers. For other members, this is the last reported value, rounded down in
     /// steps of 19 %. Nil if no status is known.
     public var remaining: ByteCount?
-    /// For this node: how much it may still store in total. For other members: the same as `roomForOthers`.
+    /// For this node: how many more bytes it may store, for its own files and for copies. For other members: the same
+    /// as `roomForOthers`.
     public var freeDisk: ByteCount?
     /// How busy the node is, from 0 (idle) to 7; nil if no status is known.
     public var load: Int?
@@ -245,7 +246,7 @@ public struct AllowanceView: Codable, Equatable, Sendable {
     public var remaining: ByteCount
     public var classes: [TrafficClassView]
     public var outlook: AllowanceOutlook?
-    /// The daily limit and its use; nil if there is none.
+    /// The daily limit, and how much of it is used; nil if there is no such limit.
     public var today: DailyLimitView?
     public var rateBitsPerSecond: Int64?
     /// After a change of the limits: advice for the operator, for example how to make the change permanent, or which of

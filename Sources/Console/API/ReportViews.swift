@@ -24,13 +24,13 @@ public struct SentReportView: Codable, Equatable, Sendable {
 /// A node to which a report was sent.
 public struct ReportRecipientView: Codable, Equatable, Sendable {
     public enum Outcome: String, Codable, Sendable {
-        /// It has received the report.
+        /// The node has received the report.
         case told
-        /// It does not answer, or this node was unable to send the report.
+        /// The node does not answer, or the report could not be sent.
         case unreached
-        /// It runs an older version of Potluck, which does not support reports.
+        /// The node runs an older version of Potluck, which does not support reports.
         case outdated
-        /// It takes no more reports from this node today.
+        /// The node accepts no more reports from this sender today.
         case refused
     }
 

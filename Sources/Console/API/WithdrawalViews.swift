@@ -20,8 +20,8 @@ public struct WithdrawnView: Codable, Equatable, Sendable {
     public var otherPublishers: [NodeReference]?
     /// Other names under which the file was posted here. The links with these names also stop working.
     public var otherNames: [String]?
-    /// Networks that this node left after it had posted the file. Their members may have copies. They learn of the
-    /// withdrawal only if this node joins their network again.
+    /// Networks that this node left after it had posted the file. Members of these networks may have copies, but learn
+    /// of the withdrawal only if this node joins their network again.
     public var leftNetworks: [LeftNetwork]?
     /// How many of the holders do not answer now. They delete the file when they answer again. Nil if all answer.
     public var holdersAway: Int?

@@ -30,8 +30,8 @@ public struct MetricsServer: Service {
         do {
             try await application.run()
         } catch {
-            // If this service ended, the node would stop. So the service waits instead, and the node runs on without
-            // metrics.
+            // If this service ended, the node would stop. So the service waits for the shutdown, and the node keeps
+            // running without metrics.
             logger.error("No metrics are available at \(endpoint): \(error); choose another port with “metrics”.")
             try? await gracefulShutdown()
         }

@@ -1,7 +1,7 @@
 /// The part of a file that a `Range` field requests (RFC 9110, section 14).
 public enum RangeRequest: Hashable, Sendable {
     /// The whole file, because there is no `Range` field, or because the field is invalid or has several ranges. A
-    /// server may ignore several ranges.
+    /// server may ignore a field with several ranges.
     case whole
     /// These bytes; `isOpenEnded` when the field gives no last byte (`bytes=500-`).
     case part(Range<Int64>, isOpenEnded: Bool)
@@ -35,7 +35,7 @@ public enum RangeRequest: Hashable, Sendable {
             if count == 0 {
                 self = .unsatisfiable
             } else {
-                // The last bytes of an empty file are the whole file, which a 206 cannot express.
+                // If the file is empty, its last bytes are an empty range, which a 206 response cannot express.
                 self = length == 0 ? .whole : .part(max(0, length - count)..<length, isOpenEnded: false)
             }
         case (.absent, .absent), (.malformed, _), (_, .malformed):

@@ -2,9 +2,9 @@ import NIOCore
 
 /// Buffers a client's unprocessed bytes, and extracts request heads and bodies from them.
 struct RequestReader {
-    /// The most bytes that a client may send ahead while its request is being answered. The server does not read during
-    /// that time. But if the client closes its side, SwiftNIO delivers everything that has arrived, so a limit is
-    /// needed.
+    /// The most bytes that a client may send while its previous request is still being answered. The server does not
+    /// read during that time. But if the client closes its side, SwiftNIO delivers everything that has arrived, so a
+    /// limit is needed.
     static let aheadLimit = 256 << 10
 
     private var received = ByteBuffer()

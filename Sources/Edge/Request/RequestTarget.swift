@@ -17,10 +17,10 @@ public enum RequestTarget: Hashable, Sendable {
 }
 
 extension HTTPRequestHead {
-    /// Parses the path, percent-decoded once. Empty segments are ignored: people and proxies add and remove slashes,
-    /// and no two resources of this server have paths that differ only in the number of slashes. Paths that another
-    /// parser could read differently are refused: dot segments, encoded slashes, NUL and other control characters,
-    /// invalid encodings, text that is not UTF-8.
+    /// Parses the path, and percent-decodes it once. Empty segments are ignored: people and proxies add and remove
+    /// slashes, and no two resources of this server have paths that differ only in the number of slashes. Paths that
+    /// another parser could read differently are refused: dot segments, encoded slashes, NUL and other control
+    /// characters, invalid encodings, text that is not UTF-8.
     public func target() throws(HTTPError) -> RequestTarget {
         var rest = bytes[path]
         guard let first = Self.nextSegment(of: &rest) else { return .front }
@@ -105,7 +105,7 @@ extension HTTPRequestHead {
         }
     }
 
-    /// The value of the first `key=value` of the query, as sent; empty for a bare `key`.
+    /// The position of the undecoded value of the query's first `key=value`; an empty range for a bare `key`.
     func queryValue(_ key: StaticString) -> Range<Int>? {
         guard let query else { return nil }
         for item in bytes[query].split(separator: UInt8(ascii: "&")) {

@@ -4,8 +4,9 @@ public import Primitives
 public struct TrustedProxies: Sendable {
     public let blocks: [AddressRange]
     /// True if the operator has listed no proxy. Any host on this machine or a private network is then accepted as a
-    /// proxy. The client addresses that such a host states are used to locate clients and to count them separately. A
-    /// false address must not harm its real owner, for example by using up the owner's limits.
+    /// proxy. The client addresses that such a host states are used to locate clients and to count them separately. But
+    /// such a host must not be able to harm anybody by stating a false address, for example by using up the limits of
+    /// that address.
     public let isAssumed: Bool
 
     public init(_ blocks: [AddressRange] = []) {
@@ -40,15 +41,15 @@ public struct TrustedProxies: Sendable {
         }
     }
 
-    /// The prefix that the requests of a client are counted for. Nil if a proxy sends no client address, or sends the
-    /// address of another proxy: such a request may come from anywhere.
+    /// The address prefix under which a client's requests are counted. Nil if a proxy sends no client address, or sends
+    /// the address of another proxy: such a request may come from anywhere.
     func sitePrefix(of client: IPAddress, from peer: IPAddress) -> AddressRange? {
         guard !contains(client) else { return nil }
         return isAssumed && client != peer ? client.sitePrefix.named(by: peer) : client.sitePrefix
     }
 
-    /// The client's address according to the entries of a field; nil if the field is absent. An entry that is not an
-    /// address ends the search, because no trusted proxy wrote the entries before it.
+    /// Searches the entries of a field from last to first for the client's address; nil if the field is absent. An
+    /// entry that is not an address ends the search, because no trusted proxy wrote the entries before it.
     private func walk(_ entries: [IPAddress?]?, from peer: IPAddress) -> IPAddress? {
         guard let entries else { return nil }
         var client = peer
@@ -74,7 +75,7 @@ extension HTTPRequestHead {
             .first { $0.hasPrefix("proto=") }.map { $0 == "proto=https" }
     }
 
-    /// The address in `X-Real-IP`, which many configurations of nginx send alone.
+    /// The address in `X-Real-IP`. Many configurations of nginx send the client's address only in this field.
     fileprivate var realAddress: IPAddress? { only("x-real-ip").flatMap { Self.address(text($0)) } }
 
     /// The addresses of `X-Forwarded-For`, in order.

@@ -4,11 +4,11 @@ public import Primitives
 /// round trips that they have not measured.
 ///
 /// The algorithm is Vivaldi with height vectors (Dabek, Cox, Kaashoek and Morris, SIGCOMM 2004, section 5.4). It has
-/// two additions for real networks (Ledlie, Gardner and Seltzer, "Network Coordinates in the Wild", NSDI 2007): the
-/// median of each neighbour's samples, and a pull towards the origin against drift (`gravity`). In this file, a
-/// neighbour is any member to which this node has measured a round trip. To use each sample well, the node keeps the
-/// last samples of recent neighbours in a window. With every new sample, it applies some earlier samples again, with
-/// the present coordinates of their neighbours.
+/// two additions for real networks (Ledlie, Gardner and Seltzer, "Network Coordinates in the Wild", NSDI 2007). It uses
+/// the median of each neighbour's samples (measured round trips), and it pulls the coordinate towards the origin to
+/// prevent drift (`gravity`). In this file, a neighbour is any member to which this node has measured a round trip. To
+/// use each sample well, the node keeps the last samples of recent neighbours in a window. With every new sample, it
+/// applies some earlier samples again, with the present coordinates of their neighbours.
 public struct Vivaldi: Sendable {
     /// A position in milliseconds. It has named fields instead of a vector type, because tests run this code very often
     /// without optimisation.
@@ -27,9 +27,9 @@ public struct Vivaldi: Sendable {
     static let movement = 0.25
     /// After this many samples, moves are scaled by `fullMovementSamples / count`. Large moves find a position quickly.
     /// But the node would then move around this position for ever, because no coordinates match all real round trips
-    /// exactly. Scaling lowers the median relative error of predictions between real hosts from 0.079 to 0.073, after a
-    /// thousand samples. When the nearest of three hosts is chosen by prediction, its round trip is then on average
-    /// 2.1 ms longer than the shortest of the three, instead of 2.4 ms.
+    /// exactly. After a thousand samples between real hosts, the median relative error of predictions is 0.073 with
+    /// scaling and 0.079 without. Of three hosts, the one that is predicted to be nearest is on average 2.1 ms slower
+    /// than the fastest with scaling, and 2.4 ms slower without.
     static let fullMovementSamples = 250.0
     /// The scaling never takes `movement` below this value, because the network keeps changing.
     static let leastMovement = 0.05
@@ -55,7 +55,7 @@ public struct Vivaldi: Sendable {
     static let spacing = Duration.seconds(10)
     /// The number of earlier samples in the window that are applied again with each new one.
     static let again = 3
-    /// The number of samples over which the mean round trip is computed.
+    /// The approximate number of recent samples that `meanRoundTrip` averages.
     static let longMemory = 32.0
 
     private struct Neighbour: Sendable {

@@ -1,14 +1,14 @@
 internal import Primitives
 
-/// A hash over the quiet news: cards and statuses of present members, and departures of former ones. News is quiet if
-/// it is older than `Settings.quietAge`; by then, all members should have it. Two members compare their hashes to
-/// notice that one of them missed some news.
+/// A hash over the member news that is "quiet". Member news means here the cards and statuses of present members, and
+/// the departures of former ones. News is quiet if it is older than `Settings.quietAge`; by then, all members should
+/// have it. Two members compare their hashes to notice that one of them missed some news.
 ///
 /// The version of news is the time at which it was signed, by the signer's clock. Each hash is sent with a point in
 /// time, rounded down to the minute. Whether news is old enough for the hash depends on its age at that time. Two nodes
 /// with the same news therefore compute the same hash, even if they received the news at different times. The hash
-/// omits dead members and members that left weeks ago, because nodes forget them at different times. The hash need not
-/// be cryptographic: a member that pretends to have the same hash only misses news itself.
+/// omits dead members and members that left weeks ago, because different nodes forget them at different times. The hash
+/// need not be cryptographic: a member that pretends to have the same hash only misses news itself.
 ///
 /// To save time, news that has been quiet for long is "settled": its hashes are combined into one number for each
 /// bucket (group) of members. Computing a hash then examines only the younger news item by item. News that became quiet
@@ -39,8 +39,8 @@ struct AntiEntropyDigest: Sendable {
     /// If the clocks of two members differ by more than this many milliseconds, one of them may have to compute the
     /// hash anew over its whole table.
     private static let slack: UInt64 = 5 * 60_000
-    /// How long a departure is included, in milliseconds. All nodes remember departures for longer, so their hashes
-    /// include the same ones.
+    /// How long the hash includes a departure, in milliseconds. All nodes remember departures for longer than this, so
+    /// their hashes include the same departures.
     private static let departureAge: UInt64 = 15 * 86_400_000
 
     /// News up to this version is settled.
@@ -48,7 +48,8 @@ struct AntiEntropyDigest: Sendable {
     private var settled: UInt64 = 0
     /// The settled hash of each bucket.
     private var settledByBucket = [UInt64](repeating: 0, count: BucketSet.count)
-    /// Younger news. An item is removed by appending it a second time: items that occur twice do not count.
+    /// The news that is not settled yet. An item is removed by appending it a second time: items that occur twice do
+    /// not count.
     private var young: [Item] = []
     private var departures: [Item] = []
     /// When `young` grows beyond this length, items that occur twice are deleted.

@@ -5,8 +5,8 @@ public struct Envelope: Hashable, Sendable {
     public var message: Message
     public var news: [MemberNews]
 
-    /// The most bytes of an envelope in wire form. Even encrypted and with headers, it is a single packet on every
-    /// path.
+    /// The most bytes of an envelope in wire form. Even with encryption and headers, such an envelope fits into one
+    /// packet on every network path.
     public static let limit = 1_120
     /// The version of the wire format that this node writes, and the only one that it reads.
     public static let version: UInt8 = 1

@@ -2,24 +2,25 @@ public import Primitives
 
 /// The kinds of datagrams between members. Each kind can also carry news.
 public enum Message: Hashable, Sendable {
-    /// Starts an exchange, with the news that the receiver has not acknowledged.
+    /// Starts an exchange. Carries the news that the receiver has not acknowledged yet.
     case pulse(Pulse)
     /// Ends an exchange, and repeats the number of the pulse that it answers.
     case pulseReply(Pulse)
     /// Only asks whether the receiver answers.
     case probe(number: UInt32)
-    /// Contains the sender's coordinate, unless the coordinate in the sender's status is about the same.
+    /// Answers a probe. Contains the sender's coordinate, unless the coordinate in the sender's status is about the
+    /// same.
     case probeReply(number: UInt32, coordinate: NetworkCoordinate? = nil)
     /// Asks the receiver to probe another member.
     case indirectProbe(number: UInt32, target: ShortID)
     /// Reports that the other member answered the indirect probe.
     case indirectReply(number: UInt32)
-    /// Reports that the other member has not answered the indirect probe so far. The receiver learns at least that its
-    /// own datagrams arrive.
+    /// Reports that the other member has not answered the indirect probe so far. This reply at least shows the receiver
+    /// that its own datagrams arrive.
     case indirectFailure(number: UInt32)
     /// Tells the receiver that it is suspected, because it did not answer the sender. `version` is the version of the
     /// receiver's newest statement that the sender knows. The receiver answers as it answers a probe. If suspicions
-    /// continue, it refutes them with a status of a higher version.
+    /// continue, the receiver refutes them with a status of a higher version.
     case suspicion(number: UInt32, version: UInt64)
     /// Sent when the tables of two members differ. Contains one hash for each bucket, over the sender's news that was
     /// quiet (older than `Settings.quietAge`) at `minute`. A bucket contains the members whose IDs begin with the same
@@ -49,8 +50,8 @@ public struct Pulse: Hashable, Sendable {
     public var mentions: [UInt32]
     /// Digests of the news that the sender asks for, because the receiver mentioned it and the sender lacks it.
     public var wants: [UInt32]
-    /// The sender's calendar minute. `quietHash` is the hash over the news in the sender's table that was older than
-    /// `Settings.quietAge` at this minute.
+    /// The time by the sender's clock, in whole minutes. `quietHash` is the hash over the news in the sender's table
+    /// that was older than `Settings.quietAge` at this minute.
     public var minute: UInt32
     public var quietHash: UInt32
     /// The sender's coordinate, unless the coordinate in the sender's status is about the same.
@@ -90,7 +91,7 @@ public struct Cursor: Hashable, Sendable {
         self.position = position
     }
 
-    /// A position in no log.
+    /// A placeholder that refers to no log.
     public static let none = Cursor(epoch: 0, position: 0)
 }
 
@@ -137,7 +138,7 @@ public struct MemberDigests: Hashable, Sendable {
         }
     }
 
-    /// The calendar minute for which tables are compared.
+    /// The time, in whole minutes, at which the age of the news is measured for this comparison.
     public var minute: UInt32
     /// The buckets that `rows` lists completely.
     public var buckets: BucketSet

@@ -3,9 +3,9 @@ import Primitives
 
 /// The audits that this node was asked to perform. They run one at a time.
 ///
-/// In each audit, the holder has to send one block. So each branch of the tree of invites may request only a limited
-/// number of audits that find no wrong bytes. False accusations therefore cost little, and cannot displace the
-/// accusations from other branches.
+/// In each audit, the holder has to send one block. So the number of audits that find no wrong bytes is limited for
+/// each branch (a member and its invitees). False accusations against holders therefore cost little, and cannot
+/// displace the accusations from other branches.
 struct AuditQueue: Sendable {
     struct Entry: Sendable {
         let request: AuditRequest
@@ -20,7 +20,7 @@ struct AuditQueue: Sendable {
     static let branchLimit = 64
     /// Limits how often one branch may ask for audits that find nothing.
     static let fruitlessRate = TokenRate(burst: 8, every: .seconds(3_600))
-    /// The most passed audits that are remembered. Beyond it, the oldest is forgotten.
+    /// The most passed audits that are remembered. If there are more, the oldest is forgotten.
     static let passedLimit = 1_024
     /// The approximate cost of passing an accusation on to all neighbours.
     private static let accusationBytes: Int64 = 12_000
@@ -67,7 +67,8 @@ struct AuditQueue: Sendable {
         passed.append((entry.request.holder, entry.branch, now + pause))
     }
 
-    /// Pays for passing on an accusation. Accusations may take a quarter of the allowance for messages between nodes.
+    /// Pays for passing on an accusation, and returns false if that is not affordable. Accusations may take a quarter
+    /// of the allowance for messages between nodes.
     mutating func affordAccusation(share: ByteCount, at now: Instant) -> Bool {
         let overlay = max(share.bytes / 100, AllowanceLimits.smallestOverlay.bytes)
         return accusations.spend(TokenRate(monthly: overlay / 4 / Self.accusationBytes), at: now)

@@ -12,11 +12,12 @@ public struct AuditRequest: Hashable, Sendable {
     /// Whether the sender has received wrong bytes for this block.
     public var isAccusation: Bool
 
-    /// The most bytes that are downloaded before and after the block, so that the requested range looks like a
-    /// reader's.
+    /// The most bytes that are downloaded before and after the block, so that the holder cannot tell an audit from a
+    /// reader's request by its range.
     public static let margin = ByteCount.kibibytes(4)
 
-    /// Returns nil if the parts are not about the same file, or the file is not for the whole network.
+    /// Returns nil if the arguments are not about the same file, or the holder's copy is not complete. Also returns nil
+    /// if the file is private, or only some members may hold it.
     public init?(posting: Posting, announcement: HolderAnnouncement, proof: BlockProof, isAccusation: Bool = false) {
         guard announcement.file == posting.file, announcement.state == .complete, posting.audience == .network,
             !posting.file.isPrivate, proof.fits(posting.geometry)

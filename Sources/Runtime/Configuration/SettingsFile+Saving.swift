@@ -4,8 +4,8 @@ import Foundation
 extension Settings {
     /// Writes settings from the command line into the `node.yaml` of a data directory. Comments, order and other
     /// settings stay as they are.
-    /// - Returns: whether the settings were saved. They are not saved if the file cannot be written, or if it has a
-    ///   value on several lines.
+    /// - Returns: whether the settings were saved. They are not saved if the file cannot be written, or if the value to
+    ///   replace spans several lines.
     public static func save(_ overrides: [String: String], in data: String) -> Bool {
         let manager = FileManager.default
         // If the path is a symbolic link, the file that the link leads to is replaced.
@@ -36,8 +36,8 @@ extension SettingsFile {
         return FileManager.default.contents(atPath: path).flatMap { String(validating: $0, as: UTF8.self) }
     }
 
-    /// The text of a file with new values for some keys. Parses the new text as a check, and returns nil if it does not
-    /// contain exactly these changes.
+    /// The text of a file with new values for some keys. As a check, the new text is parsed again. Returns nil unless
+    /// it differs from the old text in exactly these values.
     /// - Parameter isAlone: whether a node must be able to start with this file alone, without the present flags and
     ///   variables.
     static func text(_ text: String, saying overrides: [String: String], isAlone: Bool = true) -> String? {
@@ -79,8 +79,8 @@ extension SettingsFile {
         }
     }
 
-    /// The comment at the end of a line, with the space before it. A `#` begins a comment if the line has the same
-    /// value when it is cut off there.
+    /// The comment at the end of a line, with the space before it. A `#` begins a comment if cutting the line off at
+    /// the `#` does not change the setting's value.
     private static func remark(behind line: String) -> String {
         let all = values(in: line)
         for index in line.indices where line[index] == "#" {

@@ -75,7 +75,8 @@ struct SettingsFile {
         }
     }
 
-    /// Reads the parts of `tls`. Each part is stored as the setting that it stands for, such as `tlsKey`.
+    /// Reads the keys that are nested under `tls`. Each is stored as the equivalent top-level setting, such as
+    /// `tlsKey`.
     private mutating func readCertificate(_ node: Yams.Node, _ place: String) throws(SettingsError) {
         for (word, value) in node.mapping.map(Array.init) ?? [] {
             let parts: [String: Settings.Key] = [
@@ -179,7 +180,7 @@ struct SettingsFile {
 
 extension Settings {
     /// The settings from the command line, as they are written into `node.yaml`. A relative path becomes absolute,
-    /// because the file's relative paths start from the data directory.
+    /// because paths in `node.yaml` are relative to the data directory, not to the working directory.
     static func inFile(_ overrides: [String: String]) -> [String: String] {
         var overrides = overrides
         for key in Key.allCases.filter(\.isPath).map(\.rawValue) {

@@ -95,7 +95,7 @@ extension TextFileReader {
 /// Rewrites a YAML document, character by character, for `TextFileReader.yaml`.
 private struct YAMLStructure {
     private var written = String.UnicodeScalarView()
-    /// Spaces and invisible marks that may still turn out to be part of a value.
+    /// Spaces and invisible marks that are held back until the next character shows whether they are part of a value.
     private var blanks: [Unicode.Scalar] = []
     private var last: Unicode.Scalar = "\n"
     /// Whether the line contains only letters and spaces so far, so that a colon here would end a key.

@@ -3,12 +3,12 @@
 struct UnsavedSettings {
     private var entries: [Settings.Key: (value: String, inFile: String?)] = [:]
 
-    /// - Parameter file: the file as it is without these values.
+    /// - Parameter file: the present `node.yaml`, which lacks these values.
     mutating func add(_ values: [Settings.Key: String], missingFrom file: SettingsFile?) {
         for (key, value) in values { entries[key] = (value, file?.text(of: key)) }
     }
 
-    /// The values, except those whose settings the operator has since edited in the file.
+    /// The unsaved values. A value is left out if the operator has since edited the same setting in the file.
     func values(beside file: SettingsFile?) -> [Settings.Key: String] {
         entries.filter { file?.text(of: $0.key) == $0.value.inFile }.mapValues(\.value)
     }

@@ -17,14 +17,14 @@ final class FileNameHistory: Sendable {
     /// file's ID. If a withdrawn file was posted again for a limited time, the expiry time of that posting is stored
     /// too.
     static let withdrawn = "withdrawn.names"
-    /// The database key for files that were posted here under several names. All names of such a file are kept: a node
-    /// has only one posting of a file, with one name, but earlier links contain the other names.
+    /// The database key for the names of files that were posted here under several names. All names of such a file are
+    /// kept: a node has only one posting of a file, with one name, but earlier links contain the other names.
     static let posted = "posted.linkNames"
 
     /// The recorded names, the newest last.
     private let entries: Mutex<[Entry]>
 
-    /// - Parameter text: the saved text.
+    /// - Parameter text: the JSON from the database; nil if none was saved.
     init(_ text: String?) {
         let known = text.flatMap { try? JSONDecoder().decode([Entry].self, from: Data($0.utf8)) }
         entries = Mutex(known ?? [])

@@ -35,13 +35,13 @@ final class FileReportInbox: Sendable {
 
     private let state: Mutex<State>
 
-    /// - Parameter text: the saved text.
+    /// - Parameter text: the JSON from the database; nil if none was saved.
     init(_ text: String?) {
         let known = text.flatMap { try? JSONDecoder().decode([Report].self, from: Data($0.utf8)) }
         state = Mutex(State(reports: known ?? []))
     }
 
-    /// The text to save.
+    /// The reports as JSON, to save in the database.
     var text: String? {
         let reports = state.withLock { $0.reports }
         return (try? JSONEncoder().encode(reports)).map { String(decoding: $0, as: UTF8.self) }

@@ -82,7 +82,8 @@ final class FileStore: Sendable {
     func prepare(_ manifest: Manifest) {
         keep(manifest)
         let file = manifest.file
-        // If the disk is full, a file that was posted here is not given up: the node tries again until there is space.
+        // If the disk is full, a copy is given up. For a file that was posted here, the node tries again until there is
+        // space.
         let refusal = damages[file]?.isOwn == true ? StorageError.Meaning.damage : .noRoom
         queue.async {
             self.attempt(.file(.noRoom(file)), when: refusal) { () throws(StorageError) in
@@ -118,7 +119,7 @@ final class FileStore: Sendable {
 
     func discard(_ file: FileID) {
         // If the file is being posted, the overlay may have decided to delete the file before it learnt of the posting.
-        // So the file stays until `release` is told whether the overlay holds the file.
+        // So the file stays on disk until `release` is called, which knows whether the overlay still holds it.
         let isClaimed = claims.withLock { claims in
             claims[file]?.isDiscarded = true
             return claims[file] != nil

@@ -10,7 +10,7 @@ struct InviteLookup {
     /// The invites that can still be used.
     let usable: [InviteRecord]
 
-    /// - Parameter words: as in `RevocationRequest`.
+    /// - Parameter words: each word is the first letters of an invite's ID, a text that contains an invite, or `all`.
     /// - Throws: if a word does not stand for exactly one invite.
     func invites(meantBy words: [String]) throws(AdminError) -> [InviteRecord] {
         guard !words.contains(RevocationRequest.all) else { return usable }

@@ -15,7 +15,7 @@ struct JoinAtStart: Sendable {
 /// Joins a network at startup if the operator asked for that, and logs that the node is ready. This task stops the node
 /// if the network does not admit it, or once the node has left its network.
 struct JoinAndLeaveTask: Service {
-    /// Ends when the operator's API accepts requests.
+    /// This stream ends when the operator's API begins to accept requests.
     let opening: AsyncStream<Void>
     let joiner: Joiner
     let leaver: Leaver
@@ -41,7 +41,7 @@ struct JoinAndLeaveTask: Service {
         logger.info(
             "Ready.", metadata: ["node": "\(card.identity.nodeID)", "url": "\(card.url)", "data": "\(data)"])
         await cancelWhenGracefulShutdown {
-            // A node that joins a network stops leaving, even if it joins the network that it was leaving.
+            // Joining cancels an unfinished departure, even if the node joins the same network that it was leaving.
             if let unfinished, goal == nil { await goOnLeaving(until: unfinished) }
             for await _ in leaver.leaving.left {}
         }

@@ -65,9 +65,8 @@ struct Joiner: Sendable {
             advice: advertised().advice(on: seenAs))
     }
 
-    /// Returns a result only if no join is needed: this node is already in the invite's network and in touch with the
-    /// members. A node that has just started may have lost touch with the members. It then joins again to learn their
-    /// current addresses.
+    /// Returns a result if this node is already in the invite's network and need not join again; otherwise nil. A node
+    /// that has just started and hears from no member does join again, to learn the members' current addresses.
     private func existingMembership(in invite: Invite, isStarting: Bool) async -> JoinResult? {
         guard invite.network == currentNetwork.membership.founder else { return nil }
         if isStarting, await !isInTouch() { return nil }
@@ -161,10 +160,10 @@ struct Joiner: Sendable {
         return .open(url: url.description)
     }
 
-    /// Throws if this node has to leave its network first, since other members rely on its copies. A node may join at
-    /// once only if it founded its network and never had another member. Any other founder must leave first, even if
-    /// all members are dead or forgotten, because the old network still uses the founder's ID. Leaving gives the
-    /// founder a new identity.
+    /// Throws if this node must leave its network before it joins another. Leaving is necessary because other members
+    /// rely on this node's copies. A node may join at once only if it founded its network and never had another member.
+    /// Any other founder must leave first, even if all members are dead or forgotten, because the old network still
+    /// uses the founder's ID. Leaving gives the founder a new identity.
     private func checkFree(for network: NodeID) async throws {
         let membership = currentNetwork.membership
         guard network != membership.founder else { return }
@@ -221,8 +220,8 @@ extension PeerClient.JoinTarget {
         }
     }
 
-    /// The same host with Potluck's default port. This target is tried if no node answers at port 80, since the
-    /// operator may have given no port. Nil for an invite, for HTTPS, and for any port other than 80.
+    /// The same host with Potluck's default port. The operator may have omitted the port, so this target is tried if no
+    /// node answers at port 80. Nil for an invite, for HTTPS, and for any port other than 80.
     var atUsualPort: PeerClient.JoinTarget? {
         guard case .open(let url) = self, url.hasPrefix("http://"), let authority = NodeURL(url)?.authority,
             authority.port == 80

@@ -11,8 +11,8 @@ struct Measures: Sendable {
     /// From this moment the network counts as settled: its nodes have started, and know the places of all other nodes.
     /// Monthly figures are extrapolated from what happens after this moment.
     private let settled: Instant
-    /// For this many members, the spread of every status is measured. For the others, only urgent news is measured (see
-    /// `Propagation`).
+    /// The number of members for which the simulation measures how fast every status spreads. For other members, it
+    /// measures only urgent news (see `Propagation`).
     private static let watched = 64
 
     var traffic: OverlayTraffic
@@ -153,7 +153,7 @@ struct Measures: Sendable {
 
     // MARK: Regular measurements
 
-    /// When `look` is due.
+    /// The time at which `look` must be called next.
     var due: Instant {
         let regular = min(history.due, coordinates.due)
         return min(regular, isSettled ? traffic.nextCrowdChange ?? regular : settled)

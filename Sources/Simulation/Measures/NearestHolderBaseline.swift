@@ -1,8 +1,8 @@
 internal import Allowance
 internal import Primitives
 
-/// Calculates, for comparison, how many bytes nodes would have served by the simplest rule: the nearest holder with
-/// enough allowance serves each request. The files have the same copies as in the simulation.
+/// Calculates, for comparison, how many bytes the nodes would have served under the simplest routing rule: the nearest
+/// holder with enough allowance serves each request. The files have the same copies as in the simulation.
 ///
 /// This type counts only the bytes that each node would have sent to clients. To calculate how much allowance a node
 /// would have left, the caller adds all other traffic that the node really sent.

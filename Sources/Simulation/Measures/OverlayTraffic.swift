@@ -22,7 +22,7 @@ enum OverlayUse: Int, CaseIterable, Sendable {
     }
 }
 
-/// Bytes by their purpose.
+/// A count of bytes for each purpose.
 struct OverlayBytes: Sendable {
     private var bytes: [4 of Int64] = [0, 0, 0, 0]
 
@@ -49,8 +49,8 @@ struct OverlayBytes: Sendable {
 /// The bytes that each node sent and received for the overlay, including encryption and the headers of IP and UDP.
 ///
 /// A network's start and its flash crowds would not recur in a longer run. So the bytes of these phases count once, and
-/// only the other bytes are extrapolated to the rest of 30 days. The network counts as settled some hours after its
-/// start.
+/// only the other bytes are extrapolated to the rest of 30 days. The start phase lasts until the network counts as
+/// settled, which takes up to six hours.
 struct OverlayTraffic: Sendable {
     /// A node's traffic and uptime in some part of the run. Uptime counts only after the network has settled.
     fileprivate struct Totals: Sendable {
@@ -121,7 +121,7 @@ struct OverlayTraffic: Sendable {
         for node in nodes.indices { nodes[node].early = totals(of: node, at: settled) }
     }
 
-    /// When `followCrowds` is due.
+    /// The time at which `followCrowds` must be called next.
     var nextCrowdChange: Instant? { crowdChanges.last }
 
     mutating func followCrowds(at now: Instant) {
@@ -140,7 +140,7 @@ struct OverlayTraffic: Sendable {
         return nodes[node].upTime + running
     }
 
-    /// A node's bytes in a month; nil if the node was up for less than `leastUpTime`.
+    /// A node's traffic, extrapolated to a month; nil if the node was up for less than `leastUpTime`.
     func monthly(of node: Int, at now: Instant) -> (sent: Monthly, received: Monthly)? {
         guard nodes.indices.contains(node) else { return nil }
         let (all, inCrowds) = (totals(of: node, at: now), totalsInCrowds(of: node, at: now))

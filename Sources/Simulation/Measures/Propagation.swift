@@ -42,8 +42,8 @@ struct TrackedNews: Sendable {
         return !before && isKnown
     }
 
-    /// A node of the audience has stopped. Returns true if 99 % of the remaining audience have the news now, and fewer
-    /// had it before.
+    /// Removes a node that has stopped from `audience`. Returns true if 99 % of the remaining nodes have the news now,
+    /// and fewer had it before.
     fileprivate mutating func lost(_ node: Int) -> Bool {
         let before = isKnown
         audience -= 1
@@ -61,13 +61,13 @@ struct Propagation: Sendable {
     /// The most pieces of news that are measured at a time. Further news is only counted.
     static let openLimit = 512
 
-    /// The age of a status when a node received it, with one value for each pair of a status and a node.
+    /// How old statuses were when nodes received them. There is one value for each status and receiving node.
     private(set) var ages = Distribution()
     /// How often a node had not received a status when the measurement of that status ended.
     private(set) var missing = 0
     private(set) var statuses = 0
-    /// The time until 99 % of the nodes know the news. The time counts from the signing of a status, or from the
-    /// failure vote that completes the quorum for a death.
+    /// For each kind of urgent news, the time until 99 % of the nodes know it. For a status, the time counts from its
+    /// signing. For a death, it counts from the failure vote that completes the quorum.
     private(set) var exhausted = Distribution()
     private(set) var refilled = Distribution()
     private(set) var deaths = Distribution()
@@ -76,8 +76,8 @@ struct Propagation: Sendable {
     /// How many pieces of news were not measured because `openLimit` was reached.
     private(set) var unfollowed = 0
 
-    /// The news that is being measured, by the member that it is about. Most members have none, so there is little to
-    /// search.
+    /// The news that is being measured, indexed by the member that it is about. Most of these lists are empty, so
+    /// searches are short.
     private var open: [[TrackedNews]] = []
     private var openCount = 0
     /// Since when each node has been up.

@@ -3,8 +3,8 @@ import Primitives
 
 // The allowance record is stored twice: in the database, and in the file beside it (`LedgerBackup`). Both copies store
 // six numbers for the allowance's period: its start, its end, and the leased bytes of each of the four classes of
-// traffic. For the current day, they store its start, its end, and the bytes of each class already spent when the day
-// began.
+// traffic. For the current day, they store its start, its end, and the bytes that each class had already spent when the
+// day began.
 extension LedgerState {
     static let columns = ["starts", "ends", "serving", "replication", "overlay", "answers"]
 

@@ -13,7 +13,7 @@ enum RowChecksum {
         return SHA256.hash(data: content.bytes).withUnsafeBytes { Int64(bigEndian: $0.loadUnaligned(as: Int64.self)) }
     }
 
-    /// Writes a value after a type tag and its length, so that the boundaries between values are unambiguous.
+    /// Writes a type tag, the value's length and then the value, so that the boundaries between values are unambiguous.
     private static func write(_ value: DatabaseValue, to content: inout WireWriter) {
         func bytes(of number: some FixedWidthInteger) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0) } }
         let (kind, bytes): (UInt8, [UInt8]) =

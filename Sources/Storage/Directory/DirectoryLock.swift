@@ -22,12 +22,12 @@ public final class DirectoryLock: Sendable {
             tries += 1
             usleep(Self.pause)
         }
-        // The process number in the file is only information for people; the kernel enforces the lock.
+        // The process ID in the file is only information for people; the kernel enforces the lock.
         try file.truncate(to: .zero)
         try file.write(Array("\(getpid())\n".utf8), at: 0)
     }
 
-    /// The process number in the lock file; nil if it has not been written yet.
+    /// The process ID in the lock file; nil if it has not been written yet.
     private static func holder(in file: OpenFile) -> Int32? {
         guard let bytes = try? file.read(atMost: 16, at: 0) else { return nil }
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n").first.flatMap { Int32($0) }

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Decides which requests start now and which wait. Has no connections itself.
+/// Decides which requests start now and which wait. This type opens no connections itself.
 ///
 /// Each lane (ordinary requests, short downloads, long transfers) has its own limits, per host and in total, so that a
 /// long transfer never delays an ordinary request. Within a lane, older requests start first.
@@ -93,8 +93,8 @@ struct HTTPClientQueue {
         HostLane(host: order.request.unixSocket ?? Self.host(of: order.request.url), lane: Lane(order))
     }
 
-    /// The scheme, host and port as written. They need no normalising, since contact cards write each host in only one
-    /// way.
+    /// The scheme, host and port, exactly as in the URL. They need no normalising, since a member's URL always comes
+    /// from its contact card, and so always has the same spelling.
     private static func host(of url: String) -> String {
         guard let scheme = url.firstRange(of: "://") else { return url }
         return String(url[..<(url[scheme.upperBound...].firstIndex { "/?#".contains($0) } ?? url.endIndex)])

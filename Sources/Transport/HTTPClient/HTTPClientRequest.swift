@@ -15,21 +15,22 @@ public struct HTTPClientRequest: Sendable {
     public var address: IPAddress?
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
     public var authority: String?
-    /// Never connects to private addresses (`IPAddress.isPrivate`), even if the host's name resolves to one.
+    /// If true, the client never connects to private addresses (`IPAddress.isPrivate`), even if the host's name
+    /// resolves to one.
     public var refusesPrivate = false
     /// How many redirects to follow. Must be 0 for signed requests, since a signature is valid only for one path and
     /// one receiver.
     public var redirects = 0
     /// The longest answer body kept in memory; a longer one is an error.
     public var answerLimit = ByteCount.mebibytes(1)
-    /// Uses a new connection, to find out whether the host can be reached: a firewall may allow existing connections
-    /// and block new ones.
+    /// If true, the client uses a new connection. This shows whether the host can be reached: a firewall may allow
+    /// existing connections and block new ones.
     public var opensConnection = false
     /// The maximum speed at which the answer's body is read, in bytes per second; nil for no limit.
     public var mostBytesPerSecond: Int?
-    /// The time limit for the whole exchange, including name resolution; nil for none. Before the exchange, the request
-    /// may wait just as long again for a free connection. If no connection becomes free in time, the request fails as
-    /// `busy`. It does not fail as `timedOut`, since the host did not cause the delay.
+    /// The time limit for the whole exchange, including name resolution; nil for none. The same limit applies
+    /// separately to the wait for a free connection before the exchange. If no connection becomes free in time, the
+    /// request fails as `busy`. It does not fail as `timedOut`, since the host did not cause the delay.
     public var timeLimit: Duration?
     /// Ends the transfer if it is slower than this; nil for no limit.
     public var slowest: Pace?
@@ -70,7 +71,7 @@ public struct AnswerHead: Hashable, Sendable {
 /// A complete answer.
 public struct HTTPClientResponse: Hashable, Sendable {
     public let head: AnswerHead
-    /// Empty if a sink received the body.
+    /// Empty if the body of a download was passed to the caller's closure (the sink) instead.
     public let body: [UInt8]
     /// The URL that answered. After redirects it differs from the request's URL.
     public let url: String

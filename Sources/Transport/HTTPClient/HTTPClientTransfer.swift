@@ -9,9 +9,10 @@ final class HTTPClientTransfer {
     private static let headLimit = 64 << 10
     /// The time limit for establishing a connection.
     private static let connectMilliseconds = 5_000
-    /// The cost of an answer is checked after this many of its bytes or chunks. Receiving an answer costs allowance,
-    /// since this node sends acknowledgements. A fast answer arrives in chunks of 16 KiB. Chunks are counted too,
-    /// because the acknowledgements of tiny packets take more bytes than the answer itself.
+    /// While an answer arrives, its cost is checked each time this many bytes or this many chunks have been received.
+    /// Receiving an answer costs allowance, since this node sends acknowledgements. A fast answer arrives in chunks of
+    /// 16 KiB. Chunks are counted too, because the acknowledgements of tiny packets take more bytes than the answer
+    /// itself.
     private static let bytesBetweenChecks = 64 << 10
     private static let piecesBetweenChecks = 4
 
@@ -33,7 +34,7 @@ final class HTTPClientTransfer {
     private var readSoFar = ByteCount.zero
     /// The descriptor that a paused upload waits for.
     private(set) var pausedSource: Int32?
-    /// The error with which a callback ended the transfer. libcurl's own result does not contain it.
+    /// The error with which a callback ended the transfer. libcurl's result code does not identify this error.
     private var verdict: HTTPClientError?
 
     private enum Destination {
@@ -116,8 +117,8 @@ final class HTTPClientTransfer {
         set(CURLOPT_FOLLOWLOCATION, request.redirects > 0 ? 1 : 0)
         set(CURLOPT_MAXREDIRS, request.redirects)
         set(CURLOPT_REDIR_PROTOCOLS_STR, "http,https")
-        // This option replaces the system's file of certificate authorities. libcurl still trusts these authorities,
-        // since it also reads the system's certificate folder, which contains them too.
+        // This option replaces the system's file of certificate authorities. libcurl still trusts the system's
+        // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
         set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
         if request.opensConnection {

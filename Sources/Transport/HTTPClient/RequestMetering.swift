@@ -7,12 +7,13 @@ internal import Synchronization
 /// Three things are paid in advance: the request, opening and closing the connection, and the first acknowledgements.
 /// So bytes in flight are paid for even if this process is killed. While the answer arrives, this class counts the
 /// bytes that the kernel sends, and pays for more in advance. At the end, it refunds the bytes that were not sent.
-/// Bytes that are sent on the connection later are counted too, until another exchange uses the connection.
+/// After the exchange, this class goes on counting the bytes that are sent on the connection, until another exchange
+/// uses the connection.
 final class RequestMetering: Sendable {
     /// Two packets for the handshake, two for closing the connection, and one that acknowledges the answer's head.
     private static let connectionPackets: Int64 = 5
-    /// The request's size is divided by this value to estimate the retransmitted bytes. The value was measured with
-    /// slow readers.
+    /// Retransmitted bytes are estimated as the request's size divided by this value. The value was measured with slow
+    /// readers.
     private static let retransmittedPart: Int64 = 16
     /// The maximum number of acknowledgements that are paid for in advance: enough for half a megabyte of an answer.
     private static let acknowledgementLimit: Int64 = 190
@@ -32,7 +33,7 @@ final class RequestMetering: Sendable {
 
     private let allowance: LockedAllowance
     private let traffic: TrafficClass
-    /// How many bytes are paid in advance at any time.
+    /// How many bytes are paid for ahead of those that have been sent.
     private let ahead: Int64
     private let state: Mutex<State>
 

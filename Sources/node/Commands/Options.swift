@@ -26,8 +26,9 @@ struct DataOption: ParsableArguments {
     func option() throws -> String { data == nil ? "" : " --data \(Self.quoted(try directory()))" }
 
     /// Corrects the commands in a message from the node, so that the user can copy them. Adds the `--data` option, and
-    /// replaces `node` by the name with which the user called this program. The node knows neither the option nor this
-    /// name. `node invite` without an option stays as it is, since it is for the operator of another node.
+    /// replaces `node` by the name with which the user called this program. The node cannot do this itself, since it
+    /// knows neither the option nor this name. `node invite` without an option stays as it is, since it is for the
+    /// operator of another node.
     static func adding(_ option: String, to sentence: String) -> String {
         guard !option.isEmpty || program != "node" else { return sentence }
         let commands =
@@ -35,7 +36,7 @@ struct DataOption: ParsableArguments {
         return sentence.replacing(commands) { "`\(program) \($0.output.1)\(option)" }
     }
 
-    /// Runs `work`. If it fails, adds the option to the commands in the error message.
+    /// Runs `work`. If it fails, adds the `--data` option to the commands in the error message.
     func addingOptionToErrors<Value>(_ work: () async throws -> Value) async throws -> Value {
         do {
             return try await work()

@@ -60,17 +60,17 @@ struct PeersCommand: AsyncParsableCommand {
         }
     }
 
-    /// The member's share and its period, such as "8 GB/month". If the member has a daily limit, this shows the limit,
-    /// such as "500 MB/day". Such a member reports the daily limit as its share. It reports a period so long that the
-    /// resulting rate does not exceed the rate of its real share. For example, 8 GB a month with 500 MB a day is
-    /// reported as 500 MB in two days.
+    /// The member's share and its period, such as "8 GB/month". If the member has a daily limit, returns that limit
+    /// instead, such as "500 MB/day". Such a member reports the daily limit as its share. It lengthens the reported
+    /// period until the reported bytes per day do not exceed those of its real share. For example, 8 GB a month with
+    /// 500 MB a day is reported as 500 MB in two days.
     static func share(_ peer: PeerView) -> String {
         let (day, week, month) = (86_400, 604_800, Int(Duration.month.components.seconds))
         let isDaily = peer.periodSeconds > day && peer.periodSeconds != week && peer.periodSeconds < month
         return "\(peer.share)/\(HumanReadable.period(seconds: isDaily ? day : peer.periodSeconds))"
     }
 
-    /// Uses the same words as `node status`.
+    /// The member's state, in the same words as in `node status`.
     static func state(_ peer: PeerView) -> String {
         if peer.isThisNode { return "this node" }
         if let ban = peer.ban, ban.isRevocation == true, ban.node.id == peer.id { return "revoked" }

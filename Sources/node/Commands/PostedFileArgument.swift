@@ -25,8 +25,8 @@ struct PostedFileArgument: ParsableArguments {
         return try Self.file(named: text, among: files, option: daemon.option, preferring: \.isOffered).id
     }
 
-    /// Returns the given link. If the user gave a name or an identifier instead, returns a link to the node that runs
-    /// on this machine.
+    /// Returns the link that the user gave. If the user gave a name or an identifier instead, returns a link to that
+    /// file at the node on this machine.
     func link(at data: DataOption) async throws -> FileLink {
         if let link = FileLink(typed: text) { return link }
         let option = try data.option()
@@ -58,8 +58,8 @@ struct PostedFileArgument: ParsableArguments {
         return link
     }
 
-    /// The node's URL on its own machine. Behind a router, the public address often does not work within the local
-    /// network.
+    /// The URL at which the node can be reached from its own machine. The public address is not used, since behind a
+    /// router it often does not work from within the local network.
     static func local(_ listen: String) -> String {
         for (everywhere, loopback) in [("0.0.0.0:", "127.0.0.1:"), ("[::]:", "[::1]:")]
         where listen.hasPrefix(everywhere) {

@@ -27,7 +27,7 @@ struct RenewIdentityCommand: AsyncParsableCommand {
 
     @OptionGroup var commonOptions: CommonOptions
 
-    /// Enough for the node to let its downloads end, and to start again.
+    /// How long to wait for the node's restart. This includes the time in which the node lets its downloads end.
     private static let patience = Duration.seconds(60)
     private static let pollInterval = Duration.milliseconds(100)
 

@@ -27,17 +27,17 @@ struct TopologyReader {
     let file: String
     /// Returns the text of another file, or nil if it cannot be read.
     let read: (String) -> String?
-    /// The limit for all times in the topology file: the length of the run or the length in the file, whichever is
-    /// greater.
+    /// The latest time that the topology file may name. This is the length of the run, or the length that the file
+    /// states if that is greater.
     private(set) var end = Duration.zero
     /// The random generator for places and for values from ranges. Each group gets a generator of its own, which is
     /// split off from this one.
     var generator: SeededGenerator
-    /// The positions of nodes, by the names of nodes and groups.
+    /// Maps the name of a node or group to its indices in `topology.nodes`.
     var nodes: [String: [Int]] = [:]
-    /// The positions of files, by the names of files and groups.
+    /// Maps the name of a file or group to its indices in `topology.files`.
     var files: [String: [Int]] = [:]
-    /// The latest time at which each file can be posted, with any seed.
+    /// For each file, the latest posting time that any seed can produce.
     var postedBy: [Duration] = []
 
     static let keys = [

@@ -72,7 +72,7 @@ struct YAMLValue {
         return sequence.map { YAMLValue(node: $0, file: file, key: key) }
     }
 
-    /// The keys and values of a mapping whose keys are names.
+    /// The keys and values of a mapping that has no fixed set of keys, such as one with the names of places.
     func pairs() throws(TopologyError) -> [(name: YAMLValue, value: YAMLValue)] {
         guard case .mapping(let mapping) = node else {
             throw complaint("expected “key: value”, one per line; topology/README.md lists the keys")
@@ -138,7 +138,7 @@ struct YAMLMapping {
 }
 
 extension YAMLValue {
-    /// The largest file, in bytes.
+    /// The size limit of a topology file, in bytes.
     static let sizeLimit = 4 << 20
 
     /// Parses a document and returns its root.
