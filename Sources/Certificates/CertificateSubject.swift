@@ -6,8 +6,8 @@ public enum CertificateSubject: Hashable, Sendable {
     case name(String)
     case address(IPAddress)
 
-    /// Whether a certificate authority can check this host over HTTP or TLS. The host must be an address, or a complete
-    /// name in the form that the DNS uses.
+    /// Whether a certificate authority can check this host over HTTP or TLS. The host must be an address, or a name
+    /// with at least one dot that consists only of lower-case letters, digits, dots and hyphens.
     var isCheckable: Bool {
         guard case .name(let name) = self else { return true }
         return name.contains(".") && name.utf8.count <= Self.nameLimit

@@ -9,7 +9,7 @@ public struct RenewalSchedule: Equatable, Sendable {
     /// The longest pause for a name that leads to several machines. It is shorter than `longestPause`: if one of the
     /// machines is off, some checks fail, but the next check may succeed.
     static let longestPauseOfSeveral = Duration.seconds(1_800)
-    /// At most this many checks of a host may fail in this period. This is Let's Encrypt's limit.
+    /// The authority's checks of a host may fail at most `count` times in `period`. This is Let's Encrypt's limit.
     static let checkLimit = (count: 5, period: Duration.seconds(3600))
     /// A certificate that is valid for less than this is renewed when half of its validity is left. Any other
     /// certificate is renewed when a third is left.
@@ -106,8 +106,8 @@ public struct RenewalSchedule: Equatable, Sendable {
     }
 
     /// The pause after the last failure. It is short around the time when the present certificate expires, since a new
-    /// one is most urgent then. Later the pause grows again, since the authority may refuse a node that keeps retrying
-    /// often.
+    /// certificate is most urgent then. Later the pause grows again, since the authority may refuse a node that keeps
+    /// retrying often.
     private func pause(before end: WallTime?, from failure: WallTime) -> Duration {
         // After ten doublings, the pause is longer than a day, so more are not needed.
         let doubled = min(

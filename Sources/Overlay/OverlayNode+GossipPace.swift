@@ -2,8 +2,8 @@ import Allowance
 import Membership
 import Primitives
 
-/// Makes the allowance for gossip last until its period ends. A node that has used it up sends no pulses, and so counts
-/// as dead.
+/// Makes the allowance for gossip last until its period ends. A node that has used up this allowance sends no pulses,
+/// and so counts as dead.
 extension OverlayNode {
     mutating func paceGossip(at wall: WallTime, _ now: Instant) {
         let (limits, state) = (ledger.limits, ledger.state)

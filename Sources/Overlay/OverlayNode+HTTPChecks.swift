@@ -4,7 +4,7 @@ import Primitives
 
 /// Collects evidence of whether members answer over HTTP.
 extension OverlayNode {
-    /// Calls a member or fetches from it, and records the member for when the call or fetch ends.
+    /// Calls a member or fetches from it. Remembers the member, so that the outcome can be attributed to it later.
     mutating func dispatch(_ action: Action, into actions: inout [Action]) {
         switch action {
         case .call(let call, _, let member): called[call] = member
@@ -41,7 +41,7 @@ extension OverlayNode {
         }
     }
 
-    /// Checks members to which clients are sent, or are about to be sent.
+    /// Checks whether these members answer over HTTP, because clients are being sent to them or soon will be.
     mutating func checkRedirectTargets(
         at members: [NodeID], for size: ByteCount, at now: Instant, into actions: inout [Action]
     ) {

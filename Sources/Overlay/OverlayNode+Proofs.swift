@@ -3,7 +3,8 @@ import Membership
 public import Primitives
 public import Routing
 
-/// This node calls a member, and sends clients to it, only once the member has proven its URL.
+/// Makes members prove that they answer at the URLs on their cards. Until a member has done so, this node neither calls
+/// it nor sends clients to it.
 extension OverlayNode {
     /// Calls a member or fetches from it, once its URL is proven.
     mutating func reach(_ id: NodeID, _ action: Action, at now: Instant, into actions: inout [Action]) {
@@ -38,14 +39,14 @@ extension OverlayNode {
         ask(into: &actions)
     }
 
-    /// Tells routing and the catalogue that the member's state may have changed.
+    /// Tells the router and the catalogue that the state of the member's URL may have changed.
     private mutating func publishProofState(_ id: NodeID, at now: Instant, into actions: inout [Action]) {
         guard let member = membership[id] else { return }
         publishRoute(member, into: &actions)
         tellCatalogue(of: member, at: now)
     }
 
-    /// The ID of the call if it announces a posting that was withdrawn while the call waited; otherwise nil.
+    /// The call's ID, if the call announces a posting that was withdrawn during the wait for the proof; otherwise nil.
     private func outdatedCall(_ action: Action) -> CallID? {
         guard case .call(let call, .catalogue(.announce(_, let postings, _)), _) = action,
             postings.contains(where: { catalogue.isVoid($0) })
@@ -79,8 +80,9 @@ extension OverlayNode {
         ask(into: &actions)
     }
 
-    /// Whether clients may be sent to the member. A member without allowance gets no clients, so its URL matters only
-    /// when it has allowance again. Asking the member earlier would only use up allowance of both nodes.
+    /// Whether clients may be sent to the member. A member without allowance gets no clients, so its URL does not
+    /// matter until the member has allowance again. Asking the member earlier would only use up allowance of both
+    /// nodes.
     static func mayServe(_ member: Member) -> Bool {
         member.condition == .alive && !(member.status?.value.isExhausted ?? false)
     }
@@ -108,14 +110,15 @@ extension OverlayNode {
     mutating func noteCard(of member: Member, at now: Instant, into actions: inout [Action]) {
         proofs.changed(member.card.value, at: now)
         guard member.condition == .alive else { return }
-        // If the member's URL did not answer, the whole member may have been unreachable. Its datagrams arrive again,
-        // so the URL may answer again too.
+        // If the member's URL did not answer, the whole member may have been unreachable. Now that the member's
+        // datagrams arrive again, the URL may answer again too.
         if !membership.isPassedOver(member.id) { proofs.noteAnsweredCall(member.id, at: now) }
         if Self.mayServe(member), proofs.endExpectation(of: member.id) { proofs.want(member.card.value, at: now) }
         ask(into: &actions)
     }
 
-    /// A member, or this node, as the public server sees it. Nil if no member has this ID.
+    /// The data that the public server needs to send clients to a member, or to this node. Nil if no member has this
+    /// ID.
     public func routingNode(_ id: NodeID) -> RoutingNode? {
         (id == membership.own.id ? membership.own : membership[id]).map(routingNode)
     }

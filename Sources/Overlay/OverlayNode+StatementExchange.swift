@@ -2,7 +2,8 @@ import Membership
 import Primitives
 
 /// Spreads the statements about the network: bans and charters. Neighbours immediately pass on the statements of the
-/// founder and the deputies. Other statements, and missed ones, spread through comparisons with random members.
+/// founder and the deputies. Each node also compares its statements with those of random members. This spreads all
+/// other statements, and those that a node has missed.
 extension OverlayNode {
     mutating func compareStatementsIfDue(at now: Instant, into actions: inout [Action]) {
         guard let due = exchange?.due, due <= now else { return }
@@ -34,7 +35,7 @@ extension OverlayNode {
             request(.exchange(Array(binding)), from: neighbour, at: now, into: &actions)
         }
         tellRevoked(statements, at: now, into: &actions)
-        // A banned member has no neighbours that would tell it.
+        // The issuer of a ban tells the banned member, which has no neighbours that would pass the ban on.
         for case .ban(let ban) in statements where ban.issuer == membership.own.id && membership[ban.subject] != nil {
             request(.exchange([.ban(ban)]), from: ban.subject, at: now, into: &actions)
         }

@@ -10,7 +10,8 @@ public struct CopyGrant: Equatable, Sendable {
 /// Limits how much of each file this node sends to the members of one branch (see `InviteTree`). Without the limit, a
 /// member could download copies until the allowance of every holder is gone.
 ///
-/// Honest members need much less: new holders fetch most pieces from each other, and each fetches a piece once.
+/// Honest members need much less: new holders fetch most pieces from each other, and each holder fetches each piece
+/// only once.
 struct CopyQuotas: Sendable {
     fileprivate struct Key: Hashable, Sendable {
         let file: FileID
@@ -22,7 +23,8 @@ struct CopyQuotas: Sendable {
     private static let tokensPerCopy = 1 << 18
     /// A branch may get four copies at once, and one more each week. The numbers are a guess.
     private static let rate = TokenRate(burst: 4 * tokensPerCopy, every: .seconds(7 * 86_400) / tokensPerCopy)
-    /// The most quotas, each for one file and one branch. At this limit, the half that is least used is forgotten.
+    /// The most quotas that are kept; each is for one file and one branch. At this limit, the less used half of them is
+    /// forgotten.
     static let limit = 16_384
 
     private var buckets: [Key: TokenBucket] = [:]

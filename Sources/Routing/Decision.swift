@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A client's request, as far as it matters for the choice of a node.
+/// The parts of a client's request that matter for the choice of a node.
 public struct RoutingQuery: Equatable, Sendable {
     public var file: FileID
     /// The requested bytes; nil means all. Bytes beyond the file's end are ignored.
@@ -16,14 +16,15 @@ public struct RoutingQuery: Equatable, Sendable {
     public var tried: [ShortID]
     /// The bytes that this node can still promise to clients, according to its own allowance.
     public var ownRemaining: ByteCount
-    /// Nodes that this client was recently redirected to, but has apparently not reached, since it asks here again.
-    /// Other holders are preferred, if there are any.
+    /// Nodes that this client was recently redirected to. The client has apparently not reached them, since it is
+    /// asking this node again. Other holders are preferred, if there are any.
     public var avoided: [ShortID]
-    /// Whether the client has already waited while holders were checked. If so, holders that answered are preferred.
+    /// Whether the client has already waited while this node checked whether the holders answer. If so, holders that
+    /// answered are preferred.
     public var hasWaited: Bool
-    /// The network of the client's address, as a number. When the router redirects a client, it subtracts the requested
+    /// A number that identifies the client's subnet. When the router redirects a client, it subtracts the requested
     /// bytes from the allowance that the holder is expected to have left. If several requests for a file come from one
-    /// network within ten seconds, only the first one's bytes are subtracted. If `network` is nil, the bytes of each
+    /// subnet within ten seconds, only the first one's bytes are subtracted. If `network` is nil, the bytes of each
     /// request are subtracted.
     public var network: UInt64?
 
@@ -119,15 +120,17 @@ public struct Candidate: Equatable, Sendable {
     /// Great-circle distance to the client in kilometres; nil when either place is unknown.
     public let kilometres: Double?
     let roundTripMilliseconds: Double?
-    /// The spent fraction of the bytes that the holder may serve, 0 to 1. This is x in the formula of `score`.
+    /// How much of its allowance for readers the holder has spent, from 0 to 1. This is x in the formula of `score`.
     public let spent: Double
-    /// v · (1 − x⁸ / 50), where v is the value of the holder's round trip (`Score.value`). Higher is better.
+    /// v · (1 − x⁸ / 50), where v rates the round trip to the holder (`Score.value`) and x is `spent`. Higher is
+    /// better.
     public let score: Double
     let direction: UnitVector?
     /// The allowance that the holder can be expected to have left now.
     let remaining: ByteCount
 
-    /// Predicted from network coordinates or from the distance; nil if the client's place is unknown.
+    /// The round trip to the client, predicted from network coordinates or from the distance; nil if the client's place
+    /// is unknown.
     public var roundTrip: Duration? { roundTripMilliseconds.map { .microseconds(Int64($0 * 1000)) } }
 }
 
@@ -155,7 +158,7 @@ public struct Exclusion: Equatable, Sendable {
         case incomplete
         /// The holder has not proven yet that it answers at its URL.
         case unproven
-        /// The holder has failed to answer at its URL so often that clients do not wait for it.
+        /// The holder has failed to prove its URL so often that clients no longer wait for the proof.
         case unreached
         case cannotAfford(remaining: ByteCount)
         /// The client was already redirected to this holder for this request.

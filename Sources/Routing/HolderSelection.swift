@@ -5,17 +5,18 @@ import Primitives
 /// - A redirected client is served by this node if possible: another redirect costs more than it gains, and two nodes
 ///   with different data could send the client back and forth.
 /// - A small response is sent by this node if possible.
-/// - If the client's place is known, the highest score wins. A holder is a "near-equal" of the best one if it is close
-///   to it (`Router.onePlaceKilometres`) and has almost the same score (`Router.nearTie`).
+/// - If the client's place is known, the highest score wins. A holder is a "near-equal" of the best holder if the two
+///   are close together (`Router.onePlaceKilometres`) and have almost the same score (`Router.nearTie`).
 /// - If the client's place is unknown, all candidates are near-equals: only load and remaining allowance decide.
 /// - Each holder has a load class, from 0 (idle) to 7 (busiest). Among near-equals in one place, the lowest class wins.
 ///   If several holders have this class, one is drawn at random, with a probability in proportion to its remaining
-///   allowance. So a crowd is spread, and all holders spend their allowance at the same rate.
+///   allowance. In this way, simultaneous clients are spread over the holders, and all holders spend their allowance at
+///   the same rate.
 struct HolderSelection {
     let size: ByteCount
     private let isRedirected: Bool
     private let client: UnitVector?
-    /// The client's estimated network coordinate; nil if there are no members near it.
+    /// The client's network coordinate, estimated from members near the client; nil if there are none.
     private let estimatedCoordinate: NetworkCoordinate?
     private var candidates: [Candidate] = []
     private var exclusions: [Exclusion] = []

@@ -4,7 +4,7 @@ import Primitives
 struct NodeEntry: Sendable {
     let node: RoutingNode
     let direction: UnitVector?
-    /// The node's network coordinate; nil if it has too few measurements, or contradictory ones.
+    /// The node's network coordinate; nil if it is based on too few measurements, or on contradictory ones.
     let estimatedCoordinate: NetworkCoordinate?
     /// The spent fraction of the node's allowance according to its own status alone. It does not include
     /// `redirectedBytes`.
@@ -12,8 +12,8 @@ struct NodeEntry: Sendable {
     private var redirectedBytes = RedirectedBytes()
 
     /// The bytes requested by clients that this router has redirected to the node since the node's last status. The
-    /// number falls to zero within `redirectLifetime`: some clients do not follow the redirect, and would otherwise
-    /// make a holder look exhausted for long.
+    /// number falls to zero within `redirectLifetime`. Otherwise, clients that do not follow the redirect would make a
+    /// holder look exhausted for a long time.
     private struct RedirectedBytes {
         var size: ByteCount = .zero
         var since = Instant.zero

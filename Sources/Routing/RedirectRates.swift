@@ -1,11 +1,11 @@
 public import Primitives
 
-/// A holder that clients are redirected to.
+/// The traffic that this node redirects to one holder.
 public struct RedirectTraffic: Equatable, Sendable {
     public let node: NodeID
-    /// The bytes that redirected clients have requested from it since it was last reported (`Router.takeBusy`).
+    /// The bytes that redirected clients have requested from the holder since `Router.takeBusy` last returned it.
     public let size: ByteCount
-    /// The bytes that redirected clients request from it per second, averaged over about ten seconds.
+    /// The bytes that redirected clients request from the holder per second, averaged over about ten seconds.
     public let perSecond: ByteCount
 
     public init(node: NodeID, size: ByteCount, perSecond: ByteCount) {
@@ -17,9 +17,9 @@ public struct RedirectTraffic: Equatable, Sendable {
 
 /// Measures how many bytes redirected clients request from each holder.
 struct RedirectRates: Sendable {
-    /// A holder is reported as busy, so that this node probes it, if redirected clients request at least this many
-    /// bytes per second from it (2 Mbit/s). At lower rates, the regular gossip between nodes detects a dead holder
-    /// early enough.
+    /// A holder counts as busy if redirected clients request at least this many bytes per second from it (2 Mbit/s).
+    /// This node probes busy holders. At lower rates, the regular gossip between nodes detects a dead holder early
+    /// enough.
     static let busy = ByteCount(250_000)
     /// The rate is averaged over two windows of this length: the current one and the one before. The older window
     /// counts less and less.
@@ -45,7 +45,7 @@ struct RedirectRates: Sendable {
         }
     }
 
-    /// The holders that clients were sent to within two windows.
+    /// The counts for each holder that clients were sent to in the last two windows.
     private var counts: [NodeID: Count] = [:]
 
     private static let windowNanoseconds = window.wholeNanoseconds

@@ -4,7 +4,7 @@ import Primitives
 /// managers request a file several times, but download it once or never. So the router counts only the first request
 /// when it estimates how much allowance a holder has left.
 ///
-/// A table of fixed size, in which a newer request replaces an older one.
+/// The table has a fixed size: a newer request replaces an older one in the same slot.
 struct RepeatedRequestFilter: Sendable {
     private struct Slot {
         var key: UInt64 = 0

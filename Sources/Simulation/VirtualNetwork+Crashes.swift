@@ -32,8 +32,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// Discards a message that was waiting to be sent when the node crashed. The client or node that waits for it sees
-    /// the connection close.
+    /// Discards a message that was waiting to be sent when the node crashed. The client or node that waits for the
+    /// message finds its connection closed.
     private mutating func lose(_ event: SimulationEvent, at index: Int) {
         switch event {
         case .answer(_, _, let caller, let call):

@@ -2,7 +2,7 @@ internal import Primitives
 
 /// The beginning and end of faults.
 extension VirtualNetwork {
-    /// Schedules a fault. Its time counts from the beginning of the simulation.
+    /// Schedules a fault. `fault.at` is measured from the beginning of the simulation.
     mutating func schedule(_ fault: Topology.Fault) {
         schedule(.fault(fault), at: max(now, .zero + fault.at))
     }

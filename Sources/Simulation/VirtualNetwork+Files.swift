@@ -3,7 +3,7 @@ internal import Membership
 internal import Overlay
 @_spi(Verification) internal import Primitives
 
-/// Posts and withdraws files, and shows where their copies are.
+/// Posts files, withdraws them, and shows where their copies are.
 extension VirtualNetwork {
     /// Puts a new file on a node's disk, and posts it.
     @discardableResult

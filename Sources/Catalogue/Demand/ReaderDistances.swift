@@ -46,7 +46,8 @@ struct ReaderDistances: Sendable {
         }
     }
 
-    /// How much a copy at this place would shorten the mean round trip of all readers, in milliseconds.
+    /// How much a copy at this place would shorten the mean round trip of all readers, in milliseconds. `remaining` is
+    /// how many bytes the copy's holder could send.
     func saving(at place: Place?, remaining: Double) -> Double {
         guard expected > 0 else { return 0 }
         let point = place.map { NetworkCoordinate($0) }

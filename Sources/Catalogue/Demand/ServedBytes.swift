@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Counts the bytes of one file that this node sent to readers, and remembers the last report of them to the file's
-/// tracker.
+/// Counts the bytes of one file that this node sent to readers. Also remembers what this node last reported to the
+/// file's tracker.
 struct ServedBytes: Sendable {
     private(set) var taken: RecentBytes
     /// The regions whose readers took the most bytes, sorted by region. The byte counts decay like `taken`.
@@ -9,7 +9,7 @@ struct ServedBytes: Sendable {
     /// The value of `taken` in the last report.
     private(set) var reported: RecentBytes
     private(set) var reportedRemaining = ByteCount.max
-    /// When a reader was last told to come back later. `nil` after this was reported to the tracker.
+    /// When a reader was last told to come back later. `nil` once the tracker has been told that readers wait.
     private var turnedAwayAt: Instant?
     /// When this node last reported that readers are waiting.
     private var waitingReportedAt: Instant?
@@ -44,8 +44,8 @@ struct ServedBytes: Sendable {
     mutating func turnAway(at now: Instant) { turnedAwayAt = now }
 
     /// Whether to ask the trackers now for holders that this node does not know. A node that has used up its allowance
-    /// for answering requests also refuses the trackers' messages about new holders. So it has to ask for them. The
-    /// first question is due at once. The pauses before further questions grow.
+    /// for answering requests also refuses the trackers' messages about new holders. So that node has to ask for the
+    /// holders itself. The first question is due at once, and further ones follow after growing pauses.
     mutating func shouldAskForHolders(at now: Instant) -> Bool {
         guard let (askedAt, pause) = news, now - askedAt < Self.longestNewsPause * 2 else {
             news = (now, Self.waitingPause)
@@ -68,8 +68,8 @@ struct ServedBytes: Sendable {
     private static let waitingPause = Duration.seconds(10)
 
     /// Whether to send the tracker a new report. Another copy may be needed if, since the last report, readers have
-    /// downloaded many bytes or this node's remaining allowance has halved. Each doubling of demand causes only a few
-    /// reports, however many readers there are.
+    /// downloaded many bytes or this node's remaining allowance has halved. The number of readers does not matter: each
+    /// doubling of demand causes only a few reports.
     func isWorthReporting(length: ByteCount, remaining: ByteCount, at now: Instant) -> Bool {
         if areReadersWaiting(at: now) { return true }
         let (taken, reported) = (taken.amount(at: now), reported.amount(at: now))
@@ -77,7 +77,8 @@ struct ServedBytes: Sendable {
         return taken - reported >= step || remaining < reportedRemaining / 2 && taken > 0
     }
 
-    /// The fewest additional bytes that are worth a report. The report itself takes about 1 kB.
+    /// Readers must download at least this many more bytes before a new report is worthwhile. The report itself takes
+    /// about 1 kB.
     private static let smallestStep: Int64 = 1_000_000
 
     mutating func report(of file: FileID, remaining: ByteCount, at now: Instant) -> DemandReport {

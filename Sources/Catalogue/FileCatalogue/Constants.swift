@@ -20,23 +20,23 @@ extension FileCatalogue {
         /// not find the file, up to `longestNegativeLifetime`.
         public static let negativeLifetime = Duration.seconds(5)
         public static let longestNegativeLifetime = Duration.seconds(300)
-        /// Limits look-ups that find nothing to a burst, and then to one in each interval. Beyond that, clients that
-        /// ask for files unknown here are told to come back later. Look-ups that find something do not count. A look-up
-        /// that asks three trackers sends about 3.5 kB. When less than half of the burst is left, a look-up asks only
-        /// one tracker and sends 1.2 kB. So a lasting flood of look-ups costs 10 MB a day, after a burst of 0.6 MB.
+        /// The rate limit for look-ups that find nothing. When the limit is reached, clients that ask for files unknown
+        /// here are told to come back later. Look-ups that find something do not count. A look-up that asks three
+        /// trackers sends about 3.5 kB. When less than half of the burst is left, a look-up asks only one tracker and
+        /// sends 1.2 kB. So a lasting flood of look-ups costs 10 MB a day, after a burst of 0.6 MB.
         public static let failedLookUpBudget = TokenRate(burst: 256, every: .seconds(10))
         /// How long clients are told to wait if too many look-ups are under way. Most look-ups end within a round trip.
         public static let lookUpPause = Duration.seconds(2)
         /// How often this node repeats the announcements of all files that it holds. If its files have sixty different
-        /// trackers, this costs 1.5 MB a month. A tracker that has restarted is told at once, so the repetition only
-        /// repairs other failures.
+        /// trackers, this costs 1.5 MB a month. A tracker that has restarted gets the announcements at once, so the
+        /// repetition only replaces those that were lost in other ways.
         public static let refresh = Duration.seconds(24 * 3600)
         /// How long a holder may take to announce its files again after an absence or a restart. After that, the
         /// trackers ask it about the files that it has not announced.
         public static let renewalPatience = Duration.seconds(30)
         /// After a tracker has died, holders repeat their announcements for `repetitions * repetitionPause`. A member
-        /// may take ten pulse intervals of ten minutes before it checks whether the tracker is dead, so this time is
-        /// longer than that.
+        /// may take 100 minutes (ten pulse intervals) before it checks whether the tracker is dead, so the repetitions
+        /// last longer than that.
         public static let repetitions = 16
         public static let repetitionPause = Duration.seconds(600)
         /// The pause before a failed request is repeated. It doubles with each further failure, up to `longestPause`.
@@ -48,8 +48,8 @@ extension FileCatalogue {
 
         /// How many look-ups in a row may end in doubt before clients are told that a file is gone. A look-up ends in
         /// doubt if one tracker remembers that the file was withdrawn and another tracker does not answer. The silent
-        /// tracker may know a publisher that still offers the file. If that tracker is only restarting, it answers one
-        /// of these look-ups. The number is a guess.
+        /// tracker may know a publisher that still offers the file. If that tracker is only restarting, it is back in
+        /// time to answer one of these look-ups. The number is a guess.
         public static let inconclusiveLookUpLimit = 3
         /// The shortest pause between two messages that tell a file's holders of changes to a posting.
         public static let relayPause = Duration.seconds(10)
@@ -91,8 +91,8 @@ extension FileCatalogue {
         public static let declinedRest = Duration.seconds(600)
         /// The pause before a file is offered again to a member that did not answer.
         public static let unansweredRest = Duration.seconds(60)
-        /// If a member declines a file because the publisher has used up its share of the member's disk, then for this
-        /// time the member is offered only shorter files of that publisher. If the disks of a thousand members are
+        /// A member may decline a file because the publisher has used up its share of the member's disk. For this time,
+        /// the member is then offered only smaller files of that publisher. If the disks of a thousand members are
         /// full, asking all of them once costs 1.2 MB. This pause limits the cost to 5 MB a day, however many files
         /// need copies.
         public static let shareDeclineRest = Duration.seconds(6 * 3600)
@@ -109,11 +109,11 @@ extension FileCatalogue {
         /// When a member gets more allowance or disk space, files that still lack copies are offered again after this
         /// pause.
         public static let roomPause = Duration.seconds(10)
-        /// If a file lacks copies and its first tracker does not act, the second tracker waits for this time, and then
-        /// sends its knowledge of the file to the first. After the same time again, the second tracker offers the file
-        /// to members itself. The third tracker waits twice as long each time.
+        /// How long the second tracker waits if a file lacks copies and the first tracker does not act. The second
+        /// tracker then sends the first one all that it knows of the file. After the same time again, the second
+        /// tracker offers the file to members itself. The third tracker waits twice as long each time.
         public static let nudgeDelay = Duration.seconds(15)
-        /// The pause before another tracker sends its knowledge of the file to the first tracker again.
+        /// The pause before the second or third tracker repeats that message to the first tracker.
         public static let nudgePause = Duration.seconds(600)
         /// How long a node that is no longer a tracker of a file still remembers the file. After this time, all members
         /// should know the new trackers.
@@ -129,11 +129,11 @@ extension FileCatalogue {
 
         // Copies for readers.
 
-        /// A tracker learns a holder's remaining allowance from the holder's own reports and from gossip. For this
-        /// time, a report takes precedence over gossip.
+        /// A tracker learns a holder's remaining allowance from the holder's own reports and from gossip. A report
+        /// takes precedence over gossip until the report is this old.
         public static let demandFreshness = Duration.seconds(300)
-        /// A file is in demand if the bytes that readers lately took (`RecentBytes`) exceed this part of its length.
-        /// The sum halves every six hours, so a single download keeps a file in demand for five days.
+        /// A file is in demand if its recently downloaded bytes (`RecentBytes`) exceed this fraction of its length. The
+        /// sum halves every six hours, so a single download keeps a file in demand for five days.
         public static let coldPart = 0.000_001
         /// How often a file in demand is checked, because its holders may have spent their allowance on other files.
         public static let demandPause = Duration.seconds(600)
@@ -141,41 +141,41 @@ extension FileCatalogue {
         public static let readersPatience = Duration.seconds(60)
         /// The holders of a file in demand should together have enough allowance for at least this many downloads.
         public static let leastDownloads = 2.0
-        /// The most bytes to spend on copies for readers, as a part of the bytes that readers took.
+        /// The most bytes to spend on additional copies for readers, as a fraction of the bytes that they downloaded.
         public static let copyPart = 0.25
-        /// The most bytes to spend on copies that only shorten the round trips, as a part of the bytes that readers
-        /// took.
+        /// The most bytes to spend on copies that only shorten the round trips, as a fraction of the bytes that readers
+        /// downloaded.
         public static let nearnessPart = 0.03
         /// A copy that is made only to shorten the round trips must reduce the mean round trip of all readers by at
         /// least this many milliseconds.
         public static let leastSaving = 3.0
         /// Members that could take a copy are ranked by about `millisecondsSaved * pow(allowanceLeft, spareExponent)`.
         public static let spareExponent = 0.5
-        /// A copy is idle if the bytes that readers lately took from it are less than this part of its length.
+        /// A copy is idle if readers have recently downloaded less than this fraction of its length from it.
         public static let idlePart = 0.25
 
         // Expiry, restarts and leaving.
 
         /// How long a tracker continues to report that a file has expired.
         public static let endedLifetime = Duration.seconds(3600)
-        /// Timers are set only for postings and withdrawals that end within this time. Those that end later are handled
-        /// when the wall clock is read again.
+        /// Timers are set only for postings and withdrawals that end within this time. Those that end later get their
+        /// timers after a later reading of the wall clock.
         public static let expiryTimerReach = Duration.seconds(60)
         /// When the table of files is full, this node counts the files of each publisher. The result is used for this
         /// time, because counting goes through the whole table.
         public static let fileCountsLifetime = Duration.seconds(1)
         /// The shortest pause between two checks for expired postings, even if postings expire more often.
         public static let expiryCheckPause = Duration.seconds(1)
-        /// After a restart, this node asks trackers whether a file is still offered. It asks silent ones again after at
-        /// most this pause.
+        /// After a restart, this node asks trackers whether a file is still offered. This is the longest pause before a
+        /// tracker that did not answer is asked again.
         public static let longestConfirmationPause = Duration.seconds(5)
         /// After a restart, this node asks the trackers whether a file is still offered. If live trackers have not
         /// answered for this time, although each was asked `confirmationTries` times, the file is served without
         /// confirmation. The time is long enough for a tracker to restart or recover. The value is a guess.
         public static let confirmationPatience = Duration.seconds(600)
         public static let confirmationTries = 3
-        /// How long a holder keeps its copy while it waits for a posting by the publisher's successor, after the
-        /// publisher has renewed its identity. The posting usually reaches the trackers within a second.
+        /// How long a holder keeps its copy after the publisher has renewed its identity. Meanwhile, the holder waits
+        /// for a posting that is signed with the new key. The posting usually reaches the trackers within a second.
         public static let successionPatience = Duration.seconds(60)
         /// When the trackers are asked for that posting, counted from the beginning of the wait.
         public static let successionLookUps: [Duration] = [.zero, .seconds(5), .seconds(45)]
@@ -184,8 +184,8 @@ extension FileCatalogue {
         /// How many files a leaving node checks each time. It does not check all at once, because the check of a single
         /// file may go through all members, up to ten thousand.
         public static let leavingLooks = 64
-        /// A member that holds a leaving node's files counts as a holder only if it has answered within this time.
-        /// Otherwise it may have died unnoticed.
+        /// A leaving node counts a member as a holder of its files only if the member has answered within this time.
+        /// Otherwise the member may have died unnoticed.
         public static let successorTrust = Duration.seconds(2)
         /// How long a leaving node waits for the trackers to confirm its last announcements.
         public static let goodbyePatience = Duration.seconds(3)

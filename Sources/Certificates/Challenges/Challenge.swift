@@ -55,8 +55,8 @@ public struct Challenge: Hashable, Sendable {
 extension Challenge {
     /// The extension that contains the hash of the key authorization (RFC 8737, section 6.1).
     static let identifierExtension: ASN1ObjectIdentifier = [1, 3, 6, 1, 5, 5, 7, 1, 31]
-    /// When the certificate's validity begins and ends, in seconds from now: a day ago, and in a week. Authorities do
-    /// not check this, but other tools that look at the certificate should find it valid.
+    /// The validity of the challenge's certificate, in seconds from now: from a day ago until a week from now.
+    /// Authorities do not check this, but other tools that look at the certificate should find it valid.
     private static let validity = (before: -86_400.0, after: 7 * 86_400.0)
 
     /// Makes the certificate that answers this challenge. The server presents it when the authority asks for

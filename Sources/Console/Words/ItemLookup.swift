@@ -1,6 +1,6 @@
 import Foundation
 
-/// Finds items by a typed name, or by the beginning of an ID.
+/// Finds items by a name that the user has typed, or by the beginning of an ID.
 public enum ItemLookup {
     /// The fewest letters that count as the beginning of an ID. With fewer, a typing error could match an ID.
     public static let shortestPrefix = 4
@@ -31,7 +31,7 @@ public enum ItemLookup {
         return "give at least four letters of an ID."
     }
 
-    /// The name without differences of case and Unicode form.
+    /// Normalises the case, the white space and the Unicode form of a name.
     private static func folded(_ name: String) -> String {
         // Converts to upper case first, because that turns ß into SS and ſ into S. Converting only to lower case would
         // keep ß and ſ.

@@ -7,8 +7,8 @@ struct ClientHello: Equatable, Sendable {
 
     /// The first byte of every TLS connection. No HTTP request begins with it.
     static let firstByte: UInt8 = 22
-    /// The message must be complete within this many bytes. The largest messages have about 2 kB, because they contain
-    /// a key for post-quantum cryptography.
+    /// The message must be complete within this many bytes. The largest real messages, which contain a key for
+    /// post-quantum cryptography, have about 2 kB.
     static let byteLimit = 16 << 10
 
     /// The result of reading the first bytes of a connection.

@@ -17,7 +17,7 @@ enum Encryption {
 
 // One port serves HTTP and HTTPS: the first byte tells them apart.
 extension Connection {
-    /// The most parts in which the client's first message may arrive. Usually it is one or two.
+    /// The most socket reads that the client's first message may take. Usually it takes one or two.
     private static let helloReads = 32
     /// The number of bytes that the server sends before the client's first request. Most of them are the certificate
     /// chain.
@@ -99,7 +99,7 @@ final class EncryptedSocketAdapter: ChannelDuplexHandler {
     }
 
     /// Requests another read if the last one gave `Connection` no data, as happens during the handshake. The TLS
-    /// handler relies on the channel's own requests to read, but `Connection` ignores these requests.
+    /// handler expects the channel to read again automatically, but `Connection` ignores the channel's read requests.
     func channelReadComplete(context: ChannelHandlerContext) {
         connection.hasReceived = false
         context.fireChannelReadComplete()

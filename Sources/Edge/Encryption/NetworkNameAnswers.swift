@@ -9,8 +9,8 @@ internal import Transport
 /// This node sends these answers only in response to requests for the network's name. Otherwise, a member could obtain
 /// certificates for other names of this machine.
 public final class NetworkNameAnswers: Sendable {
-    /// The answer to this token is the ID of the node. Members request it to find out which node is at an address of
-    /// the network's name, and whether a certificate authority would reach the node there.
+    /// A challenge token that each node answers with its own ID. Members request this token to find out which node is
+    /// at an address of the network's name, and whether a certificate authority would reach the node there.
     public static let nodeToken = "potluck-node"
     /// How long an answer is kept. Authorities check a host within minutes.
     static let lifetime = Duration.seconds(3_600)

@@ -6,17 +6,18 @@
 /// until the client has taken all bytes that precede the copy. Then the file is checked, and the last bytes are sent if
 /// the file is unchanged.
 struct WithheldBodyEnd {
-    /// Bytes copied at the end. The client takes most of the earlier bytes while the copy is still being sent, so few
-    /// clients have to wait for the bytes held back. With eight thousand slow clients, the copies use at most 1 GiB.
+    /// How many bytes at the end of the body are copied. The client takes most of the earlier bytes while the copy is
+    /// still being sent, so few clients have to wait for the bytes held back. With eight thousand slow clients, the
+    /// copies use at most 1 GiB.
     static let copySize: Int64 = 128 << 10
-    /// Bytes held back. Any number above zero would have the same effect.
+    /// How many bytes are held back. Any number above zero would have the same effect.
     static let heldSize: Int64 = 1 << 10
-    /// The additional packets for the copy and for the bytes held back.
+    /// The number of additional packets that sending the copy and the last bytes separately may take.
     static let packets: Int64 = 2
 
     let isGuarded: Bool
     private let body: Range<Int64>
-    /// The beginning of the copy; the end of the body if nothing is copied.
+    /// The offset at which the copy begins. If nothing is copied, this is the end of the body.
     private let copyStart: Int64
     /// Whether the last bytes may be sent, because they were released or never had to be held back.
     private(set) var isReleased: Bool

@@ -20,8 +20,8 @@ final class AcceptBackoffHandler: ChannelDuplexHandler {
     private let quiet: TimeAmount
     private var isPausing = false
     private var isReadWanted = false
-    /// The time of the last failure; nil when there is no shortage. From the first failure until the shortage is over,
-    /// one task checks this time.
+    /// The time of the last failure; nil when there is no shortage. During a shortage, one scheduled task (`watch`)
+    /// checks regularly how long ago the last failure was.
     private var lastShortage: NIODeadline?
 
     init(shared: SharedServerState, quiet: TimeAmount = AcceptBackoffHandler.quiet) {

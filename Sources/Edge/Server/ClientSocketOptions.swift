@@ -35,9 +35,9 @@ struct ClientSocketOptions {
         return unread
     }
 
-    /// The kernel's data on the connection. Nil if the data does not suffice to count the connection's bytes. In this
-    /// case, the bytes that were charged to the allowance in advance are not corrected, even if the connection used
-    /// more or fewer.
+    /// The kernel's statistics for the connection (`TCP_INFO`). Nil if they do not suffice to count the connection's
+    /// bytes. In this case, the bytes that were charged to the allowance in advance are not corrected, even if the
+    /// connection used more or fewer.
     var info: clinux_tcp_info? {
         guard let options = channel as? any SocketOptionProvider else { return nil }
         var info: clinux_tcp_info?

@@ -89,8 +89,8 @@ extension Connection {
     /// Only nodes send POST requests. `receive` answers those that come from members.
     private var isPost: Bool { head.method == .post }
 
-    /// Whether the request is answered. If only the connection slots reserved for members are left, a request is
-    /// answered only if it has a node's signature.
+    /// Whether this node has room to serve the request. If only the connection slots reserved for members are left, the
+    /// request must have a node's signature.
     private func isWelcome() -> Bool {
         guard let slot else { return false }
         return head.isSignedByNode || shared.servesStranger(slot.ticket)
@@ -136,8 +136,8 @@ extension Connection {
         }
         let client = client
         noteProxy()
-        // Members request a file by the name in their manifest. That name can differ from the name known here, so a
-        // suffix such as `.manifest` is not special in their links.
+        // Members always get the file's bytes. The name in their links can differ from the name known here, so a suffix
+        // such as `.manifest` has no special meaning there.
         switch signer == nil ? FileResourceKind(name: link.name, of: file) : .bytes {
         case .mirrorList: return answerMirrorList(of: file, at: link)
         case .manifest: return answerManifest(of: link)
@@ -213,8 +213,8 @@ extension Connection {
         }
     }
 
-    /// Sends file bytes to a member that makes a copy, or refuses. A member is never redirected, since it could then
-    /// not tell which node serves it.
+    /// Sends file bytes to a member that makes a copy, or refuses. A member is never redirected, since it has to know
+    /// which node sent the bytes.
     private func serveMember(_ request: FileRequest) {
         guard !services.account.isSuspended else { return refuseSuspended() }
         guard request.file.own.covers(request.bytes) else {

@@ -3,7 +3,7 @@ internal import Primitives
 extension MembershipProtocol {
     /// The source of news, and whether the news is passed on after it is stored.
     struct Forwarding {
-        /// The member that sent the news, and therefore does not get it back. Nil for news that came over HTTP.
+        /// The member that sent the news. The news is not sent back to this member. Nil for news that came over HTTP.
         var source: NodeID?
         /// Whether the news arrived as urgent.
         var isHurried = false
@@ -54,7 +54,7 @@ extension MembershipProtocol {
     /// Loads persisted news, which the other members already have.
     mutating func restore(_ known: [Verified<MemberNews>]) {
         var nothing = Effects()
-        // The cards are in the order of the table, so that each member is appended at the table's end.
+        // The cards are sorted like the member table, so that each member is appended at the table's end.
         let cards = known.filter { $0.value.cardholder != nil }.sorted { $0.value.subject < $1.value.subject }
         table.reserve(cards.count)
         take(cards + known.filter { $0.value.cardholder == nil }, .none, at: .zero, &nothing)
@@ -113,8 +113,8 @@ extension MembershipProtocol {
         _ effects: inout Effects
     ) -> Bool {
         guard status.node != own.id.short else {
-            // This node signed the status before a restart and has forgotten it, or used the same version for two
-            // statuses. Or another process uses this node's key.
+            // This node may receive a status of its own that it does not know. It may have forgotten the status in a
+            // restart, or used the same version twice. Or another process may be using this node's key.
             if ownStatements.isParticipating, status.version > ownStatements.lastVersion {
                 ownStatements.duplicateIdentityWatch.heard(status, at: now)
             }
@@ -167,9 +167,9 @@ extension MembershipProtocol {
     ) -> Bool {
         if let issuer = table.index(of: vote.issuer), table.members.isBanned(issuer) { return false }
         guard vote.subject != own.id.short else {
-            // A vote about a version that this node never used is invalid, and is ignored. The vote can also be ignored
-            // if this node used the version before a restart and has forgotten it. Other members then send back the
-            // status with this version, and this node signs a newer status.
+            // A vote names the version of this node's status that it is about. If that version is higher than all that
+            // this node remembers, the vote is ignored. This is safe even if a restart made this node forget the
+            // version: other members then send back the status with that version, and this node signs a newer one.
             if vote.version <= ownStatements.lastVersion { refute(vote.version, at: now, &effects) }
             return false
         }
@@ -188,8 +188,7 @@ extension MembershipProtocol {
             $0.votes.insert(verified, at: place)
         }
         note(verified.part(MemberNews.vote), forwarding)
-        // If this node does not know the version that the vote is about, the vote might never count, and is not written
-        // to disk.
+        // A vote about a status that this node does not know might never count, so such a vote is not written to disk.
         if isStanding(vote, against: table.members[index]) {
             effects.records.append(.news(verified.part(MemberNews.vote)))
         }
@@ -197,8 +196,9 @@ extension MembershipProtocol {
     }
 
     /// The issuers of the stored votes that a new vote replaces; nil if the new vote is not accepted. The new vote
-    /// replaces the older vote of its own issuer. If there is no room left, the new vote replaces a vote about an
-    /// unknown version, or one of two votes from the same branch. Such votes could otherwise keep out all others.
+    /// replaces the older vote of its own issuer. If there is no room left, the new vote replaces a vote about a status
+    /// that this node does not know, or one of two votes from the same branch. Such votes could otherwise fill the list
+    /// and keep out all others.
     private func replacedIssuers(by vote: FailureVote, against subject: Member) -> [ShortID]? {
         if let held = subject.votes.first(where: { $0.value.issuer == vote.issuer })?.value {
             let isBetter = isStanding(vote, against: subject) && !isStanding(held, against: subject)
@@ -230,8 +230,8 @@ extension MembershipProtocol {
         return true
     }
 
-    /// Whether a statement replaces the one that is held. A node that lost its data may use a version twice. All
-    /// members then compare the signatures, and so keep the same statement.
+    /// Whether a statement replaces the stored one. A node that lost its data may use a version twice. All members then
+    /// compare the signatures, and so keep the same statement.
     private func isNewer<Kind: Statement>(_ new: Kind, _ version: UInt64, than held: Kind, _ heldVersion: UInt64)
         -> Bool
     {
@@ -268,12 +268,13 @@ extension MembershipProtocol {
         swap(&log, &table.log)
     }
 
-    /// Drops older changes that all neighbours have. Also drops links whose last exchange was long ago; a link is the
-    /// state of the exchanges with one member.
+    /// Drops old entries from the change log once all neighbours have them. Also drops links whose last exchange was
+    /// long ago; a link is the state of the exchanges with one member.
     mutating func dropOldChanges(at now: Instant) {
         let links = view.members.compactMap { table.index(of: $0) }
         let acknowledged = links.map { table[link: $0].acknowledged }.min()
-        // A neighbour asks for mentioned news only with its next pulse, which can come long after the mention.
+        // A pulse may mention news by its digest alone. The neighbour asks for that news only with its own next pulse,
+        // which can come much later.
         let age = links.reduce(max(settings.quietAge, pulse * 4)) { max($0, interval(of: $1) * 2) }
         table.log.drop(acknowledged: acknowledged ?? table.log.head, olderThan: age, at: now)
         let neighbours = Set(view.members.map(\.short))

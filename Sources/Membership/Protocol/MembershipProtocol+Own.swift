@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// This node's own statements.
+/// The state from which this node makes its own statements: its card, its statuses and its departure.
 struct OwnStatements: Sendable {
     enum Phase: Equatable, Sendable {
         case silent
@@ -19,10 +19,10 @@ struct OwnStatements: Sendable {
     var lastVersion: UInt64
     /// The version of the last urgent status, which must reach all members at once.
     var urgentVersion: UInt64 = 0
-    /// The length of a file that clients request, but for which this node has too little allowance left.
+    /// The length of a file that clients request and that this node lacks the allowance to send.
     var unaffordableLength = ByteCount.zero
     var facts = Facts()
-    /// The content of the last status that this node drafted, and when it did so.
+    /// The content of the last status that this node drafted (prepared for signing), and the time of the draft.
     var draft: (facts: Facts, coordinate: NetworkCoordinate?, at: Instant)?
     /// Whether this node's card is newer than the last status that it drafted. The operator may then have changed the
     /// share, so a change of the remaining bytes is urgent.
@@ -60,8 +60,8 @@ extension MembershipProtocol {
         deadProbeDue = now + deadProbeInterval
         distantProbe.due = now + part(of: settings.firstFarSpacing)
         reviewDue = now + settings.reviewSpacing / 2 + part(of: settings.reviewSpacing / 2)
-        // The neighbours are chosen before the first change is logged, so that they are sent all changes since the
-        // start.
+        // The neighbours are chosen before the change log gets its first entry, so that they receive all changes since
+        // the start.
         isViewStale = true
         redrawStaleView(at: now)
         if !isOwnCardKnown { table.log.append(.card(own.card.value)) }
@@ -81,8 +81,8 @@ extension MembershipProtocol {
     }
 
     /// How long the rate control delays a new status. `kept` is the number of statuses that must remain in the budget.
-    /// A status for a new coordinate can wait, so it leaves some of the budget for changes of the remaining bytes and
-    /// the load.
+    /// A status that only reports a new coordinate can wait. So some of the budget is kept for statuses that report
+    /// changes of the remaining bytes or the load.
     private func untilAffordable(keeping kept: Int = 0, at now: Instant) -> Duration {
         guard settings.pulse == nil else { return .zero }
         var rate = statusRate
@@ -94,7 +94,7 @@ extension MembershipProtocol {
     private var statusRate: TokenRate { rateControl.statuses(members: table.members.presentCount + 1) }
 
     /// Whether the measured values have changed enough for a new status. The load changes all the time, so a change by
-    /// one level counts only while at least half of the budget for statuses is left.
+    /// one load class counts only while at least half of the budget for statuses is left.
     private func isWorthTelling(since drafted: OwnStatements.Facts, at now: Instant) -> Bool {
         let facts = ownStatements.facts
         guard drafted.remaining == facts.remaining, drafted.freeDisk == facts.freeDisk else { return true }
@@ -127,7 +127,7 @@ extension MembershipProtocol {
     }
 
     /// Drafts a status with a new version. The status may refute votes against this node, so it must not wait for a
-    /// slow disk, and is sent before its version is stored. If the node stops in between, it forgets the version.
+    /// slow disk. It is therefore sent before its version is stored. If the node stops in between, the version is lost.
     /// Members that have the status then send it back, and the node signs a newer one.
     mutating func raiseVersion(urgently isUrgent: Bool, at now: Instant, _ effects: inout Effects) {
         ownStatements.lastVersion = StatementVersion.next(after: ownStatements.lastVersion, at: wallTime(at: now))

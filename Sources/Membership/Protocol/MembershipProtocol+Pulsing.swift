@@ -23,7 +23,7 @@ extension MembershipProtocol {
     private mutating func continueExchanges(at now: Instant, _ effects: inout Effects) {
         guard let due = table.nextDeadline, due <= now else { return }
         for id in view.members {
-            // Handling one link can change the condition of other members, or remove them from the table.
+            // An exchange with one neighbour can change the condition of other members, or remove them from the table.
             guard let index = table.index(of: id) else { continue }
             switch table.phase(index) {
             case .resting(let due) where due <= now: beginExchange(index, at: now, &effects)
@@ -33,7 +33,7 @@ extension MembershipProtocol {
         }
     }
 
-    /// Brings the next exchange with a member forward.
+    /// Makes the next exchange with a member happen as soon as `urgentSpacing` allows.
     mutating func hasten(_ index: Int, at now: Instant) {
         guard case .resting(let due) = table.phase(index) else { return }
         let soonest = table[link: index].exchanged.map { max(now, $0 + settings.urgentSpacing) } ?? now
@@ -85,7 +85,7 @@ extension MembershipProtocol {
         effects.append(.send(Envelope(.pulseReply(reply), news: load.news), to: table.members.id(index)))
         guard table.phase(index) != .idle else { return }
         // The two nodes take turns to start an exchange, so that both measure the round trip and notice if the other is
-        // silent. The random jitter keeps them from starting at the same moment.
+        // silent. The random jitter keeps them from starting an exchange at the same moment.
         let interval = interval(of: index)
         table[link: index].phase = .resting(until: now + interval - part(of: interval / 64))
     }
@@ -95,7 +95,7 @@ extension MembershipProtocol {
         guard case .waiting(let silence) = table.phase(index), let sent = silence.sentDatagrams.time(of: pulse.number)
         else {
             // If both nodes started an exchange at once, the other node's pulse has ended the wait for this reply. The
-            // reply still counts, because it belongs to this node's last pulse. Any other reply is ignored.
+            // reply is still used if it answers this node's last pulse. Any other reply is ignored.
             guard table[link: index].asked == pulse.number else { return }
             table[link: index].asked = nil
             return takePulseState(of: pulse, on: index, at: now, &effects)
@@ -108,13 +108,13 @@ extension MembershipProtocol {
         if silence.stage == .direct, silence.unanswered == 0 { health.improve() }
         let caughtUp = min(silence.catchUpCount, table[link: index].catchUp.count)
         table[link: index].catchUp.removeFirst(caughtUp)
-        // The reply can say that the member has dropped this node as a neighbour. If the link is now idle, this node
-        // schedules no further pulse.
+        // The reply can say that the member has dropped this node as a neighbour. In that case the link may now be
+        // idle, and this node schedules no further pulse.
         guard table.phase(index) != .idle else { return }
-        // If not all news fitted into the pulse, the next pulse follows at once, as long as the neighbour acknowledges
-        // news. If the neighbour has more news, the next pulse follows after a short pause. If the neighbour asks for
-        // news, this node sends it only with the next regular pulse, because the neighbour may get the news from other
-        // members in the meantime.
+        // If not all news fitted into the pulse, the next pulse follows at once, provided that the neighbour has
+        // acknowledged some of the news. If the neighbour has more news, the next pulse follows after a short pause.
+        // News that the neighbour asks for waits for the next regular pulse, because the neighbour may get that news
+        // from other members in the meantime.
         let isCatchingUp = !table[link: index].catchUp.isEmpty
         let isBehind = isCatchingUp || hasUnacknowledged(index)
         let isHeeded = table.acknowledged(index) > before.acknowledged || caughtUp > 0

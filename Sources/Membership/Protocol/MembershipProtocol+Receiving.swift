@@ -38,7 +38,7 @@ extension MembershipProtocol {
         return table[link: index].answers.spend(settings.answers(pulse), count: Self.cost(of: message), at: now)
     }
 
-    /// How much a message makes this node send or compute. One simple answer costs 1.
+    /// The cost of a message: how much this node has to send or compute for it. One simple answer costs 1.
     private static func cost(of message: Message) -> Int {
         switch message {
         case .pulse, .probe, .suspicion, .indirectProbe: 1
@@ -71,9 +71,10 @@ extension MembershipProtocol {
         }
     }
 
-    /// Handles a message from a member that is considered dead, or has left. This node tells the member so, and sends
-    /// the failure votes against it. To return, the member signs a status with a higher version. Until then, this node
-    /// answers only the member's suspicions, since the member may consider this node dead, too.
+    /// Handles a message from a member that is considered dead, or has left. This node tells the member that it counts
+    /// as absent, and includes the failure votes against the member. To return, the member signs a status with a higher
+    /// version. Until then, this node answers only messages in which the member suspects this node, since the member
+    /// may consider this node dead, too.
     private mutating func receiveFromAbsent(
         _ message: Message, _ index: Int, at now: Instant, _ effects: inout Effects
     ) {
@@ -117,8 +118,9 @@ extension MembershipProtocol {
         }
     }
 
-    /// Answers a suspicion. Usually, a few datagrams were lost, and an answer is enough. If suspicions continue, the
-    /// answers are being lost. This node then signs a new status, which reaches the member through other members.
+    /// Answers a member that suspects this node of being dead. Usually, a few datagrams were lost, and an answer is
+    /// enough. If the member keeps sending suspicions, the answers are being lost too. This node then signs a new
+    /// status, which reaches the member through other members.
     private mutating func refuteSuspicion(
         _ number: UInt32, of version: UInt64, by index: Int, at now: Instant, _ effects: inout Effects
     ) {
@@ -126,8 +128,8 @@ extension MembershipProtocol {
         let news = own.status.map { $0.value.version > version ? [MemberNews.status($0.value)] : [] } ?? []
         effects.append(.send(Envelope(.probeReply(number: number), news: news), to: table.members.id(index)))
         guard news.isEmpty, version <= ownStatements.lastVersion else { return }
-        // If this node considers the member dead or departed, it answers none of the member's other messages. So it
-        // signs a new status at once.
+        // If this node considers the member dead or departed, the member gets no answers to its other messages. So this
+        // node signs a new status at once.
         guard table.members.isPresent(index) else { return refute(version, at: now, &effects) }
         let pause = max(settings.suspicionPause, interval(of: index) * 2)
         let earlier = table[link: index].suspicion.flatMap { now - $0.last < pause ? $0 : nil }
@@ -165,7 +167,7 @@ extension MembershipProtocol {
         effects.append(.send(Envelope(.indirectReply(number: request.askedNumber)), to: request.asker))
     }
 
-    /// Called when a helper reports that it has reached a member that this node could not reach.
+    /// Called when an indirect probe has succeeded: another node has reached a member that this node could not reach.
     private mutating func indirectReplyArrived(_ number: UInt32, at now: Instant, _ effects: inout Effects) {
         for id in view.members {
             guard let index = table.index(of: id), case .waiting(let silence) = table.phase(index),

@@ -1,12 +1,13 @@
 public import Primitives
 
-/// Limits how many revoked keys are remembered. A revocation is never forgotten, since its key would then be valid
-/// again. So at the limit, new revocations are refused, and their keys can only be banned.
+/// Limits how many revoked keys are remembered. A revocation is never forgotten, since the revoked key would then be
+/// valid again. So at the limit, new revocations are refused, and a key can then be excluded only by a ban.
 extension MembershipProtocol {
-    /// The most revoked keys in the network.
+    /// The limit for the number of revoked keys in the network.
     static let revokedKeyLimit = 1_024
-    /// The most revoked keys in one branch: a member that the founder has invited, with all nodes that have joined
-    /// through that member. A member can create many identities, but cannot use up the room of other branches.
+    /// The limit for the number of revoked keys in one branch. Here, a branch is a member that the founder has invited,
+    /// with all nodes that have joined through that member. A member can create many identities, but cannot use up the
+    /// room of other branches.
     static let revokedKeysPerBranch = 128
 
     /// Whether the limits leave room for a revocation of this key, so that members would keep it.

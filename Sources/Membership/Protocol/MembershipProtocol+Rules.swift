@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// The statements about the network, and the members that this node excludes because of them.
+/// Stores the statements about the network (bans, charters and revocations), and excludes members because of them.
 extension MembershipProtocol {
     /// The ban that makes other members exclude this node; nil if there is none.
     public var ownBan: BannedNode? {

@@ -9,7 +9,7 @@ import Transport
 struct ChallengeResponses: ChallengeResponder {
     let ports: ExtraPorts
     let certificates: ServerCertificates
-    /// The port on which the node listens anyway.
+    /// The port on which the node always listens.
     let port: UInt16
     /// The name that several members have in common; nil if there is none. The authority may contact any of these
     /// members, so all of them get this node's answer.

@@ -24,7 +24,7 @@ final class MemberSecureURLs: Sendable {
         self.client = client
     }
 
-    /// The URL if the member answers there, otherwise nil.
+    /// Returns `claimed` if the member answers at that URL, otherwise nil.
     /// - Parameter claimed: the URL at which the member says that it answers over HTTPS.
     func checked(_ claimed: String?, of card: ContactCard) async -> String? {
         let now = SystemClock.wallTime

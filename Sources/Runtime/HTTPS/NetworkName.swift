@@ -7,8 +7,8 @@ import Primitives
 import Synchronization
 import Transport
 
-/// The host name that several members share (`Settings.networkName`), and this node's knowledge of the members at the
-/// name's addresses.
+/// The host name that several members share (`Settings.networkName`). Also records which members answer at the name's
+/// addresses.
 final class NetworkName: Sendable {
     let host: String
     private let certificates: CertificatesInUse
@@ -41,7 +41,7 @@ final class NetworkName: Sendable {
         set { last.withLock { $0 = newValue } }
     }
 
-    /// The base URL of new links; nil if no node would answer there.
+    /// The base URL of new links, with the network's name; nil if no node would answer there over HTTPS.
     var url: String? {
         let isAnswered =
             report.map { $0.addresses.contains { $0.answer == .secure } }
@@ -49,7 +49,7 @@ final class NetworkName: Sendable {
         return isAnswered ? "https://\(host)" : nil
     }
 
-    /// The addresses in the DNS; nil if no name server answers.
+    /// The name's addresses in the DNS; nil if no name server answers.
     func addresses() async -> [IPAddress]? {
         await AdvertisedAddresses.onOtherThread(within: 10) { [host] in AdvertisedAddresses.all(of: host) } ?? nil
     }
@@ -60,8 +60,8 @@ final class NetworkName: Sendable {
     var live: [IPAddress] { led.withLock(\.addresses) }
 
     /// Updates `live`, so that it has only the addresses of nodes that are alive. Returns false if the addresses have
-    /// to be checked again at once. This is needed after an address was removed. It is also needed if another node has
-    /// come online while fewer than `NetworkNameService.wanted` nodes answer over HTTPS.
+    /// to be checked again at once. Such a check is needed after an address was removed. It is also needed if another
+    /// node has come online while fewer than `NetworkNameService.wanted` nodes answer over HTTPS.
     func refresh() async -> Bool {
         let present = await inbox.ask { overlay in
             Set(([overlay.membership.own] + overlay.membership.members).filter { $0.condition == .alive }.map(\.id))

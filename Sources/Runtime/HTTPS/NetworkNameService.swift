@@ -22,8 +22,8 @@ struct NetworkNameService: Service {
     let account: LockedAllowance
 
     private static let firstPause = Duration.seconds(5)
-    /// The pause while everything is in order. It is long, since a check costs about 2 kB for each address. An operator
-    /// need not wait for it: `node status` starts a check at once.
+    /// The pause between checks while everything is in order. It is long, since a check costs about 2 kB for each
+    /// address. An operator need not wait for it: `node status` starts a check at once.
     private static let longPause = Duration.seconds(3 * 3600)
     /// The longest pause while something is wrong.
     private static let troubledPause = Duration.seconds(1800)
@@ -88,7 +88,7 @@ struct NetworkNameService: Service {
         }
     }
 
-    /// Nil if no name server answers.
+    /// Finds out which nodes answer at the name's addresses. Nil if no name server answers.
     private func check() async -> NetworkNameView? {
         guard let addresses = await name.addresses() else { return nil }
         let members = await inbox.ask { overlay in

@@ -22,8 +22,8 @@ struct PeriodicTasks: Service {
     let routing: Edge.RoutingTable
     let clock: SystemClock
 
-    /// The alerts that frequent checks would not clear sooner, because other code clears them, or they last until a new
-    /// day or period. While any other alert is active, the periodic checks run more often.
+    /// The alerts that do not make the periodic checks run more often; all other alerts do. Frequent checks would not
+    /// clear these alerts sooner: other code clears them, or they last until a new day or period.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog,
@@ -35,8 +35,8 @@ struct PeriodicTasks: Service {
     static let longQuiet = Duration.seconds(60)
 
     /// How often leases are reviewed. A lease is a number of bytes that are recorded on disk as spent before they are
-    /// sent. A lease should cover about a second of sending. A review reduces a lease that a burst has made too large,
-    /// since all leased bytes count as sent after a crash.
+    /// sent. A lease should cover about a second of sending. If a burst has made a lease too large, the review reduces
+    /// the lease, since all leased bytes count as sent after a crash.
     static let reviewInterval = Duration.seconds(1)
 
     /// Sends the overlay its first events. Call this before any other service starts.
@@ -176,7 +176,8 @@ struct PeriodicTasks: Service {
                 + "which other programs use the machine, and who sends so many datagrams.")
     }
 
-    /// Raises an alert while strangers get no answers. They get answers again when the next day or period begins.
+    /// Raises an alert while strangers (senders that are not members) get no answers. They get answers again when the
+    /// next day or period begins.
     static func check(
         _ account: LockedAllowance, _ limits: SendingLimits.Values, _ alerts: ActiveAlerts, at now: WallTime
     ) {
@@ -198,8 +199,8 @@ struct PeriodicTasks: Service {
         inbox.post(.measured(freeDisk: min(free, max(.zero, room)), load: load))
     }
 
-    /// The load class of a node that uses the fraction `rateUse` of its rate limit. The heaviest class begins at seven
-    /// eighths.
+    /// The load class of a node that uses the fraction `rateUse` of its rate limit. The highest class begins at seven
+    /// eighths of the limit.
     static func load(rateUse: Double) -> UInt8 {
         UInt8(min(Double(ResourceStatus.heaviestLoad), max(0, rateUse * Double(ResourceStatus.heaviestLoad + 1))))
     }
@@ -221,8 +222,9 @@ extension LockedAllowance {
         self.end { ContinuousClock.now >= end }
     }
 
-    /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The provider might
-    /// count them in either period. So they count in the old one, and also in the new one once it has begun.
+    /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The hosting
+    /// provider might count them in either period. So they count in the old one, and also in the new one once it has
+    /// begun.
     func settle(_ bytesInBoth: inout BytesAtPeriodChange, _ status: PeriodState) {
         let usage = usage
         guard let owed = bytesInBoth.update(status, usage) else { return }

@@ -1,12 +1,13 @@
 import Primitives
 import Synchronization
 
-/// Runs posts of the same content one after another, since each post depends on the changes made by the post before it.
+/// Lets only one request at a time post the same content, since each request depends on the changes made by the one
+/// before it.
 final class PostingLocks: Sendable {
     private struct Line {
-        /// The number of posts that are waiting or running.
+        /// The number of requests that are waiting or running.
         var count = 0
-        /// Ends when the last of these posts ends.
+        /// A task that ends when the last of these requests ends.
         var end: Task<Void, Never>?
     }
 

@@ -13,7 +13,7 @@ struct DemandScenario {
     private let length: ByteCount
     /// A file that no reader requests; nil until it is posted.
     private(set) var unread: FileID?
-    /// How many copies of a second file were added because readers requested it.
+    /// How many copies were added for the other file, which readers do request.
     private(set) var copiesForReaders = 0
 
     /// The number of copies that the unread file's publisher asks for: at first, and when it posts the file again.

@@ -7,7 +7,8 @@ internal import Routing
 
 /// Encodes all events and actions of nodes as bytes, so that every difference changes the hash.
 extension WireWriter {
-    /// Writes a rare value as its log text. The log rounds sizes, so write any sizes separately.
+    /// Writes a value as the text that the log shows for it; meant for values that occur rarely. The log rounds sizes,
+    /// so the caller must write any sizes separately.
     mutating func write(told value: Any) { write(raw: "\(value)".utf8) }
 
     mutating func write(_ pieces: Range<Int>, of file: FileID) {

@@ -190,7 +190,8 @@ struct RandomScenarioPlan {
         }
     }
 
-    /// Called late, so that the random numbers drawn here do not change the choices above.
+    /// Schedules crashes during `tornWrites` faults. This is called after `drawActions`, so that the random numbers
+    /// drawn here do not change the earlier choices.
     private mutating func drawTears(_ chance: inout SeededGenerator) {
         for fault in topology.faults where fault.kind == .tornWrites {
             for _ in 0..<Int.random(in: 1...3, using: &chance) {

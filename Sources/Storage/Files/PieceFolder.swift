@@ -3,9 +3,9 @@ import Glibc
 public import Overlay
 public import Primitives
 
-/// The bytes of files: one file per FileID, so that `sendfile` can serve any range of it.
+/// The folder that stores the files' bytes. Each FileID has one file on disk, so that `sendfile` can serve any range.
 ///
-/// `<first two characters of the FileID>/<FileID>` holds a file. While pieces are missing, disk space for the whole
+/// A file's path is `<first two characters of the FileID>/<FileID>`. While pieces are missing, disk space for the whole
 /// file is reserved. `incoming/` holds files that are being posted. The database records which pieces are present.
 /// Names given by people are not part of any path. Calls block until the disk has finished.
 public struct PieceFolder: LocalFileOpener {
@@ -55,7 +55,7 @@ public struct PieceFolder: LocalFileOpener {
         try synchronizeDirectory(folderPath(of: file))
     }
 
-    /// Removes a file's bytes, if they exist. Descriptors that are open can still read them.
+    /// Removes a file's bytes, if they exist. They can still be read through descriptors that are already open.
     public func discard(_ file: FileID) throws(StorageError) {
         try removeFile(path(of: file))
     }

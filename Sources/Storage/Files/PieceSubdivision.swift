@@ -3,8 +3,8 @@ import Primitives
 import Synchronization
 
 /// Divides a piece into parts that can be verified separately, once the whole piece was verified. The node verifies
-/// bytes again after they have left the page cache. It then reads only the part that contains them, not a whole piece
-/// of up to 16 MiB. The size of a part is `max(pieceSize / 16, smallestPiece)`.
+/// bytes again after they have left the page cache. For this, the node reads only the part that contains these bytes,
+/// not a whole piece of up to 16 MiB. The size of a part is `max(pieceSize / 16, smallestPiece)`.
 struct PieceSubdivision {
     /// A piece has at most 16 parts, because a set of parts is a 16-bit mask. Small pieces have fewer parts.
     private static let partLimit: Int64 = 16

@@ -43,7 +43,8 @@ public final class PieceWriter: Sendable {
 
     /// Creates a writer for consecutive pieces of a prepared file (`PieceFolder.prepare`). The closure is called on the
     /// writer's own queue with each range of pieces that has become durable. Each range begins where the one before
-    /// ended. More pieces arrive while the disk is busy, so a slow disk leads to longer ranges and not to more calls.
+    /// ended. Pieces that arrive while the disk is busy are reported together, so a slow disk leads to longer ranges
+    /// and not to more calls.
     public init(
         _ folder: PieceFolder, _ manifest: Manifest, pieces: Range<Int>,
         durable: @escaping @Sendable (Range<Int>) -> Void

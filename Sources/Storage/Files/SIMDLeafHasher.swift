@@ -10,7 +10,7 @@ enum SIMDLeafHasher {
     private static let ways: [(way: cleaves_way, workers: Int)] = {
         let known = [cleaves_pair, cleaves_sixteen, cleaves_eight].map { (way: $0, workers: cleaves_lanes($0)) }
         let able = known.filter { $0.workers > 0 }
-        // If the processor can hash pairs of leaves, no other method is used. Pairs are the fastest method, and at most
+        // If the processor can hash pairs of leaves, no other method is used. That method is the fastest, and at most
         // one leaf is left over.
         return able.first?.way == cleaves_pair ? Array(able.prefix(1)) : able
     }()

@@ -6,8 +6,8 @@ public import Primitives
 public enum PeerProtocol {
     /// Every request, except one for a file's bytes, is a POST whose path is this prefix plus the request's name.
     public static let prefix = "/peer/v1/"
-    /// The name of the request to join, the only one that nodes outside the network may send. Its body is a
-    /// `JoinRequest`.
+    /// The name of the request to join, which is the only request that nodes outside the network may send. Its body is
+    /// a `JoinRequest`.
     public static let joinName = "join"
     /// The name of the request with which a member passes on an `ACMEChallengeResponse`. Older nodes refuse it.
     public static let certificateCheckName = "certificate-check"
@@ -17,13 +17,14 @@ public enum PeerProtocol {
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member.
     public static let requestsFromUnknownNodes: Set<String> = [joinName, PeerRequest.introduction, PeerRequest.proof]
-    /// The requests that this node accepts even from banned members, so that they learn of the ban and of its end.
+    /// The requests that this node accepts even from banned members, so that they learn when they are banned and when
+    /// the ban is lifted.
     public static let requestsFromBannedMembers: Set<String> = [PeerRequest.proof, PeerRequest.rules]
     public static let mediaType = "application/vnd.potluck"
     /// The field that marks an answer as the refusal of a Potluck node. The body of such an answer is one sentence. If
     /// the address is wrong, another kind of server may answer, but without this field.
     public static let refusalField = "potluck-refusal"
-    /// The field with a node's HTTPS URL. A node sends this field when it proves that it answers at the URL of its
+    /// The field with a node's HTTPS URL. A node sends this field with its proof that it answers at the URL on its
     /// card. The receiver still has to check the HTTPS URL (`PeerClient.answers`).
     public static let secureURLField = "potluck-secure-url"
     /// The longest refusal that is shown, in bytes.
@@ -47,8 +48,8 @@ public enum PeerProtocol {
     }
 
     /// The path from which members download a file's bytes. The FileID identifies the file. The file's name is left
-    /// out, because a proxy may encode it differently. This would invalidate the signature, which covers the path.
-    /// Older nodes expect a name, so a fixed word takes its place.
+    /// out, because a proxy may encode it differently. A changed name would invalidate the signature, which covers the
+    /// path. Older nodes expect a name, so a fixed word takes its place.
     public static func path(of file: FileID) -> String { path(of: file, name: "copy") }
 
     /// Reads a request from the body of a POST. Its kind must match the name in the path.

@@ -4,11 +4,11 @@ internal import Primitives
 /// member's name with an invalid signature, and checking the signature takes processor time. So the number of such
 /// requests from each prefix is limited.
 ///
-/// Several prefixes use the same counters. So while a thousand prefixes are over the limit, about 0.2 % of all other
-/// prefixes are refused too, although they did nothing wrong.
+/// Prefixes share counters (a count-min sketch). So while a thousand prefixes are over the limit, about 0.2 % of all
+/// other prefixes are refused too, although they did nothing wrong.
 struct InvalidSignatureLimiter {
-    /// The most invalid signatures of a prefix in a minute: on average one a second. Honest nodes send none. A check
-    /// takes some 0.1 ms, so this is 0.01 % of a core.
+    /// The most invalid signatures that one prefix may send in a minute: on average one a second. Honest nodes send
+    /// none. Checking a signature takes about 0.1 ms, so one prefix can use 0.01 % of a core.
     static let limit: UInt8 = 60
     static let columns = 4096
 

@@ -1,17 +1,18 @@
 internal import Primitives
 
-/// The nonces of signed requests that could still be replayed, grouped by the minute in which they were signed. Three
-/// or four minutes are kept at a time, each with a limited number of nonces.
+/// The nonces of signed requests that could still be replayed, grouped by the minute in which they were signed. The
+/// nonces of three or four minutes are kept at a time, and their number per minute is limited.
 struct NonceMemory {
     /// The most nonces remembered per minute. Each takes 16 bytes plus the set's overhead.
     let limit: Int
     /// The most nonces of one signer per minute.
     let limitPerSigner: Int
 
-    /// The memory for members. They send many requests: a thousand to fetch a gigabyte in pieces of a mebibyte. If an
-    /// attack reaches the limit in every minute, the nonces take some 60 MB.
+    /// The nonce memory for requests from members. Members send many requests: a thousand to fetch a gigabyte in pieces
+    /// of a mebibyte. If an attack reaches the limit in every minute, the nonces take some 60 MB.
     static let members = NonceMemory(limit: 200_000, limitPerSigner: 50_000)
-    /// For nodes that are not known to belong to this network. They send only a few requests, such as the one to join.
+    /// The nonce memory for nodes that are not known to belong to this network. They send only a few requests, such as
+    /// the one to join.
     static let strangers = NonceMemory(limit: 2_000, limitPerSigner: 10)
 
     init(limit: Int, limitPerSigner: Int) {

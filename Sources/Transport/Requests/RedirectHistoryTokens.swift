@@ -22,8 +22,8 @@ public struct RedirectHistoryTokens: Sendable {
             outputByteCount: 32)
     }
 
-    /// Returns a value for a query parameter: at most 60 lower-case letters and digits. Only the last two of the nodes
-    /// are included.
+    /// Returns a token for the `via` parameter: at most 60 lower-case letters and digits. The token lists only the last
+    /// two nodes of `tried`.
     public func token(for file: FileID, tried: [ShortID], at now: WallTime) -> String {
         var writer = WireWriter()
         writer.write(Self.version)

@@ -16,7 +16,8 @@ public struct RequestHead: Sendable, Hashable {
         return path.isEmpty ? "/" : String(path)
     }
 
-    /// The query with its question mark, which is there even if the query is empty (RFC 9421, section 2.2.7).
+    /// The query with its leading question mark. Without a query, this is the question mark alone (RFC 9421, section
+    /// 2.2.7).
     var query: String {
         let query = target.drop { $0 != "?" }
         return query.isEmpty ? "?" : String(query)

@@ -16,14 +16,14 @@ public enum RequestRefusal: Error, Hashable, Sendable {
     /// It is signed by a node that is banned from the network. The signature is valid.
     case banned(by: NodeID, name: String, reason: String)
     case badSignature
-    /// It does not contain the random name that the receiver chose at its last start, so it may be a replay from before
-    /// that start. The signature is valid.
+    /// The request lacks the random name that the receiver chose when it last started. So the request may be a replay
+    /// from before that start. The signature is valid.
     case anotherRun(byMember: Bool)
     /// Its nonce was used before.
     case replayed
-    /// There were more requests in a minute than this node can remember nonces for.
+    /// So many requests were signed in one minute that this node cannot remember another nonce.
     case tooMany(pause: Duration)
-    /// Too many invalid signatures came from the same address prefix. This one was not checked.
+    /// Too many invalid signatures came from the same address prefix. This request's signature was not checked.
     case tooManyBad(pause: Duration)
 
     /// The HTTP status of the response.

@@ -13,8 +13,8 @@ final class Download: Sendable {
         var received: ByteCount
         var lastArrival: Instant
         var lastRefresh: Instant
-        /// For each holder's URL, the query string of its last redirect that led to a failure. The next request to this
-        /// holder repeats the query, so that the holder redirects to another node.
+        /// For each holder's URL, the query string of the holder's last redirect to a node that then failed. The next
+        /// request to this holder repeats the query, so that the holder redirects to another node.
         var detours: [String: String] = [:]
         /// How often each holder's redirects have led to wrong data.
         var wrongDetours: [String: Int] = [:]
@@ -43,8 +43,8 @@ final class Download: Sendable {
     static let patience = Duration.seconds(60)
     /// If a holder sends more slowly than this, the pieces are requested from another holder.
     static let slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(16), over: .seconds(10))
-    /// The most redirects that are followed for one request. Nodes redirect a client no more often than this. A holder
-    /// that has spent its allowance redirects to another holder.
+    /// The most redirects that are followed for one request. A holder that has spent its allowance redirects to another
+    /// holder, but nodes redirect a client at most this many times.
     static let redirects = 2
     /// How often a holder's redirects may lead to wrong data before the holder is excluded. This is a multiple of
     /// `parallelism`, because all parallel requests may fail at once.

@@ -13,8 +13,8 @@ struct FileMetadataClient: Sendable {
     static let manifestLimit = ByteCount.mebibytes(3)
     static let mirrorsLimit = ByteCount.mebibytes(1)
     static let timeLimit = Duration.seconds(30)
-    /// The name to use if the link has none. A name is needed because the URL of a document is the file's link with an
-    /// ending: `…/<name>.manifest`.
+    /// The name to use if the link has none. A name is needed because the URL of a document is the file's link with a
+    /// suffix: `…/<name>.manifest`.
     static let placeholderName = "file"
 
     init(_ link: FileLink, _ httpClient: HTTPClient) {

@@ -45,7 +45,8 @@ struct HolderPool: Equatable {
         change(url) { $0.failuresInARow = 0 }
     }
 
-    /// The holder did not answer, refused or broke off. It is not asked again for at least `min(rest, longestRest)`.
+    /// The holder did not answer, refused or broke off. It is not asked again for a while: at least for `rest`, the
+    /// pause that the holder asked for, but at most for `longestRest`.
     mutating func failed(_ url: String, rest: Duration? = nil, at now: Instant) {
         change(url) { holder in
             let doubled = Self.firstRest * (1 << min(holder.failuresInARow, 10))

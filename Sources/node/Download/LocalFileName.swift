@@ -3,8 +3,8 @@ import Glibc
 import Primitives
 
 /// Chooses the name of a downloaded file on this disk: the posted name if the file system accepts it, or else a similar
-/// one. Potluck allows names of up to 255 bytes in any script. exFAT and NTFS refuse some characters and endings, and
-/// encrypted home directories refuse long names.
+/// one. Potluck allows names of up to 255 bytes in any script. exFAT and NTFS refuse some characters, as well as a dot
+/// or space at the end, and encrypted home directories refuse long names.
 enum LocalFileName {
     /// The longest name, in bytes, that all common file systems accept. It is the limit of eCryptfs.
     static let shortLimit = 143
@@ -14,7 +14,7 @@ enum LocalFileName {
         fitting(name) { isAccepted(directory + $0) }
     }
 
-    /// The file's own name or a similar one: the first that the file system accepts.
+    /// Tries the file's own name and then similar ones. Returns the first that the file system accepts.
     static func fitting(_ name: String, isAccepted: (String) -> Bool) -> String {
         let portable = portable(name)
         let names = [name, portable, shortened(name, to: shortLimit), shortened(portable, to: shortLimit)]
@@ -46,8 +46,8 @@ enum LocalFileName {
         return stem + ending
     }
 
-    /// Whether the file system accepts the name. If the file cannot be created for another reason, this is reported
-    /// when the download starts.
+    /// Whether the file system accepts the name. Other reasons why the file cannot be created are ignored here, and
+    /// reported when the download starts.
     private static func isAccepted(_ path: String) -> Bool {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { return !isRefusal(errno) }

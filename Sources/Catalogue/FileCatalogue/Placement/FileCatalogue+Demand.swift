@@ -4,8 +4,8 @@ internal import Primitives
 /// they did lately, so a file's holders together should have that much allowance left. If copies cost little compared
 /// with these downloads, more are made to shorten the round trips.
 extension FileCatalogue {
-    /// Stores a holder's report of what it sent to readers. Ignores members that have no complete copy or are not
-    /// believed.
+    /// Stores a holder's report of what it sent to readers. Ignores the report if the holder has no complete copy, or
+    /// if its copy does not count (`isBelieved`).
     mutating func note(_ report: DemandReport, from holder: NodeID) {
         guard let entry = files[report.file], entry.placement != nil,
             entry.heard(from: holder)?.isWhole ?? false, isBelieved(holder, of: entry)

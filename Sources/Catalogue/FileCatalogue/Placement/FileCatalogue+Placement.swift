@@ -23,10 +23,10 @@ extension FileCatalogue {
     /// Compares the number of copies of a tracked file with the number wanted, and offers the file to more members if
     /// necessary.
     ///
-    /// Each posting is handled separately: the copies it wants, the members it allows, and those that declined it. So a
-    /// false or excessive posting does not prevent copies for another one. While postings state different lengths or
-    /// digests, the file is offered to only a few members at a time under each posting. If the lengths differ, a holder
-    /// is asked to prove the true one.
+    /// Each posting is handled separately, with its own number of copies, its permitted members, and the members that
+    /// declined it. So a false or excessive posting does not prevent copies for another posting. While postings state
+    /// different lengths or digests, the file is offered to only a few members at a time under each posting. If the
+    /// lengths differ, a holder is asked to prove the true one.
     mutating func updateCopies(of file: FileID) {
         guard let entry = files[file], var placement = entry.placement, clock.isRunning else { return }
         guard mainPosting(entry) != nil else { return recall(file) }
@@ -50,8 +50,8 @@ extension FileCatalogue {
         if trackers.contains(own) { seekHoldersIfUnserved(file) }
     }
 
-    /// Asks the other trackers once if this node is a new tracker and knows no holder that can serve the file.
-    /// Otherwise this node would refuse clients.
+    /// If this node is a new tracker and knows no holder that can serve the file, asks the other trackers for holders,
+    /// but only once. Otherwise this node would refuse clients.
     private mutating func seekHoldersIfUnserved(_ file: FileID) {
         guard let entry = files[file], let placement = entry.placement, placement.needsOtherTrackers,
             !placement.hasSoughtHolders, entry.holding == nil, !isServed(entry), !lookUps.isFull
@@ -123,8 +123,8 @@ extension FileCatalogue {
         let entry = files[file] ?? FileEntry(file: file)
         guard placement.notBefore <= now, holders.contains(where: { $0.isWhole && isBelieved($0.holder, of: entry) })
         else {
-            // Without a reachable holder, there is nothing to copy from. The next check can be late, because a new
-            // holder causes a check by announcing itself.
+            // Without a reachable holder, there is nothing to copy from. The pause can be long, because the
+            // announcement of a new holder triggers a check anyway.
             let pause = placement.notBefore <= now ? Constants.longestShortagePause : Constants.shortagePause
             scheduleCopyCheck(file, at: max(placement.notBefore, now + pause), unless: &placement)
             return false
@@ -132,7 +132,7 @@ extension FileCatalogue {
         return true
     }
 
-    /// How many wanted copies neither exist nor are being made. A stuck copy counts as missing, so it is replaced, but
+    /// How many wanted copies neither exist nor are being made. A stuck copy counts as missing, so it is replaced. But
     /// there are at most as many replacements as wanted copies. If the replacements get stuck too, the cause is
     /// probably not at their nodes, and further copies would get stuck as well.
     private func missing(
@@ -149,7 +149,8 @@ extension FileCatalogue {
         return wanted - replicas - max(0, stuck - wanted) - prospectiveHolders(for: posting, placement).count
     }
 
-    /// How many absent holders still count as copies, because enough others have the file in the meantime.
+    /// How many absent holders still count as copies, because they are expected back and enough other holders have the
+    /// file in the meantime.
     private func awaited(_ posting: Posting, _ entry: FileEntry, _ holders: [FileEntry.ReceivedAnnouncement]) -> Int {
         guard holders.count(where: { $0.isWhole && isBelieved($0.holder, of: entry) }) >= Constants.safeCopies else {
             return 0
@@ -200,7 +201,7 @@ extension FileCatalogue {
     ) {
         let whole = (holders.filter { $0.state == .complete } + holders.filter { $0.state == .leaving }).map(\.holder)
         // The offer names the publisher first, because the publisher should have the manifest. Other members may only
-        // claim to hold the file. Members that this node does not believe come last.
+        // claim to hold the file. Members whose copies do not count (`isBelieved`) come last.
         let publisher = posting.value.publisher
         let entry = files[posting.value.file] ?? FileEntry(file: posting.value.file)
         let known = whole.filter { isBelieved($0, of: entry) } + whole.filter { !isBelieved($0, of: entry) }
@@ -223,8 +224,8 @@ extension FileCatalogue {
         case .accepted: stage = .accepted(until: now + Constants.acceptancePatience)
         // The member will announce its copy itself.
         case .declined(.held): stage = .accepted(until: now + Constants.acceptancePatience)
-        // The member does not consider this node a tracker, because their lists of members differ for a while. So the
-        // member is asked again soon.
+        // The member does not consider this node a tracker, because the two nodes have different lists of members for a
+        // while. So the member is asked again soon.
         case .declined(.notTracker): stage = .resting(until: now + Constants.unansweredRest)
         case .declined:
             if refusal == .publisherShare { noteDecline(member, with: file, of: publisher) }
@@ -236,8 +237,8 @@ extension FileCatalogue {
     }
 
     /// Handles an offer without an answer. After a time-out, the member may still have accepted: perhaps only its
-    /// answer was lost. So it gets time to announce itself. If another member were asked at once, there could be one
-    /// copy too many.
+    /// answer was lost. So the member gets time to announce itself. If another member were asked at once, there could
+    /// be one copy too many.
     mutating func offerFailed(
         _ file: FileID, _ publisher: NodeID, to member: NodeID, _ failure: CallFailure
     ) {
@@ -264,9 +265,8 @@ extension FileCatalogue {
 
     // MARK: Waiting
 
-    /// If an offer stays unanswered for this time, this node checks whether the member answers at all. If copies are
-    /// missing and the first tracker has not acted for this time, the other trackers check whether the first one
-    /// answers.
+    /// If an offer stays unanswered for this time, this node checks whether the member answers at all. The other
+    /// trackers check the first tracker in the same way if copies have been missing for this time.
     private static let answerPatience = Duration.seconds(2)
 
     /// Members that may still become holders, except those that do not answer over HTTP.
@@ -280,8 +280,8 @@ extension FileCatalogue {
         return heard.at + Constants.fillPatience + .seconds(length.bytes / Constants.slowestFill.bytes)
     }
 
-    /// Schedules the next check for the earliest of these times: an answer or announcement is due, a member's pause
-    /// ends, or a holder has been away for too long.
+    /// Schedules the next check for the earliest of these times: an answer or announcement is due, a member may be
+    /// offered the file again, or a holder has been away for too long.
     private mutating func arrangeLook(_ file: FileID, _ placement: inout PlacementState) {
         let missed = files[file]?.heard.filter { isExpected($0, at: now) } ?? []
         var next = missed.compactMap { members[$0.holder]?.since }.min().map { $0 + Constants.returnPatience }
@@ -306,10 +306,10 @@ extension FileCatalogue {
         timers.add(.updateCopies(file), at: moment)
     }
 
-    /// Whether this node should place copies instead of the first tracker, because the shortage lasts. The first
-    /// tracker may have forgotten the file or never heard of it. So this node begins by telling that tracker about the
-    /// file. If copies are still missing later, this node places them. If both trackers place copies, there is at most
-    /// one copy too many.
+    /// Whether this node should place copies instead of the first tracker, because copies have been missing for too
+    /// long. The first tracker may have forgotten the file or never heard of it. So this node begins by telling that
+    /// tracker about the file. If copies are still missing later, this node places them. If both trackers place copies,
+    /// there is at most one copy too many.
     private mutating func takesOver(
         _ file: FileID, from first: NodeID, rank: Int, _ placement: inout PlacementState
     ) -> Bool {
@@ -352,7 +352,7 @@ extension FileCatalogue {
 
     /// The members to offer a file to, the best first. They are alive, are permitted by the publisher, and have enough
     /// allowance and disk space. Each member is as far as possible from the holders and from the members chosen before
-    /// it. Distances beyond the width of a region make no difference.
+    /// it. All distances above `regionKilometres` count as equally far.
     private func candidates(
         for posting: Posting, count: Int, holders: [NodeID], asked: [NodeID]
     ) -> [NodeID] {

@@ -2,7 +2,7 @@ internal import OrderedCollections
 internal import Primitives
 
 /// Limits how much of this node's disk the files of one publisher may take (Sources/README.md, *Fairness*). A member
-/// that declined a publisher's file for this reason is offered only shorter files of this publisher for some hours.
+/// that declined a publisher's file for this reason is offered only smaller files of this publisher for some hours.
 ///
 /// The publishers of one branch (see `InviteTree`) have one share together.
 extension FileCatalogue {
@@ -56,8 +56,8 @@ extension FileCatalogue {
         return taken
     }
 
-    /// Reports to the operator that a publisher has used up its share: once, and again only after a file of this
-    /// publisher was accepted.
+    /// Tells the operator that a publisher has used up its share. The notice is repeated only if a file of this
+    /// publisher was accepted in between.
     mutating func noteShareTaken(by posting: Posting) {
         guard publisherShares.noteExhausted(posting.publisher) else { return }
         let size = taken(by: posting.publisher, beside: posting.file).size

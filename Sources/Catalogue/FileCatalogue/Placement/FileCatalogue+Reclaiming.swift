@@ -4,8 +4,8 @@ public import Primitives
 /// there is room. If a file offered to this node needs the room, idle copies are given up. Only copies beyond the
 /// number that the publisher asks for can be idle.
 extension FileCatalogue {
-    /// The disk space of idle copies, which can be given up for other files. It is counted at most once in ten minutes,
-    /// or once a minute while the disk is filling up.
+    /// The disk space of idle copies, which can be given up for other files. This space is counted at most once in ten
+    /// minutes, or once a minute while the disk is filling up.
     public var reclaimable: ByteCount { capacity.idleCopies }
 
     mutating func countIdleCopies() {
@@ -21,7 +21,7 @@ extension FileCatalogue {
     private static let countingPause = Duration.seconds(60)
     private static let longCountingPause = Duration.seconds(600)
 
-    /// Gives up idle copies until there is room for this length.
+    /// Gives up idle copies until there is room for a file of this length.
     /// - Parameter promised: the space reserved for files that are still being fetched.
     mutating func makeRoom(for length: ByteCount, promised: ByteCount) {
         guard capacity.freeDisk - promised < length else { return }
@@ -54,9 +54,9 @@ extension FileCatalogue {
             .sorted { ($0.1, $0.0) < ($1.1, $1.0) }.map(\.0)
     }
 
-    /// Whether hardly any reader needs this copy and enough other copies will stay. Only the copies of members that
-    /// rank higher for the file count as staying. All holders compute the same ranking, so they do not all give up
-    /// their copies at once.
+    /// Whether hardly any reader needs this copy and enough other copies will stay. A copy is assumed to stay only if
+    /// its holder ranks higher for the file than this node does (`Rendezvous`). All holders compute the same ranking,
+    /// so they do not all give up their copies at once.
     private func isIdleCopy(_ file: FileID) -> Bool {
         guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
             entry.revalidation == nil, downloads[file] == nil, entry.placement?.isShort != true

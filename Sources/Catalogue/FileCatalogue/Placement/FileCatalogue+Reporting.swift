@@ -3,7 +3,8 @@ internal import Primitives
 /// Reports to a file's first tracker how many bytes of the file readers download. From these reports, the tracker
 /// decides whether more copies are needed.
 extension FileCatalogue {
-    /// Handles the traffic that this node sent to readers. Ignores files that it does not hold.
+    /// Counts the bytes that this node sent to readers, and sends the reports that are due. Ignores files that this
+    /// node does not hold.
     /// - Parameter remaining: how many bytes this node can still promise to readers.
     mutating func sent(_ traffic: [ReaderTraffic], remaining: ByteCount) {
         capacity.serving = remaining
@@ -57,7 +58,7 @@ extension FileCatalogue {
     }
 
     /// The part of this node's remaining allowance that is available for a file. The allowance is divided among the
-    /// files in proportion to the bytes that readers took of each.
+    /// files in proportion to how many bytes of each file readers have downloaded.
     private func remaining(for readership: ServedBytes, length: ByteCount) -> ByteCount {
         let all = max(capacity.taken.amount(at: now), 1)
         let length = Double(length.bytes)
@@ -65,9 +66,9 @@ extension FileCatalogue {
         return ByteCount(Int64(Double(max(.zero, capacity.serving).bytes) * part))
     }
 
-    /// Handles a failed report. The next report repeats its content, so only time is lost. If the tracker refused the
-    /// report, the tracker may have used up its allowance for answering requests. So the next tracker gets the reports
-    /// for a while.
+    /// Handles a failed report. The next report contains the same information, so the failure only causes a delay. If
+    /// the tracker refused the report, the tracker may have used up its allowance for answering requests. So the next
+    /// tracker gets the reports for a while.
     mutating func reportFailed(_ files: [FileID], to tracker: NodeID, _ failure: CallFailure) {
         if case .refused = failure { members.noteRefusedReports(tracker, at: now) }
         for file in files { self.files[file]?.readership?.forgetReport(at: now) }

@@ -17,7 +17,7 @@ struct PlacementState: Sendable {
     var nextCheckAt: Instant?
     /// Whether there were fewer copies than wanted at the last check.
     var isShort = false
-    /// Since when there have been too few members to offer the file to.
+    /// The time since which too few members have been available to take a copy.
     var shortSince: Instant?
     /// If copies are still missing at this time, this node tells the file's first tracker what it knows of the file.
     var nudgeAt: Instant?
