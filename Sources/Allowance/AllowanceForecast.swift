@@ -16,8 +16,8 @@ public struct AllowanceForecast: Sendable {
     public init() {}
 
     /// How long the allowance stays scarce if nothing more is sent; nil if it is not scarce. If less than
-    /// 1/`littlePart` is left, the scarcity lasts until the renewal. If it is scarce only because much was spent
-    /// recently, the scarcity ends earlier, since older spending counts less and less.
+    /// 1/`littlePart` is left, the scarcity lasts until the renewal. If the allowance is scarce only because much was
+    /// spent recently, the scarcity ends earlier, since older spending counts less and less.
     /// - Parameter end: the time until there is a new allowance.
     public mutating func scarcity(_ usage: AllowanceSnapshot, until end: Duration, at now: Instant) -> Duration? {
         learn(usage, at: now)

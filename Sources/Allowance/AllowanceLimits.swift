@@ -50,8 +50,8 @@ public struct AllowanceLimits: Hashable, Sendable {
     /// The most a class may send in a period if the others send nothing.
     public func ceiling(_ kind: TrafficClass) -> ByteCount { whole.ceiling(kind) }
 
-    /// The bytes that a class may send in addition to `used`, within the period's limit and the day's limit. This
-    /// limits what can be reserved or leased, and what can be spent without a reservation.
+    /// The bytes that a class may send in addition to `used`, within the period's limit and the day's limit. The result
+    /// is the most that can be reserved, leased, or spent without a reservation.
     public func room(for kind: TrafficClass, beside used: ClassTotals) -> ByteCount {
         min(roomInPeriod(for: kind, beside: used), roomToday(for: kind, beside: used) ?? .max)
     }
@@ -88,9 +88,9 @@ public struct AllowanceLimits: Hashable, Sendable {
     /// The part of `used` that was sent today; nil until the current day is known.
     public func usedToday(of used: ClassTotals) -> ClassTotals? { day.map { (used - $0.before).max(.zero) } }
 
-    /// Whether the change from the older limits prevents refunds of bytes that were counted as spent but not sent. This
-    /// is so if there is a daily limit now, and either the limit or the day is new. A refund of bytes from an earlier
-    /// day would enlarge today's limit.
+    /// Whether bytes that were debited under the `older` limits, but not sent, may no longer be refunded. This is so
+    /// when a daily limit is introduced, and when a new day with a limit begins. A refund of bytes from an earlier day
+    /// would enlarge today's limit.
     func invalidatesRefunds(from older: AllowanceLimits) -> Bool {
         guard daily != nil, let day else { return false }
         return older.daily == nil || older.day?.period != day.period

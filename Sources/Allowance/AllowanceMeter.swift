@@ -15,21 +15,21 @@ public struct AllowanceMeter: Sendable {
     /// The size of each class's last lease. It is the total leased in this period (`durable`) minus the bytes that were
     /// already spent when the lease was requested. A lease runs low when less than half of it is left.
     private var granted: ClassTotals = .zero
-    /// The bytes that were spent when the last renewal was requested.
+    /// The value of `spent` when the last renewal was requested.
     private var asked: ClassTotals
-    /// The bytes that were spent at the last call of `takeLeaseReduction`.
+    /// The value of `spent` at the last call of `takeLeaseReduction`.
     private var reviewed: ClassTotals
-    /// For each class, the largest debit since the last renewal that the lease did not cover.
+    /// For each class, the largest debit that the lease has failed to cover since the last renewal.
     private var wanted: ClassTotals = .zero
     /// The value of `wanted.answers` when the last renewal was requested. `extend` reduces `errorReserve`, down to zero
     /// if necessary, to leave room in the lease for an answer of this size.
     private var largestAskedAnswer = ByteCount.zero
-    /// The part of the lease for answers that is kept for error responses. It is used only while no more leases can be
-    /// written to disk.
+    /// The bytes kept for error responses, out of the lease of the class `answers`. They are used only while no more
+    /// leases can be written to disk.
     private var errorReserve = ByteCount.zero
-    /// The bytes of the class `overlay` (traffic between nodes) that were spent on datagrams. The others were spent on
-    /// *questions*: HTTP requests to other nodes, and responses to their requests. All overlay bytes spent before the
-    /// node started count as datagrams.
+    /// The bytes of the class `overlay` (traffic between nodes) that were spent on datagrams. Its other bytes were
+    /// spent on *questions*: HTTP requests to other nodes, and responses to their requests. All overlay bytes spent
+    /// before the node started count as datagrams.
     private var overlayBesidesQuestions: ByteCount
     /// The overlay bytes spent in this period before the node started.
     private var overlayBeforeRun: ByteCount
@@ -59,14 +59,14 @@ public struct AllowanceMeter: Sendable {
     /// period has begun. Each change of this value immediately causes a renewal, which passes the value to the ledger.
     public var isSuspended = false
     /// Whether the period has ended according to the clock, and `begin` has not been called for the next one. While
-    /// this is true, nothing is spent, even if `end` is called late.
+    /// this is true, nothing is spent, even if `end` has not been called yet.
     public var isOver = false
 
     /// Increases when a new period begins, when a new day with a limit begins, and when a daily limit is introduced.
     /// Debited bytes that were not sent are given back only if the number has not changed since the debit.
     public private(set) var periodNumber: UInt32 = 0
 
-    /// Continues from stored values. After a crash, `spent` and `durable` are both the leased bytes recorded on disk.
+    /// Creates a meter from stored values. After a crash, both `spent` and `durable` equal the leases on disk.
     public init(limits: AllowanceLimits, spent: ClassTotals, durable: ClassTotals) {
         self.limits = limits
         self.spent = spent
@@ -197,11 +197,11 @@ public struct AllowanceMeter: Sendable {
 
     // MARK: Strangers
 
-    /// Counts a refusal that is sent to a node that is not a member. Call this before the answer is paid from
-    /// `answers`. Returns false if such nodes have used up their part of that class: then they get no answer.
+    /// Counts a refusal that is sent to a node that is not a member. Call this before the refusal is charged to the
+    /// class `answers`. Returns false if non-members have used up their part of that class: then they get no answer.
     public mutating func admitAnswerToStranger(_ size: ByteCount) -> Bool { strangers.use(size, within: limits) }
 
-    /// Nil while nodes that are not members get answers.
+    /// Nil unless non-members have used up their part of the allowance and get no answers.
     public var strangerShortage: StrangerShortage? { strangers.shortage(within: limits) }
 
     // MARK: Leases
@@ -219,9 +219,9 @@ public struct AllowanceMeter: Sendable {
         return renew()
     }
 
-    /// Returns the usage with which the `Ledger` lowers the leases on disk; nil if the leases are not too large. After
-    /// a burst, the leases may be far larger than what is now spent in a second, and a crash would waste them. Call
-    /// this method regularly, even if little is sent.
+    /// Returns the usage for the `Ledger` if the leases on disk should be lowered; otherwise nil. After a burst, the
+    /// leases may be far larger than what is now spent in a second, and a crash would waste them. Call this method
+    /// regularly, even if little is sent.
     /// - Parameter elapsed: the time since the last call.
     public mutating func takeLeaseReduction(after elapsed: Duration) -> AllowanceSnapshot? {
         defer { reviewed = spent }
@@ -247,7 +247,7 @@ public struct AllowanceMeter: Sendable {
         // Near the end of the allowance, the reserve for error responses shrinks in favour of waiting responses.
         errorReserve = max(
             .zero, min(Ledger.errorReserve(of: .answers), left / 2, left - max(largestAskedAnswer, wanted.answers)))
-        wanted = .zero  // Waiting responses try again, and are counted again.
+        wanted = .zero  // Waiting responses try again, and set `wanted` anew if they fail.
         phase = .granted
     }
 
@@ -316,8 +316,7 @@ public struct AllowanceMeter: Sendable {
         return next.usage
     }
 
-    /// `handOver` divides the reserved bytes by this number and keeps that many extra bytes for retransmissions. The
-    /// number is a guess.
+    /// `handOver` keeps one extra byte for retransmissions per this many reserved bytes. The number is a guess.
     private static let spareForRepeatedPackets: Int64 = 20
 
     public var usage: AllowanceSnapshot {

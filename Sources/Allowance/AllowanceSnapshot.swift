@@ -3,7 +3,7 @@ public import Primitives
 /// The state of the allowance in memory at one moment.
 public struct AllowanceSnapshot: Hashable, Sendable {
     public let limits: AllowanceLimits
-    /// Bytes that were handed to the kernel, minus those that it certainly did not send.
+    /// Bytes that were handed to the kernel, minus those that are known not to have been sent.
     public let spent: ClassTotals
     /// For each class, the highest value of `spent` in this period. `spent` may be lower now, because the meter
     /// subtracts bytes that turn out not to have been sent. Tests check that this value stays within the limits.

@@ -24,7 +24,7 @@ struct ClassBudgets: Hashable, Sendable {
         }
     }
 
-    /// How much a class may still send. All classes together stay within the total, and each stays within its
+    /// How much a class may still send. All classes together stay within the total. Each class stays within its
     /// `ceiling`, the most that it may send if the others send nothing. A class that exceeds its own guarantee cannot
     /// use the guarantees of other classes. Within its guarantee, a class may send as long as any of the total is left.
     /// So a node that has spent everything else can still tell clients that its allowance is exhausted.
@@ -46,7 +46,7 @@ struct ClassBudgets: Hashable, Sendable {
     /// The part of replication's guarantee that is kept for future copies.
     private static let aheadPercent: Int64 = 50
 
-    /// If less than this is left for answers, readers get no response at all, not even a redirect.
+    /// If fewer bytes than this are left for answers, readers get no response at all, not even a redirect.
     private static let fewestAnswers = Ledger.finalLease
 
     /// The smallest total with which the node can keep all guarantees and still answer requests, after the classes have

@@ -10,14 +10,14 @@ struct LeaseSizer: Sendable {
     /// The time over which sending is averaged. A lease lasts for about this time.
     static let memory = Duration.seconds(1)
 
-    /// The bytes to lease in addition to those spent.
+    /// The size of each class's next lease, in addition to the bytes already spent.
     private(set) var lease = ClassTotals(
         serving: Ledger.smallestLease, replication: Ledger.smallestLease, overlay: Ledger.smallestLease,
         answers: Ledger.smallestLease)
     /// Bytes sent within about the last `memory`.
     private var recent = ClassTotals.zero
     /// The bytes that each class had spent at the last call of `learn`. The caller has to set this value after a
-    /// restart and at a new period.
+    /// restart and when a new period begins.
     var spent = ClassTotals.zero
     private var since: Instant?
 
@@ -31,8 +31,8 @@ struct LeaseSizer: Sendable {
             let sent = min(max(.zero, usage.spent[kind] - spent[kind]), AllowanceLimits.largestShare)
             let recently = Double(recent[kind].bytes) * kept + Double(sent.bytes) * counted
             recent[kind] = min(ByteCount(Int64(recently)), AllowanceLimits.largestShare)
-            // If sending had to wait until a lease was on disk, the node sent less than was requested. So leases grow
-            // as long as sending has to wait: about twofold a second, and at most twofold per call.
+            // If sending had to wait until a lease was on disk, the measured rate is lower than the demand. So leases
+            // grow as long as sending has to wait: they double about once a second, and at most once per call.
             let growth = 1 + min(elapsed / memory, 1)
             let grown =
                 usage.wanted[kind] > .zero

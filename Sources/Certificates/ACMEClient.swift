@@ -2,7 +2,7 @@ internal import Crypto
 internal import Foundation
 public import Primitives
 
-/// Obtains certificates from an authority that supports ACME (RFC 8555), such as Let's Encrypt, through one account.
+/// Uses one account to obtain certificates from an authority that supports ACME (RFC 8555), such as Let's Encrypt.
 public struct ACMEClient: Sendable {
     /// The URL of the authority's directory.
     let directory: String

@@ -1,7 +1,7 @@
 /// Predicts the round trip between two nodes, or between a node and a client, from their distance alone.
 public enum RoundTripPrediction {
-    /// The round trip at distance zero, in milliseconds, caused by access lines and the hosts themselves. This estimate
-    /// lies between a server's 1 ms and a home connection's 10 to 20 ms.
+    /// The round trip at distance zero, in milliseconds. Access lines and the hosts themselves cause this delay. This
+    /// estimate lies between a server's 1 ms and a home connection's 10 to 20 ms.
     public static let base = 5.0
     /// Light in glass (refractive index about 1.5) travels 200 kilometres in a millisecond.
     static let fibreKilometresPerMillisecond = 200.0

@@ -28,8 +28,8 @@ public struct SeededGenerator: RandomNumberGenerator, Equatable, Sendable {
         return result
     }
 
-    /// A new generator for one part of a program. The number of draws in this part does not change the random numbers
-    /// that other parts get.
+    /// A new generator for one part of a program. However many numbers this part draws, the other parts get the same
+    /// numbers.
     public mutating func split() -> SeededGenerator {
         SeededGenerator(seed: next())
     }

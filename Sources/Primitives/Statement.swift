@@ -1,6 +1,6 @@
 /// A signed message that other nodes can pass on, such as a node's contact card or its offer of a file.
 ///
-/// The signature covers `context` and the body in wire form, so it is not valid for another kind of statement.
+/// The signature covers `context` and the body in wire form, so it cannot be reused for another kind of statement.
 public protocol Statement: WireCodable, Hashable, Sendable {
     /// The kind of statement and its version: `"potluck card 1"`.
     static var context: String { get }
@@ -41,6 +41,7 @@ public protocol StatementContainer: Hashable, Sendable {
 
 /// A container that is still useful without some of its statements.
 public protocol PartiallyVerifiable: StatementContainer {
-    /// Drops each statement that `holds` rejects, unless the container needs it. `holds` gets the statement's index.
+    /// Returns the container without the statements for whose index `holds` returns false. Statements that the
+    /// container cannot do without are always kept.
     func keeping(_ holds: (Int) -> Bool) -> Self
 }

@@ -95,8 +95,8 @@ extension Duration {
         self = .microseconds(Int64((count * unit * 1000).rounded()))
     }
 
-    /// The length without its sign, rounded to days, hours, minutes or seconds. Uses the largest unit that fits at
-    /// least twice, so 90 minutes are `"90 minutes"`, and 120 are `"2 hours"`.
+    /// The duration as text, without its sign, rounded to days, hours, minutes or seconds. Uses the largest unit that
+    /// fits at least twice, so 90 minutes are `"90 minutes"`, and 120 are `"2 hours"`.
     public var inWords: String {
         let seconds = (wholeMilliseconds / 1000).magnitude
         let units: [(name: String, seconds: UInt64)] = [("days", 86_400), ("hours", 3_600), ("minutes", 60)]

@@ -2,9 +2,9 @@ public import Allowance
 public import Primitives
 internal import Synchronization
 
-/// The node's traffic allowance, from which all its servers and clients pay. The bytes of a response are reserved
-/// before it begins, and debited (spent) in parts while it is sent. A debit needs a lease: a number of bytes that are
-/// recorded on disk as spent before they are sent. This class keeps the leases behind a lock, and a list of callers
+/// The node's traffic allowance, which all its servers and clients share. The bytes of a response are reserved before
+/// it begins, and debited (spent) in parts while it is sent. A debit needs a lease: a number of bytes that are recorded
+/// on disk as spent before they are sent. This class protects the leases with a lock, and keeps a list of the callers
 /// that wait for the next lease.
 ///
 /// Callbacks run outside the lock. `onLow` is called once for each lease, when the lease has to be renewed. The waiting
@@ -49,8 +49,9 @@ public final class LockedAllowance: Sendable {
     /// Whether leases cannot be written to disk at the moment.
     public var cannotLease: Bool { state.withLock(\.meter.cannotLease) }
 
-    /// Sets whether leases cannot be written to disk. During such a failure, a response begins only if the last lease
-    /// covers it. All callers that wait for a lease are called back, so that they can try again or give up.
+    /// Records that writing leases to disk has begun to fail, or works again. During such a failure, a response begins
+    /// only if the last lease covers it. All callers that wait for a lease are called back, so that they can try again
+    /// or give up.
     public func setCannotLease(_ cannotLease: Bool) {
         guard cannotLease != self.cannotLease else { return }
         resuming { $0.meter.cannotLease = cannotLease }
@@ -196,8 +197,8 @@ public final class LockedAllowance: Sendable {
 
     // MARK: Changes from the ledger
 
-    /// Extends the leases. `durable` contains all bytes of this period that are now recorded on disk as spent, for each
-    /// class of traffic. Never lowers a lease.
+    /// Extends the leases. For each class of traffic, `durable` is the total that is now recorded on disk as spent in
+    /// this period. Never lowers a lease.
     public func extend(to durable: ClassTotals) {
         resuming { $0.meter.extend(to: durable) }
     }
@@ -226,7 +227,7 @@ public final class LockedAllowance: Sendable {
         }
     }
 
-    /// Lowers leases that a burst has left too high, since a crash would waste all leased bytes that were not sent.
+    /// Lowers leases that are too high after a burst, since a crash would waste all leased bytes that were not sent.
     /// Call this regularly, even if little is sent.
     /// - Parameter elapsed: the time since the last call.
     public func review(after elapsed: Duration) {

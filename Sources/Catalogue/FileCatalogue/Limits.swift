@@ -1,9 +1,10 @@
 extension FileCatalogue {
     /// The limits of all tables. The text after "Beyond" says what happens to entries beyond the limit.
     public struct Limits: Equatable, Sendable {
-        /// All known files: held, tracked and looked up. Beyond: looked-up files are forgotten first. Then the
-        /// publisher with the most tracked files loses one, if the new file's publisher has fewer. If no file can be
-        /// forgotten, announcements and offers are declined as busy. This node's own postings always find room.
+        /// All known files: held, tracked and looked up. Beyond: looked-up files are forgotten first. Then a file of
+        /// the publisher with the most tracked files is forgotten, if that publisher has at least two more than the new
+        /// file's publisher. If no file can be forgotten, announcements and offers are declined as busy. This node's
+        /// own postings always find room.
         public var files = 20_000
         /// Files known only from a look-up. Beyond: the one that expires first is forgotten.
         public var cached = 4096
@@ -12,19 +13,19 @@ extension FileCatalogue {
         /// Look-ups under way. Beyond: clients that ask for another file are told to come back later.
         public var lookUps = 64
         /// Postings of one file by different publishers. Beyond: a new posting replaces an expired one. If none has
-        /// expired, but the new posting's publisher holds the file and another publisher does not, the new posting
-        /// replaces that of the other publisher. Otherwise the new posting is ignored, unless this node posted it.
+        /// expired, a posting whose publisher holds the file replaces one whose publisher does not. Otherwise the new
+        /// posting is ignored, unless this node posted it.
         public var postings = 8
         /// Known holders of one file. Beyond: a new holder replaces one that has given the file up or is dead. If there
         /// is none, the new holder is ignored.
         public var holders = 256
         /// Files being fetched or about to be. Beyond: offers are declined as busy.
         public var downloads = 256
-        /// Unanswered requests for a file's manifest. Beyond: one must fail before the next is sent.
+        /// Unanswered requests for a file's manifest. Beyond: the next request is sent only after one has failed.
         public var manifestQuestions = 3
         /// Fetches under way, over all files. Beyond: files wait in the order they were accepted.
         public var fetches = 64
-        /// Holders of one file to which the first tracker forwards announcements. Beyond: the other holders have to
+        /// The most holders to which a file's first tracker forwards announcements. Beyond: the other holders have to
         /// look the file up.
         public var relays = 32
         /// The most files that are announced in one request.
@@ -35,8 +36,9 @@ extension FileCatalogue {
         /// Remembered withdrawals of one publisher other than this node. Beyond: its oldest is forgotten.
         public var withdrawalsPerPublisher = 1000
         /// Remembered withdrawals of one file. Beyond: a new withdrawal is ignored, unless it is this node's own or
-        /// voids a posting known here. In these two cases, it displaces a withdrawal that voided no posting known here,
-        /// or else the one that may be forgotten soonest. This node's own withdrawal is never displaced.
+        /// voids a posting known here. In these two cases, it displaces a withdrawal that voided no known posting. If
+        /// there is none, it displaces the withdrawal that would be forgotten soonest. This node's own withdrawal is
+        /// never displaced.
         public var withdrawalsPerFile = 16
         /// Denied files and publishers. Beyond: a new denial is ignored.
         public var denials = 10_000
@@ -46,23 +48,24 @@ extension FileCatalogue {
         /// Remembered publishers that have used up their share of the disk. Beyond: the oldest is forgotten, and may be
         /// reported to the operator again.
         public var publishersOverShare = 256
-        /// Remembered members that declined files because of a publisher's share. Beyond: the one that declined longest
-        /// ago is forgotten.
+        /// Remembered members that declined files because the publisher had used up its share of their disk. Beyond:
+        /// the one that declined longest ago is forgotten.
         public var declines = 4096
         /// Remembered postings with a false SHA-256. Beyond: the oldest is forgotten.
         public var refused = 1024
         /// Remembered postings for which no holder sent a valid manifest. Beyond: the oldest is forgotten.
         public var missingManifests = 1024
-        /// Remembered misbehaving members. Beyond: the one caught longest ago is forgotten, if possible one that sent
-        /// no wrong piece.
+        /// Remembered misbehaving members. Beyond: the one caught longest ago is forgotten. Members that sent a wrong
+        /// piece are forgotten last.
         public var caught = 256
         /// How often a member must be caught misbehaving before its copies no longer count. Fewer cases prove nothing,
         /// because a disk may corrupt data now and then.
         public var misdeeds = 3
         /// A copy is given up when the whole file has been found damaged this many times.
         public var damages = 3
-        /// How often single pieces of a file are fetched again before the copy is given up. A file that was posted here
-        /// is never given up, but further damaged pieces are fetched again only after `longestSearch`.
+        /// How often damaged pieces of a file are fetched again. Beyond: the copy is given up, unless the file was
+        /// posted here or no other node has all of it. In these two cases, further damaged pieces are fetched again
+        /// only after `longestSearch`.
         public var repairs = 32
 
         public init() {}

@@ -24,13 +24,13 @@ extension FileCatalogue {
         members.isFirstTracker(of: file, among: audience(of: file), besides: other)
     }
 
-    /// Whether the member is a tracker of the file, or could be one with a slightly different list of members.
+    /// Whether the member is a tracker of the file, or might be one for a node that knows slightly different members.
     func isNearTracker(_ id: NodeID, of file: FileID) -> Bool {
         members.isNearTracker(id, of: file, among: audience(of: file))
     }
 
-    /// Whether the member is entitled to offer this posting's file to others. Older versions of Potluck choose trackers
-    /// among all members, even if the posting is for a list.
+    /// Whether the member is entitled to offer this posting's file to others. Trackers chosen among all members are
+    /// entitled too, because older versions of Potluck choose them so even if the posting is for a list of members.
     func mayOffer(_ posting: Posting, _ tracker: NodeID) -> Bool {
         tracker == own || members.isNearTracker(tracker, of: posting.file, among: PermittedHolders(knowing: [posting]))
             || members.isNearTracker(tracker, of: posting.file)
@@ -47,8 +47,8 @@ extension FileCatalogue {
         }
     }
 
-    /// The trackers that have to remember the file's withdrawals: those of each withdrawn posting. The trackers of the
-    /// latest posting come first, since most holders got their copies for that posting.
+    /// The members that have to remember the file's withdrawals: the trackers of each withdrawn posting. The trackers
+    /// of the latest posting come first, since most holders got their copies for that posting.
     func withdrawalTrackers(of file: FileID) -> [NodeID] {
         let audiences = withdrawals[file].flatMap(\.informed)
         guard audiences.contains(where: { $0 != .network }) else { return members.trackers(of: file) }

@@ -23,7 +23,7 @@ struct KnownMembers: Sendable {
     }
 
     let own: NodeID
-    /// Nil until the catalogue receives the tree. Until then, each node counts as a branch of its own.
+    /// The tree of invites; nil until the catalogue receives it. Until then, each node counts as a branch of its own.
     var invitations: InviteTree?
     private(set) var ids: [NodeID] = []
     private var flags: [MemberFlags] = []
@@ -68,7 +68,7 @@ struct KnownMembers: Sendable {
 
     subscript(id: NodeID) -> MemberFacts? { index(of: id).map { self[$0] } }
 
-    /// Stores the facts and returns those known before.
+    /// Stores the facts about a member, and returns the previous ones; nil if the member is new.
     mutating func update(_ facts: MemberFacts) -> MemberFacts? {
         let index = position(of: facts.id)
         guard index < ids.count, ids[index] == facts.id else {
@@ -167,7 +167,8 @@ struct KnownMembers: Sendable {
         ids.indices.lazy.filter { flags[$0].contains(.isAlive) || ids[$0] == own }.map { ids[$0] }
     }
 
-    /// The regular trackers. If they are all exhausted, substitutes are added until one of them is not exhausted.
+    /// The file's trackers. If all regular trackers have no allowance for answers, substitutes are added, up to the
+    /// first substitute that has allowance.
     /// - Parameter audience: the members that may know of the file. Only they can be its trackers.
     func trackers(of file: FileID, among audience: PermittedHolders = .network) -> [NodeID] {
         var trackers = regularTrackers(of: file, among: audience)
@@ -235,7 +236,7 @@ struct KnownMembers: Sendable {
         return nodes.contains(own) && !nodes.contains { index(of: $0).map(ranksHigher) ?? false }
     }
 
-    /// Whether the member is a tracker of the file, or could be one with a slightly different list of members.
+    /// Whether the member is a tracker of the file, or might be one for a node that knows slightly different members.
     func isNearTracker(_ id: NodeID, of file: FileID, among audience: PermittedHolders = .network) -> Bool {
         first(Rendezvous.nearTrackerCount, for: file, among: audience).contains(id)
             || trackers(of: file, among: audience).contains(id)

@@ -4,8 +4,8 @@ internal import Primitives
 /// member leaves, only the files that it tracked get another tracker.
 enum Rendezvous {
     static let trackerCount = 3
-    /// Nodes know slightly different sets of members. So another node may choose as a tracker any of the
-    /// `nearTrackerCount` members that rank highest here.
+    /// Nodes know slightly different sets of members. So any of the `nearTrackerCount` members that rank highest here
+    /// may be a tracker in another node's view.
     static let nearTrackerCount = 2 * trackerCount
 
     /// A member's weight for a file. The members with the highest weights are the file's trackers. The weight does not

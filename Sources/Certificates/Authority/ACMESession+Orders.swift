@@ -2,12 +2,12 @@ internal import Primitives
 
 // The steps from an order to a certificate (RFC 8555, section 7.4).
 extension ACMESession {
-    /// The name of a profile, that is, a kind of certificate. Let's Encrypt gives certificates for IP addresses only
-    /// with this profile, and they are valid for six days.
+    /// The profile (kind of certificate) that Let's Encrypt requires for IP addresses. Such certificates are valid for
+    /// six days.
     private static let addressProfile = "shortlived"
     private static let tokenLimit = 200
 
-    /// Requests a certificate for these subjects. Returns the order's URL.
+    /// Requests a certificate for these subjects. Returns the order and its URL.
     mutating func order(_ subjects: [CertificateSubject]) async throws(CertificateError) -> (String, ACMEOrder) {
         let hasAddress = subjects.contains { if case .address = $0 { true } else { false } }
         var content = JSONText()

@@ -8,8 +8,8 @@ public enum AdminAPI {
     public static let socketPathLimit = 107
     /// The longest body of a request, in bytes. The limit does not apply to posted files.
     public static let requestBodyLimit = 64 << 10
-    /// A parameter of the status request. With it, the node first checks whether known troubles have been repaired. A
-    /// check sends some 3 kB, so programs that poll the status leave the parameter out.
+    /// A parameter of the status request. If it is present, the node first checks whether its known problems have been
+    /// fixed. A check sends some 3 kB, so programs that poll the status leave the parameter out.
     public static let repeatFailedChecks = "lookAgain"
 
     /// The paths that the daemon answers. All except `metrics` are below `/v1`.
@@ -20,8 +20,8 @@ public enum AdminAPI {
         public static let files = "/v1/files"
         public static let estimate = "/v1/estimate"
         public static let posts = "/v1/posts"
-        /// The path for posting private files. It is separate, so that an older daemon refuses such a post. If a
-        /// parameter marked the file as private, that daemon would ignore it and post the file for everybody.
+        /// The path for posting private files. It is separate, so that an older daemon refuses such a post. That daemon
+        /// would ignore an unknown parameter, and so would post the file for everybody.
         public static let privatePosts = "/v1/private-posts"
         public static let invites = "/v1/invites"
         public static let revocations = "/v1/revocations"

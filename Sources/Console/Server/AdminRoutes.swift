@@ -215,7 +215,7 @@ struct AdminRoutes: Sendable {
         let draft = try question.isUndone ? before.pardon(question) : before.ban(question)
         try await node.publish(.ban(draft))
         let after = await reading()
-        // The rules recognise a ban only with its signature, which the draft lacks.
+        // The draft has no signature, so the network's rules would not recognise it. The view needs the signed ban.
         let signed = after.rules.bans.first { $0.subject == draft.subject && $0.issuer == draft.issuer }
         var view = after.view(signed ?? draft)
         if question.isUndone { view.stillBannedBy = after.ban(of: draft.subject)?.by }

@@ -43,8 +43,8 @@ public struct AdminServer: Service {
                 address: .unixDomainSocket(path: path),
                 availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionLimit)),
             onServerRunning: { _ in
-                // Only users who may write to the socket can connect. The process's umask gives this permission only to
-                // the daemon's user, so the group gets it here.
+                // Only users who may write to the socket can connect. Because of the umask, only the daemon's user may
+                // do so at first. This call permits the group too.
                 try? FileManager.default.setAttributes([.posixPermissions: 0o660], ofItemAtPath: path)
                 onReady()
             },

@@ -38,8 +38,8 @@ struct AccessLogLine {
         bytes.append(UInt8(ascii: "\""))
     }
 
-    /// Replaces the keys in links to private files with the word “key”. Members that hold a copy also write a log, and
-    /// reading a log must not give access to the file.
+    /// Hides the key in each link to a private file, by writing the word “key” instead. Members that hold a copy also
+    /// write a log, and reading a log must not give access to the file.
     private static func hidingKeys(in text: ArraySlice<UInt8>) -> [UInt8] {
         let slash = UInt8(ascii: "/")
         var parts = text.split(separator: slash, omittingEmptySubsequences: false).map { Array($0) }

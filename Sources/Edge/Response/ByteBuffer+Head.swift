@@ -67,8 +67,8 @@ extension ByteBuffer {
         }
         writeCaching()
         writeSharing()
-        // Without this field, nginx would buffer the whole file before its reader takes it, and this node would pay for
-        // bytes that may never be read.
+        // Without this field, nginx would buffer the whole file before the reader downloads it, and this node would pay
+        // for bytes that may never be read.
         write(field: "X-Accel-Buffering: ", "no")
     }
 
@@ -111,7 +111,7 @@ extension ByteBuffer {
         }
     }
 
-    /// Writes a URL from a client or another node. All characters that a URL may not have are percent-encoded.
+    /// Writes a URL from a client or another node. Characters that are not allowed in a URL are percent-encoded.
     /// Otherwise, a line break in the URL could add fields to the head.
     mutating func write(url: some Collection<UInt8>) {
         write(url, encodingAllBut: URLCharacters.isAllowed)

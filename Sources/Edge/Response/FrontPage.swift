@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The information about this node that it sends in response to a request for `/`.
+/// The information about this node on the page at `/`.
 public struct FrontPage: Sendable {
     public var name: String
     public var node: NodeID

@@ -64,7 +64,7 @@ struct HTTPDate: Sendable {
         return Int64(timegm(&parts))
     }
 
-    /// Parses text that consists only of digits; nil if `digits` does not permit their count.
+    /// Parses text that consists only of digits; nil if the number of digits is outside the range `digits`.
     private static func number(_ text: some StringProtocol, digits: ClosedRange<Int>) -> Int? {
         digits.contains(text.utf8.count) && text.utf8.allSatisfy { (48...57).contains($0) } ? Int(text) : nil
     }

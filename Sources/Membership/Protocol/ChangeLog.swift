@@ -1,8 +1,8 @@
 internal import Primitives
 
-/// The news that this node has received or signed since it started, in order; each item is a change. A change is no
-/// longer sent once newer news has replaced it. To keep the log short, old changes are dropped once all neighbours have
-/// them.
+/// The news that this node has received or signed since it started, in order. Each item is called a change. A change is
+/// no longer sent once newer news has replaced it. To keep the log short, old changes are dropped once all neighbours
+/// have them.
 struct ChangeLog: Sendable {
     struct Change: Sendable {
         let position: UInt64
@@ -24,11 +24,11 @@ struct ChangeLog: Sendable {
     private var changes: [Change] = []
     /// The lowest 32 bits of each change's position, by digest.
     private var places: [UInt32: UInt32] = [:]
-    /// The position of each author's card.
+    /// The position of each member's card.
     private var cards: [ShortID: UInt64] = [:]
     private var compactedCount = 0
-    /// Earlier values of `head`, in order. They tell `drop` which changes are old enough to be dropped. `drop` removes
-    /// the values that are older than its `age` parameter, except the newest of them.
+    /// Earlier values of `head` with their times, oldest first. They tell `drop` which changes are old enough to be
+    /// dropped. Of the values that are older than its `age` parameter, `drop` keeps only the newest.
     private var pastHeads: [(at: Instant, position: UInt64)] = []
 
     mutating func append(_ news: MemberNews, isIntroduction: Bool = false) {
@@ -60,12 +60,12 @@ struct ChangeLog: Sendable {
 
     private func index(of digest: UInt32) -> Int? { position(of: digest).flatMap(index) }
 
-    /// The highest position up to `head` that has these lowest 32 bits.
+    /// Restores a position from its lowest 32 bits. The result is the highest matching position up to `head`.
     private func position(_ bits: UInt32) -> UInt64 { head - UInt64(UInt32(truncatingIfNeeded: head) &- bits) }
 
     private func index(of position: UInt64) -> Int? { changes.sortedIndex(of: position) { $0.position } }
 
-    /// The position of the author's card.
+    /// The position of this member's card.
     func card(of author: ShortID) -> UInt64? { cards[author] }
 
     /// Whether enough changes were appended to make `compact` worth its cost.
@@ -84,7 +84,7 @@ struct ChangeLog: Sendable {
         let limit = min(acknowledged, old)
         pastHeads.removeFirst(mark)
         if let first = changes.first, first.position <= limit {
-            // After a start, the log is long. A new array frees the memory of dropped changes; a slice would keep it.
+            // After a start, the log is long. A new array frees the memory of dropped changes; a slice would not.
             changes = Array(changes(after: limit))
             cards = cards.filter { $0.value > limit }
             compactedCount = changes.count

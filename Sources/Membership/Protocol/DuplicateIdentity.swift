@@ -7,7 +7,8 @@ public struct DuplicateIdentity: Equatable, Sendable {
     public internal(set) var heardAt: Instant
 }
 
-/// Detects another process with this node's key by its statements: they are newer than any that this node has signed.
+/// Detects another process that uses this node's key. Such a process signs statements that are newer than this node's
+/// own.
 ///
 /// One newer status proves nothing: a status is sent before it is on disk, so this node might have signed it before a
 /// restart and forgotten it. This node answers with an even newer status. If a status with a still higher version then

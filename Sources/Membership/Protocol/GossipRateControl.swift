@@ -1,24 +1,25 @@
 internal import Primitives
 
 /// Limits the cost of gossip (Sources/README.md, *Frugality*). A member's share (the monthly traffic that it grants the
-/// network) determines its pulse interval. The shares of all members determine how often each may sign a status.
+/// network) determines its pulse interval. The shares of all members determine how often each member may sign a status.
 ///
 /// A quarter of the gossip budget is for pulses, and a quarter for statuses. The other half is for all other traffic:
-/// mentions (short identifiers of news), probes, requests over HTTP, members that come and go. It is also a reserve for
-/// nodes with more neighbours than most: one node in a hundred spends 50 % more than the median.
+/// mentions (short identifiers of news), probes, requests over HTTP, and news of members that join or leave. This half
+/// is also a reserve for nodes with more neighbours than most: one node in a hundred spends 50 % more than the median.
 ///
 /// In each interval, a node sends one pulse datagram to each neighbour. Each status costs every member about 240 bytes:
 /// a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
 /// therefore depends on the budget of the members with small shares, not on the signer's budget.
 ///
-/// Pulses are usually at most ten minutes apart, even if they then take more than their quarter. They are further apart
-/// only if the budget might otherwise not last until the period ends.
+/// Pulses are usually at most ten minutes apart, even if they then take more than their quarter of the budget. They are
+/// further apart only if the budget might otherwise not last until the period ends.
 struct GossipRateControl: Equatable, Sendable {
     /// This node's share for a month.
     var monthly: ByteCount
     /// The lower quartile of the members' shares for a month.
     var quartile: ByteCount
-    /// The rate, in bytes a month, at which the remaining gossip budget lasts until the period ends.
+    /// The highest rate of spending, in bytes a month, at which the remaining gossip budget lasts until the period
+    /// ends.
     var pace = ByteCount.max
 
     /// The gossip budget is `max(share / part, least)`.
@@ -32,7 +33,7 @@ struct GossipRateControl: Equatable, Sendable {
     /// When pulses have to slow down, they may use `pace / pacePart`. The rest of `pace` is for traffic that this node
     /// cannot slow down.
     private static let pacePart: Int64 = 4
-    /// A node may sign a sixteenth of a month's statuses in one burst, within these bounds.
+    /// A node may sign a sixteenth of a month's statuses in one burst. That number is clamped to this range.
     private static let bursts = 2...8
 
     /// The monthly budget for pulses in bytes: a quarter of the gossip budget. The budget for statuses is the same.

@@ -1,16 +1,16 @@
 public import Primitives
 
-/// Checks a member that this node redirects many clients to. The check detects the member's death within two seconds,
-/// and costs a thousandth of the bytes that the redirected clients request.
+/// Checks the health of a member to which this node redirects many clients. The check detects the member's death within
+/// two seconds, and costs a thousandth of the bytes that the redirected clients request.
 ///
 /// When a probe is not answered in time, three more follow, 50 ms apart. If none of the four is answered, the member is
 /// passed over: this node redirects no more clients to the member until it hears from the member again. For a dead
 /// member, this takes at most `interval + 2 * wait + 100 ms`. The interval between probes is chosen so that this sum
 /// stays within two seconds.
 ///
-/// A live member can be passed over by mistake if datagrams are lost. If a tenth is lost in each direction, 19 % of the
-/// probes are not answered, and four probes in a row fail with a probability of 0.13 %. If a fifth is lost in each
-/// direction, these numbers are 36 % and 1.7 %.
+/// A live member can be passed over by mistake if datagrams are lost. If a tenth of them are lost in each direction,
+/// 19 % of the probes are not answered, and four probes in a row fail with a probability of 0.13 %. If a fifth are lost
+/// in each direction, these numbers are 36 % and 1.7 %.
 struct HolderHealthCheck: Sendable {
     /// The size of a probe with its envelope, the encryption overhead, and UDP and IPv6 headers.
     static let probeSize = ByteCount(7 + 46 + 48)
@@ -24,17 +24,18 @@ struct HolderHealthCheck: Sendable {
     static let learning = 1.0 / 32
     /// The most probes that can be saved up, for times when more datagrams are lost than usual.
     static let creditLimit = 64
-    /// The credit at the beginning, in probes. It stands for the clients that were redirected before the check started.
+    /// The initial budget of a check, in probes. It accounts for the clients that were redirected before the check
+    /// started.
     static let loan = 16
     /// If the budget suffices, a dead member is passed over at most this long after its last answer.
     static let promise = Duration.milliseconds(1_950)
     static let unansweredLimit = 4
-    /// If the node's budget has few probes left, they are spread over this time. The node then still detects a dead
-    /// member within half a minute. Without probes, the node would hear of the death only after minutes.
+    /// If the node can afford only a few more probes, it spreads them over this time. The node then still detects a
+    /// dead member within half a minute. Without probes, the node would hear of the death only after minutes.
     static let thrift = Duration.seconds(3_600)
     /// All checks share one budget. The node begins to spread its probes when fewer than `burst / keptPart` are left.
     static let keptPart = 8
-    /// If the budget does not suffice for a probe, it is checked again after this time.
+    /// If the budget does not suffice for a probe, the node tries again after this time.
     static let patience = Duration.milliseconds(250)
     /// The time between the repetitions of an unanswered probe.
     static let spacing = Duration.milliseconds(50)
@@ -47,11 +48,11 @@ struct HolderHealthCheck: Sendable {
     static let firstPause = Duration.milliseconds(250)
     static let longestPause = Duration.seconds(60)
     /// The most members checked at a time. If a node redirects clients to more members, it checks the busiest. In a
-    /// network with so much traffic, the statuses of the others are fresh anyway.
+    /// network with so much traffic, the unchecked members send fresh statuses anyway.
     static let limit = 64
 
     let member: ShortID
-    /// When to send the next probe, to pass the member over, or to end the check.
+    /// When the next step is due: sending a probe, passing the member over, or ending the check.
     private(set) var due: Instant
     /// The number of probes since the member was last heard.
     private(set) var unanswered = 0
@@ -95,7 +96,7 @@ struct HolderHealthCheck: Sendable {
     /// The next step; nil if nothing is due now.
     /// - Parameters:
     ///   - canBegin: whether this node has the budget for another probe.
-    ///   - shortest: the shortest time between two regular probes that this node's budget allows.
+    ///   - shortest: the shortest interval that this node's budget allows between two regular probes.
     mutating func next(
         at now: Instant, knownRoundTrip: Duration?, canBegin: Bool, every shortest: Duration = .zero
     ) -> Step? {
@@ -164,7 +165,7 @@ struct HolderHealthCheck: Sendable {
         return min(max(roundTrip * 5 / 4 + .milliseconds(30), Self.shortestWait), Self.longestWait)
     }
 
-    /// The time between regular probes that the budget allows.
+    /// The interval between regular probes. It grows if the budget is small, up to a minute.
     private var interval: Duration {
         let seconds = Double(Self.probeSize.bytes * Int64(Self.part)) / Double(max(1, rate.bytes)) * Self.reserve
         let repeating = 1 + lateness * Double(Self.unansweredLimit - 1)
@@ -240,8 +241,8 @@ extension MembershipProtocol {
         }
     }
 
-    /// The shortest interval between probes that the budget allows; zero while enough of the budget is left. The
-    /// interval has an upper limit, because a check continues for one interval after the last client was redirected.
+    /// The shortest interval that the budget allows between probes; zero while enough of the budget is left. The
+    /// interval is capped, because an idle check ends only one interval after the last redirect.
     private func affordableInterval(at now: Instant) -> Duration {
         let left = healthCheckBudget.left(of: rateControl.watching, at: now)
         guard left < rateControl.watching.burst / HolderHealthCheck.keptPart else { return .zero }
@@ -261,7 +262,8 @@ extension MembershipProtocol {
         if healthChecks[place].heard(at: now) { effects.changed(table.members.id(index)) }
     }
 
-    /// Processes the answer to a probe of a health check. Its round trip counts like any other.
+    /// Processes the answer to a probe of a health check. The round trip is recorded like any other measured round
+    /// trip.
     mutating func healthCheckAnswered(
         _ number: UInt32, _ index: Int, saying coordinate: NetworkCoordinate?, at now: Instant
     ) {

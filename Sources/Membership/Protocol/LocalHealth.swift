@@ -1,12 +1,12 @@
 internal import Primitives
 
-/// An estimate of how reliably messages to and from this node arrive. The worse the estimate, the longer this node
-/// waits before it accuses others.
+/// An estimate of how reliably messages to and from this node arrive. The less reliably they arrive, the longer this
+/// node waits before it votes against a silent member.
 ///
-/// It is Lifeguard's local health multiplier (Dadgar, Phillips and Currey, DSN 2018, section IV.A), from 0 (healthy) to
-/// 8. It rises when this node handles one of its own deadlines late, and when a member suspects this node or considers
-/// it dead. The score also rises when this node asks other members (helpers) to reach a silent member, and the helpers
-/// do not reply either. It falls with every pulse that is answered at once.
+/// The score is Lifeguard's local health multiplier (Dadgar, Phillips and Currey, DSN 2018, section IV.A), from 0
+/// (healthy) to 8. The score rises when this node handles one of its own deadlines late, and when a member suspects
+/// this node or considers it dead. The score also rises when this node asks other members (helpers) to reach a silent
+/// member, and the helpers do not reply either. The score falls with every pulse that is answered at once.
 struct LocalHealth: Equatable, Sendable {
     /// The highest score, as in the paper.
     static let worst = 8
@@ -61,7 +61,7 @@ extension MembershipProtocol {
                 silence.stage != .direct, silence.helpersUnheard > 0, silence.sentDatagrams.time(of: number) != nil
             else { continue }
             silence.helpersUnheard -= 1
-            // The reply is late, and its absence has already worsened the score. So the score improves again.
+            // If the reply is late, the score was already worsened for the missing reply. This undoes that.
             if silence.stage != .indirect { health.improve() }
             table[link: index].phase = .waiting(silence)
             return

@@ -1,8 +1,8 @@
 internal import Primitives
 
-/// A set of positions in a change log, as one bit for each position from the first to the last.
+/// A set of positions in a change log, stored as a bitmap that spans the lowest to the highest position.
 struct LogPositionSet: Equatable, Sendable {
-    /// 64 positions in each word. The first word begins at position 64 · `start`.
+    /// Each word holds 64 positions. The first word begins at position 64 · `start`.
     private var words: [UInt64] = []
     private var start: UInt64 = 0
 

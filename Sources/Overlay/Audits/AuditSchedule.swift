@@ -2,30 +2,30 @@ import Catalogue
 import Membership
 import Primitives
 
-/// Decides when this node has another holder's copy audited, and chooses the copy.
+/// Decides when this node requests an audit of another holder, and which copy is audited.
 struct AuditSchedule: Sendable {
     typealias Copy = (posting: Posting, announcement: HolderAnnouncement)
 
     /// The pause before a new holder is audited. A file's holders choose different pauses, so the first audit that
     /// fails makes the others unnecessary.
     static let firstPause = Duration.seconds(120)...Duration.seconds(240)
-    /// The pause between audits while further holders are due.
+    /// The pause between audits while further holders are due for an audit.
     static let shortPause = Duration.seconds(5)...Duration.seconds(15)
     /// The pause if no holder is due for an audit.
     static let longPause = Duration.seconds(1_800)...Duration.seconds(5_400)
     /// The shortest time between two audits of one holder.
     static let shortestInterval = Duration.seconds(12 * 3_600)
-    /// A node begins one audit a month for every 8 MB of its share. An audit costs about 30 kB in all, or 0.4 % of
-    /// that.
+    /// A node begins one audit a month for every 8 MB of its share. An audit costs about 30 kB in all, which is 0.4 %
+    /// of those 8 MB.
     static let sharePerAudit = ByteCount.megabytes(8)
-    /// Limits a burst of audits to one day's budget. Otherwise a small publisher would spend two weeks' budget on the
-    /// new holders that one flash crowd causes.
+    /// Limits a burst of audits to one day's budget. Otherwise a small publisher would spend two weeks' budget on
+    /// auditing the new holders after one flash crowd.
     static let burstsPerMonth = 30
     /// The usual number of nodes that audit a holder: the publisher and the other holders of a file.
     static let auditors: Int64 = 4
 
     private(set) var due: Instant?
-    /// The copy for which the runtime is making the proof of a block.
+    /// The copy that is about to be audited. It is set while the runtime makes the Merkle proof of the chosen block.
     var sampled: Copy?
     /// When each holder is audited again.
     private var nextAudits: [NodeID: Instant] = [:]
@@ -34,7 +34,8 @@ struct AuditSchedule: Sendable {
 
     init(generator: SeededGenerator) { self.generator = generator }
 
-    /// The time between two audits of a holder. It is longer for a small holder, which pays for the blocks.
+    /// The time between two audits of a holder. It is longer if the holder's share is small, because the holder pays
+    /// for sending the blocks.
     static func interval(for holder: Member) -> Duration {
         let monthly = holder.card.value.monthlyShare.bytes / sharePerAudit.bytes / auditors
         return max(shortestInterval, .month / Int(max(1, monthly)))

@@ -9,15 +9,17 @@ struct Audits: Sendable {
     /// The audits that this node has requested from other members, and that they have not answered yet.
     var delegated: [CallID: AuditRequest] = [:]
 
-    /// An excluded holder may be audited again once its exclusion ends within this time, so that a liar stays excluded.
+    /// An excluded holder may be audited again when less than this time of its exclusion is left. So a holder that
+    /// still sends wrong bytes stays excluded.
     static let renewalWindow = Duration.seconds(3 * 86_400)
-    /// The most audits of one holder that one branch can cause on all nodes together, per `AuditSchedule.interval`.
+    /// Limits how often one branch can have the same holder audited in each `AuditSchedule.interval`. The limit applies
+    /// to the audits of all nodes together.
     static let auditsPerBranch = 20
 }
 
 /// Members audit each other. A holder of a file asks a third member to download a random block from another holder. A
 /// member that receives wrong bytes excludes that holder, and passes the request on to its neighbours as an accusation.
-/// Each of them repeats the audit.
+/// Each neighbour repeats the audit.
 extension OverlayNode {
     // MARK: Asking
 
@@ -53,8 +55,8 @@ extension OverlayNode {
         enqueue(request, from: membership.own.id, at: now)
     }
 
-    /// A random member outside the holder's branch. The holder knows the addresses of the file's other holders, and
-    /// could send the right bytes only to them.
+    /// Chooses a random member outside the holder's branch to perform the audit. The file's other holders would be poor
+    /// auditors: the holder knows their addresses, and could send the right bytes to them alone.
     private mutating func auditor(of holder: NodeID) -> NodeID? {
         var others: [Member] = []
         for member in membership.members where branch(of: member.id) != branch(of: holder) {
@@ -81,7 +83,8 @@ extension OverlayNode {
         }
     }
 
-    /// Ends the running audit because it could not be performed, or with the result that the runtime reports.
+    /// Ends the running audit. `outcome` is the runtime's result, or `.inconclusive` if the audit could not be
+    /// performed.
     mutating func endAudit(_ outcome: AuditOutcome, at now: Instant) -> AuditQueue.Entry? {
         guard let entry = audits?.queue.running else { return nil }
         let interval = membership[entry.request.holder].map(AuditSchedule.interval) ?? .zero

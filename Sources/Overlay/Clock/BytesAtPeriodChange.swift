@@ -16,8 +16,8 @@ public struct BytesAtPeriodChange: Sendable {
 
     public init() {}
 
-    /// Call this after each reading of the clock. Once a new period has begun, it returns the bytes to add to that
-    /// period. Otherwise it returns nil.
+    /// Call this after each reading of the clock. Once a new period has begun, returns the bytes to add to that period;
+    /// otherwise nil.
     public mutating func update(_ status: PeriodState, _ usage: AllowanceSnapshot) -> ClassTotals? {
         if status == .uncertain {
             if case .settled = phase { phase = .waiting(usage.spent, periodNumber: usage.periodNumber) }

@@ -5,8 +5,8 @@ public import Primitives
 ///
 /// If the two disagree, the node uses the earlier time, so that no period of the allowance begins early, and nothing
 /// expires early. The wall clock is believed again when it agrees with the uptime, or when the machine reports that its
-/// clock is synchronised (NTP). The wall clock may also be believed after a restart, when it is compared with the
-/// neighbours' clocks (`StartupClockCheck`).
+/// clock is synchronised (NTP). After a restart, the wall clock is compared with the neighbours' clocks instead
+/// (`StartupClockCheck`).
 public struct ClockJumpCheck: Sendable {
     /// If the wall clock differs from the uptime by more than this, it has jumped: no clock drifts so fast. A smaller
     /// jump does no harm, because a node without NTP begins each new period two and a half minutes late.

@@ -8,7 +8,7 @@ public enum PeriodState: Equatable, Sendable {
     /// period is not known yet. This happens if the operator has changed the length of the periods, and the calendar's
     /// current period ends before the recorded one does.
     case running(Duration?)
-    /// The period is certainly over. Nothing is sent until the overlay has started the next one.
+    /// The period is certainly over. Nothing is sent until the node has begun the next period.
     case over
     /// According to the clock, the next period has begun. But the clock may be ahead of the true time, so the node
     /// still waits. Clients get no files in this state, because it is unknown which period's allowance the bytes would
@@ -39,7 +39,7 @@ public enum PeriodState: Equatable, Sendable {
         }
     }
 
-    /// For how long bytes may still be sent; nil if that is not known.
+    /// The time left for sending in this period; nil if it is not known.
     public var remaining: Duration? {
         switch self {
         case .running(let remaining): remaining

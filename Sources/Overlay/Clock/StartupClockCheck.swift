@@ -1,20 +1,20 @@
 public import Membership
 public import Primitives
 
-/// Compares the wall clock at start with the times in the neighbours' pulses. The uptime cannot be used for this,
-/// because it does not include the time for which the node was down. Until the wall clock is believed, no new period of
-/// the allowance begins.
+/// When the node starts, compares the wall clock with the times in the neighbours' pulses. The uptime cannot be used
+/// for this, because it does not include the time for which the node was down. Until the wall clock is believed, no new
+/// period of the allowance begins.
 ///
 /// The wall clock is believed at once if it is synchronised (NTP), or if there is no neighbour to ask.
 public struct StartupClockCheck: Sendable {
-    /// The number of neighbours whose times are needed. If there are fewer neighbours, the times of all are needed. The
+    /// How many neighbours must have sent their time. If there are fewer neighbours, all of them must have sent it. The
     /// median of three is right even if one neighbour lies.
     public static let quorum = 3
     /// The longest wait for the neighbours' times: ten times the usual pulse interval of a small network. After this
     /// wait, the times that have arrived are enough. If there are none, the wall clock is believed.
     public static let patience = Duration.seconds(600)
-    /// The largest accepted difference to the neighbours' clocks: the tolerance for this machine's own clocks, plus the
-    /// precision that is lost because pulses carry whole minutes.
+    /// The largest accepted difference from the neighbours' clocks. It is the tolerance for this machine's own clocks
+    /// plus a rounding error, because pulses carry only whole minutes.
     public static let tolerance = ClockJumpCheck.tolerance + PeerClockReadings.precision
 
     public enum Finding: Equatable, Sendable {

@@ -8,8 +8,8 @@ import Primitives
 import Routing
 import Transport
 
-/// Performs the actions that the overlay (the node's state machine) decides on, by passing each to the service in
-/// charge. The executor makes no decisions and does not wait: work that takes time posts its result to the inbox.
+/// Passes each action of the overlay (the node's state machine) to the service that performs it. The executor makes no
+/// decisions and does not wait. The results of slow work are posted to the inbox.
 struct ActionExecutor: Sendable {
     let inbox: Inbox
     let identity: Identity
@@ -100,9 +100,9 @@ struct ActionExecutor: Sendable {
         writeQueue.persist(records, isReply: isReply) { [self] in perform(then, cards: cards) }
     }
 
-    /// The current contact cards, with proven URLs, of the members that these actions contact. The actions keep these
-    /// cards while they wait for the disk. Otherwise a member could meanwhile send a card with another host's URL, and
-    /// that host would get the requests.
+    /// The current cards of the members that these actions contact. The members have proved that they own the URLs on
+    /// these cards. The actions keep these cards while they wait for the disk. Otherwise a member could meanwhile send
+    /// a card with another host's URL, and that host would get the requests.
     private func cards(for actions: [OverlayNode.Action]) -> [NodeID: ContactCard] {
         var cards: [NodeID: ContactCard] = [:]
         for action in actions {

@@ -11,8 +11,7 @@ struct Driver: Service {
     let executor: ActionExecutor
     let clock: SystemClock
 
-    /// Runs until it is told to stop. The driver is the last service to be told, so it still handles the last events of
-    /// the other services.
+    /// Runs until shutdown. The driver is stopped after all other services, so it still handles their last events.
     func run() async {
         await withGracefulShutdownHandler {
             await drive()

@@ -11,7 +11,7 @@ import Synchronization
 /// records is sent or done, and no files are accepted (`isRefused`).
 final class DurableWriteQueue: Sendable {
     struct State {
-        /// The records that are not written yet, without those that newer records have replaced.
+        /// The records that are not written yet. A record is dropped when a newer one replaces it.
         var waiting = PendingWrites()
         var isWriting = false
         var isRefused = false
@@ -50,7 +50,7 @@ final class DurableWriteQueue: Sendable {
         if mustStart { queue.async { self.write() } }
     }
 
-    /// Uses the database on this object's queue. The calling task waits without blocking a thread.
+    /// Runs `work` with the database on this object's queue. The calling task waits without blocking a thread.
     func perform<Value: Sendable>(_ work: @escaping @Sendable (Database) throws -> Value) async throws -> Value {
         try await queue.perform { [database] in try work(database) }
     }
@@ -93,7 +93,7 @@ final class DurableWriteQueue: Sendable {
     }
 
     /// Saves the newest lease in the allowance file, since the database has refused this batch.
-    /// - Returns: what is still to be written to the database.
+    /// - Returns: the writes that the database still has to receive.
     private func keepAccount(of batch: PendingWrites) -> PendingWrites {
         let states = batch.records.compactMap(\.ledgerState)
         guard let newest = states.last else { return batch }

@@ -8,7 +8,7 @@ import Synchronization
 final class Inbox: Sendable {
     enum Item: Sendable {
         case event(OverlayNode.Event)
-        /// Reads the overlay between two events.
+        /// A closure that reads the overlay's state between two events.
         case question(@Sendable (borrowing OverlayNode) -> Void)
     }
 
@@ -24,8 +24,8 @@ final class Inbox: Sendable {
 
     private let state = Mutex(State())
     private let signal: AsyncStream<Void>.Continuation
-    /// Yields when items were added. There may be only one yield for several items, so the reader has to drain all
-    /// items each time. Ends when the inbox is closed.
+    /// Signals that items were added. One signal may stand for several items, so the consumer has to drain all items
+    /// each time. The stream ends when the inbox is closed.
     let arrivals: AsyncStream<Void>
 
     init() {

@@ -45,7 +45,7 @@ struct Leaver: Sendable {
     /// Continues to leave the network after a restart, in the time that remains until the deadline.
     /// - Throws: a sentence for the operator if the node does not leave after all.
     func goOnLeaving(until deadline: WallTime) async throws {
-        // Members take over this node's files, so this waits until a member is in touch again.
+        // Members have to take over this node's files, so the node waits until at least one member counts as alive.
         _ = try await Polling.wait {
             await inbox.ask { $0.membership.members.contains { $0.condition == .alive } } != false
         }

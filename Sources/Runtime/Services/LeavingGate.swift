@@ -13,7 +13,7 @@ final class LeavingGate: Sendable {
     private let isDone = Atomic(false)
     /// The node begins to leave only when no post or join is running. While it leaves, no post or join can begin.
     private let gate = Mutex((isClosed: false, inside: 0, isJoining: false))
-    /// Ends when the node has left.
+    /// This stream ends when the node has left.
     let left: AsyncStream<Void>
     private let end: AsyncStream<Void>.Continuation
 

@@ -33,7 +33,8 @@ extension RestoredState {
 /// network, settings whose keys begin with "network." are deleted, so `key` begins with another word.
 extension LeftNetwork {
     static let key = "left.networks"
-    /// The number of networks to keep; older ones are deleted. The number is a guess: few nodes leave more networks.
+    /// The number of networks to keep; older ones are deleted. The number is a guess: few nodes ever leave more
+    /// networks than this.
     static let limit = 16
 
     static func all(in database: Database) throws(StorageError) -> [LeftNetwork] {

@@ -6,8 +6,8 @@ import Overlay
 import Synchronization
 import Transport
 
-/// Changes settings while the node runs: the limits that the operator sets with a command, and the settings in
-/// `node.yaml` that the node reads again after SIGHUP. Bytes that were sent before a change still count.
+/// Applies changed settings while the node runs. The operator can set limits with a command, or edit `node.yaml` and
+/// send SIGHUP. Bytes that were sent before a change still count.
 final class LiveSettings: Sendable {
     private let data: String
     private let limits: SendingLimits
@@ -18,7 +18,7 @@ final class LiveSettings: Sendable {
     private let alerts: ActiveAlerts
     private let logger: Logger
     private let settings: Mutex<Settings>
-    /// The flags and variables that the node was started with, without those that a command has replaced since.
+    /// The flags and environment variables from the node's start, except those that a command has since overridden.
     private let launchOptions: Mutex<Settings.LaunchOptions>
     private let unsaved = Mutex(UnsavedSettings())
 

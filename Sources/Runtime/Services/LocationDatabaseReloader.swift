@@ -8,7 +8,8 @@ struct LocationDatabaseReloader: Service {
     let locator: AddressLocator
     let alerts: ActiveAlerts
 
-    /// The interval between checks. A changed file is loaded only when two checks in a row find the same version.
+    /// The interval between checks. A changed file is loaded only when two checks in a row find the same version of the
+    /// file.
     static let interval = Duration.seconds(10)
 
     func run() async throws {

@@ -6,10 +6,10 @@ import ServiceLifecycle
 import Storage
 import Transport
 
-/// Bans nodes that come back with an expired membership certificate. Only the founder does this, and only if the
-/// network requires invites.
+/// Bans nodes that come back with an expired membership certificate. A certificate expires when its node has been away
+/// for a year. Only the founder issues these bans, and only if the network requires invites.
 ///
-/// A node is banned only when it comes back, since a ban would also end the links to its files.
+/// A node is banned only when it comes back, since a ban also breaks the links to the node's files.
 struct MembershipExpiry: Service {
     let inbox: Inbox
     let identity: Identity

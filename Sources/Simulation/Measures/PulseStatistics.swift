@@ -1,7 +1,7 @@
 internal import Membership
 internal import Primitives
 
-/// How often neighbours exchange pulses, which are regular gossip messages, and how large pulses are.
+/// The frequency and size of pulses, the regular gossip messages between neighbours.
 struct PulseStatistics: Sendable {
     /// The time from one exchange between two neighbours to the next.
     private(set) var intervals = Distribution()
@@ -14,8 +14,8 @@ struct PulseStatistics: Sendable {
     }
 
     private var last: [Edge: Instant] = [:]
-    /// The most pairs of neighbours to remember. When the limit is reached, all pairs are forgotten, so the current
-    /// interval of each pair is lost.
+    /// The most pairs of neighbours to remember. When the limit is reached, all pairs are forgotten, so one interval of
+    /// each pair is not measured.
     private static let edgeLimit = 200_000
 
     mutating func sent(_ message: Message, _ size: Int, from sender: Int, to receiver: Int, at now: Instant) {

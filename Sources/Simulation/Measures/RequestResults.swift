@@ -38,7 +38,7 @@ struct RequestResults: Sendable {
     private(set) var lackingCopies = 0
     /// How many clients were served after they had been told to retry later, and the total time that they waited.
     private(set) var returns = (count: 0, time: Duration.zero)
-    /// Like `lackingCopies`, but without the requests in the first minute of a flash crowd for the file.
+    /// The part of `lackingCopies` that did not occur in the first minute of a flash crowd for the file.
     private(set) var lackingCopiesLater = 0
 
     /// The places of clients, in the order in which they first occurred. Once there are `placeLimit` places, the bytes
@@ -65,8 +65,8 @@ struct RequestResults: Sendable {
     ///   - refusal: nil if the file was sent.
     ///   - length: the length of the file; nil if it does not exist.
     ///   - asked: when the request came.
-    ///   - byNearestRule: whether any holder had enough allowance, so that the nearest such holder would have sent the
-    ///     file.
+    ///   - byNearestRule: whether the file would have been sent if each request went to the nearest holder with enough
+    ///     allowance.
     mutating func answered(
         _ refusal: Refusal?, _ length: ByteCount?, redirects: Int, asked: Instant, byNearestRule: Bool
     ) {
@@ -87,7 +87,7 @@ struct RequestResults: Sendable {
         }
     }
 
-    /// A client was refused although nodes other than the holders had enough allowance to serve the file.
+    /// Records that a client was refused because only nodes without a copy had enough allowance to serve the file.
     /// - Parameter isEarly: whether a flash crowd for the file had just begun.
     mutating func lackedCopies(isEarly: Bool) {
         lackingCopies += 1

@@ -12,12 +12,12 @@ struct CoordinateSamples: Sendable {
 
     struct Figure: Sendable {
         let at: Duration
-        /// How many round trips a node has measured, as the mean over the nodes.
+        /// The mean number of round trips that each node has measured.
         let samples: Double
         /// The median error of predicted round trips, over pairs of nodes: |predicted − true| ÷ true.
         let error: Double
-        /// Each node predicts which of three random nodes is nearest to it. The penalty is the mean of (round trip to
-        /// the predicted node − shortest of the three round trips).
+        /// The mean extra round-trip time when a node uses coordinates to choose the nearest of three random nodes:
+        /// round trip to the chosen node − shortest of the three round trips.
         let penalty: Duration
     }
 
@@ -34,9 +34,10 @@ extension VirtualNetwork {
     /// Measures `error` over random pairs of nodes, and `penalty` over random choices among three nodes. The median
     /// round trip, including jitter, counts as the true value.
     ///
-    /// With geographic delays, accuracy is limited, because each pair has a random detour. Even if places and access
-    /// lines were known exactly, the median error would be 0.14, and the chosen node would on average be 7 ms farther
-    /// away than the nearest one. These figures do not apply if the topology has a matrix of measured round trips.
+    /// If delays are calculated from geography, predictions cannot be exact, because the path between each pair of
+    /// nodes has a random detour. Even if places and access lines were known exactly, the median error would be 0.14,
+    /// and the chosen node would on average be 7 ms farther away than the nearest one. These figures do not apply if
+    /// the topology has a matrix of measured round trips.
     mutating func observeCoordinates() {
         let located = nodes.indices.compactMap { index -> NodeWithCoordinate? in
             guard let coordinate = nodes[index].process?.overlay.membership.own.status?.value.coordinate else {

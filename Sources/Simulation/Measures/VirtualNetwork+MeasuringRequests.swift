@@ -5,8 +5,8 @@ internal import Primitives
 /// Measurements of clients' requests.
 extension VirtualNetwork {
     /// For comparison, calculates which node would serve this request by a simple rule: the nearest holder with enough
-    /// allowance serves each request. Subtracts the file's length from the allowance that this node would have left
-    /// under that rule.
+    /// allowance serves each request. Charges the file's length to the chosen holder, in a separate account for that
+    /// rule.
     mutating func observeRequest(of id: ClientID) {
         guard let client = clients[id], let length = measures.copying.files[client.file]?.length else { return }
         var nearest: (roundTrip: Duration, payment: NearestHolderBaseline.Payment)?

@@ -51,14 +51,14 @@ extension Topology {
         /// The wall clock jumps by this duration, backwards if it is negative. The clock is corrected when the fault
         /// ends.
         case clockJump(Duration)
-        /// Sets the honesty of the nodes until the fault ends.
+        /// The nodes deceive others in the given way until the fault ends.
         case lie(Honesty)
     }
 
     /// A choice of nodes.
     enum Who: Equatable {
         case everybody
-        /// Positions in `nodes`, each once, in order.
+        /// Indices into `Topology.nodes`, in order and without duplicates.
         case nodes([Int])
         /// This many nodes, drawn from the list when the fault begins.
         case drawn(Int, of: [Int])

@@ -22,7 +22,7 @@ extension Topology {
         var startsAt: Duration = .zero
         /// The node's row in the matrix of measured round trips; nil if the node has no row.
         var host: Int?
-        /// The earlier node that has signed this node's certificate. The first node is the founder.
+        /// The index of the earlier node that has signed this node's certificate. The first node is the founder.
         var invitedBy = 0
     }
 
@@ -41,7 +41,7 @@ extension Topology {
     struct Region: Equatable {
         var name = ""
         var place: Place?
-        /// The region gets a part of all requests that is proportional to this weight.
+        /// The region's part of all requests is proportional to this weight.
         var weight = 1.0
     }
 }

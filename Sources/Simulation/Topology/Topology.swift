@@ -3,8 +3,8 @@ internal import Primitives
 /// A network to simulate: its nodes, connections, clients, files, demand and faults.
 ///
 /// A topology is a plain value with defaults for everything, so that tests and random scenarios can create one without
-/// a file. It lists each node of a group separately, and refers to nodes by their position in `nodes`. Together with a
-/// seed, the topology determines everything that happens in a run.
+/// a file. Nodes that a topology file describes as a group are listed one by one here. Other fields refer to nodes by
+/// their position in `nodes`. Together with a seed, the topology determines everything that happens in a run.
 public struct Topology: Equatable, Sendable {
     public internal(set) var name = ""
     /// One sentence about what the topology shows.

@@ -32,9 +32,10 @@ extension VirtualNetwork {
         for fault in topology.faults { schedule(fault) }
     }
 
-    /// Stores on each node's disk the cards of the members that start earlier, because a real node gets these cards
-    /// when it joins. To save memory, the nodes form about a hundred groups by start time. A group shares one list,
-    /// which has the cards of all earlier groups. The nodes of the first group get each other's cards.
+    /// Gives each node the cards of the members that start before it, because a real node gets these cards when it
+    /// joins. The cards are stored on the node's disk. To save memory, the nodes form about a hundred groups by start
+    /// time. A group shares one list, which has the cards of all earlier groups. The nodes of the first group get each
+    /// other's cards.
     private mutating func introduceEarlier(_ starts: [Duration]) {
         let order = nodes.indices.sorted { (starts[$0], $0) < (starts[$1], $1) }
         for index in nodes.indices where starts[index] == .zero { dateBack(index) }
@@ -50,7 +51,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// The time between two attempts to post a file on a node that does not run, or has no room.
+    /// The time between attempts to post or withdraw a file, while the publisher is down or has no room for the file.
     private static let postingPause = Duration.seconds(60)
 
     /// Posts a file of the topology, as soon as its publisher runs and has room.

@@ -67,7 +67,7 @@ struct Workload {
 
     private static let day = 86_400.0
 
-    /// When the next request of a region comes; nil if there is none. The method is thinning (Lewis and Shedler, 1979):
+    /// The time of a region's next request; nil if there is none. The method is thinning (Lewis and Shedler, 1979):
     /// requests are drawn at the rate of the busiest hour, and then dropped at random to match the current rate.
     mutating func next(of region: Int, after now: Instant) -> Instant? {
         guard streams[region].perDay > 0 else { return nil }

@@ -1,6 +1,6 @@
 import Glibc
 
-/// The file system lacks features that a node needs. This is usual for USB sticks, for example. The description is one
+/// The error for a file system that lacks features that a node needs, as is usual on USB sticks. The description is one
 /// sentence that says which features are missing, and what to do.
 public struct UnsuitableFileSystem: Error, Equatable, CustomStringConvertible {
     public let path: String
@@ -20,7 +20,7 @@ public struct UnsuitableFileSystem: Error, Equatable, CustomStringConvertible {
 extension DataDirectory {
     /// Tests all features of the file system that a node needs. If one is missing, the operator learns of it when the
     /// node is created or started, and not from a later failure. Leaves no files behind. Does not report a full or
-    /// read-only disk, since the node's first write will do so.
+    /// read-only disk, since the node's first write will reveal that.
     public func checkFileSystem() throws(UnsuitableFileSystem) {
         let probe = path + "/node.probe"
         unlink(probe)

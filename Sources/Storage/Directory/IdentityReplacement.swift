@@ -2,7 +2,7 @@ import Glibc
 
 // Replaces a node's identity. First, the new identity is written to a file beside the old one. Then the database
 // records which identity it belongs to. Last, the new file replaces the old file. If the node is killed in between, the
-// next start reads from the database which identity to use. The caller must hold the directory's lock.
+// database tells it at the next start which identity to use. The caller must hold the directory's lock.
 extension DataDirectory {
     public var successorPath: String { identityPath + ".next" }
 

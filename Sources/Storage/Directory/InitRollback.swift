@@ -1,7 +1,8 @@
 import Foundation
 import Glibc
 
-/// Records what existed at a path before a node was created there, so that a failed `node init` can be undone.
+/// Records which files and directories existed at a path before a node was created there, so that a failed `node init`
+/// can be undone.
 public struct InitRollback: Sendable {
     private let directory: String
     /// The directories that did not exist, the innermost last.

@@ -3,7 +3,7 @@ public import Primitives
 
 /// Why an operation on the disk failed. Each description is a sentence that says what happened and what to do.
 public enum StorageError: Error, Hashable, Sendable {
-    /// Something other than a directory has this path.
+    /// The path exists, but is not a directory.
     case notADirectory(path: String)
     /// There is no data directory at this path.
     case noSuchDirectory(path: String)
@@ -25,7 +25,7 @@ public enum StorageError: Error, Hashable, Sendable {
     case databaseNewer(path: String)
     case databaseDamaged(path: String, detail: String)
     case databaseBusy(path: String)
-    /// The file beside the database, with the second copy of the allowance record, is damaged.
+    /// The backup of the allowance record, a file beside the database, is damaged.
     case ledgerBackupDamaged(path: String)
     /// This node holds no bytes of the file.
     case noSuchFile(FileID)

@@ -54,7 +54,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
             return Stamp(descriptor, isFilling: isFilling)
         }
 
-        /// How old the last change must be before `settled` returns, in nanoseconds: twice the clock's longest step.
+        /// `settled` waits until the file's last change is this old, in nanoseconds. This is twice the clock's longest
+        /// step.
         private static let clockStep: Int64 = 20_000_000
 
         /// Whether the file is unchanged since this stamp was taken. While pieces are being fetched, changes do not
@@ -75,10 +76,10 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         var whole: Bitfield
     }
 
-    /// How long a verification is valid. Bytes can leave the page cache, and another process can load them from the
-    /// disk again unnoticed. They would still count as verified, even if the disk has damaged them. This limit ensures
-    /// that they are verified again. The value is a guess: hashing popular files once an hour takes a thousandth of a
-    /// core per gigabyte.
+    /// How long a verification is valid. Bytes can leave the page cache, and another process can reload them from the
+    /// disk without this node noticing. They would still count as verified, even if the disk has damaged them. This
+    /// limit ensures that they are verified again. The value is a guess: hashing popular files once an hour takes a
+    /// thousandth of a core per gigabyte.
     static let lifetime = Duration.seconds(3600)
     /// The most files to remember. A file usually takes 2 KiB of memory, and 128 KiB at most. When the limit is
     /// reached, all files are forgotten and verified again.
@@ -258,7 +259,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         }
     }
 
-    /// Uses another thread to verify the bytes that will probably be requested next. These bytes begin after the part
+    /// On another thread, verifies the bytes that will probably be requested next. These bytes begin after the part
     /// that contains the offset `last`. Damage is reported only when a reader requests the damaged bytes.
     private func verifyAhead(after last: Int64, of manifest: Manifest, _ descriptor: Int32) {
         let geometry = manifest.geometry

@@ -9,8 +9,8 @@ struct CertificateStore {
     struct Limits {
         /// The most certificates in the store.
         var total = StatementVerifier.limit
-        /// The most certificates of one issuer other than the founder. At the limit, the issuer's oldest certificate
-        /// that no member needs is removed. If there is none, the new certificate is refused.
+        /// The most certificates signed by one issuer; the founder has no such limit. At the limit, the store removes
+        /// the issuer's oldest certificate that no member needs. If there is none, the new certificate is refused.
         var perIssuer = StatementVerifier.issuerLimit
 
         /// How many certificates a full store removes. Choosing them takes long, so many are removed at once.
@@ -19,7 +19,7 @@ struct CertificateStore {
 
     let founder: NodeID
     private let limits: Limits
-    /// The certificates, by the node that each admits (its subject).
+    /// The certificates by subject. The subject is the node that a certificate admits.
     private(set) var certificates: [NodeID: MembershipCertificate] = [:]
     /// Maps each short ID to an admitted node. If two nodes have the same short ID, the one admitted first keeps it.
     private(set) var names: [ShortID: NodeID]
@@ -40,7 +40,7 @@ struct CertificateStore {
     func hasRoom(forInviteeOf issuer: NodeID) -> Bool { !isAtLimit(issuer) || unneededInvitee(of: issuer) != nil }
 
     /// Adds a certificate with a valid signature, unless its subject is admitted already.
-    /// - Returns: the nodes whose certificates were removed for it; nil if its issuer has reached its limit.
+    /// - Returns: the nodes whose certificates were removed to make room; nil if the issuer has reached its limit.
     mutating func admit(_ certificate: MembershipCertificate) -> [NodeID]? {
         let (subject, issuer) = (certificate.subject, certificate.issuer)
         guard !isAdmitted(subject) else { return [] }
@@ -90,7 +90,7 @@ struct CertificateStore {
             sizes[node, default: 0] += spared.contains(node) ? 0 : 1
             if let issuer = certificates[node]?.issuer { sizes[issuer, default: 0] += sizes[node, default: 0] }
         }
-        // Descends to the smallest branch that still has a whole batch.
+        // Descends to the smallest branch that still has enough removable nodes for a batch.
         var heads = roots
         while let largest = heads.max(by: { sizes[$0, default: 0] < sizes[$1, default: 0] }),
             sizes[largest, default: 0] > limits.batch
@@ -101,8 +101,8 @@ struct CertificateStore {
             .filter { certificates[$0] != nil }
     }
 
-    /// These nodes and all that they invited, directly or through others, level by level. Within a level, each issuer's
-    /// oldest invitee comes last.
+    /// These nodes and all nodes that they invited, directly or through others, in breadth-first order. Within a level,
+    /// each issuer's oldest invitee comes last.
     private func descendants(of heads: [NodeID]) -> [NodeID] {
         var (nodes, next) = (Array(heads.reversed()), 0)
         while next < nodes.count {

@@ -41,7 +41,7 @@ public struct Identity: Sendable {
     /// The agreement key in the form to store. Only this node may read it.
     public var agreementSecret: Bytes32 { Bytes32(exactly: agreement.rawRepresentation) }
 
-    /// Signs a draft. Signing a statement of another node is a programming error.
+    /// Signs a draft. It is a programming error if the draft names another node as its signer.
     public func sign<Saying: Statement>(_ draft: Saying) -> Verified<Saying> {
         switch draft.signer {
         case .node(let id): precondition(id == nodeID, "a node signs only its own statements")

@@ -4,8 +4,9 @@ internal import Primitives
 /// A cache of statements whose signatures were verified recently. Gossip brings each statement many times, and a
 /// look-up takes a fiftieth of the time of a verification.
 ///
-/// The cache consists of two sets (generations). When the young set is full, it replaces the old one, whose statements
-/// are forgotten. A look-up copies a statement from the old set to the young one, so statements in use stay.
+/// The cache consists of two sets (generations). When the young set is full, it becomes the old set, and the previous
+/// old set is discarded. A look-up copies a statement from the old set to the young one, so frequently used statements
+/// stay in the cache.
 struct SignatureCache {
     /// The most statements in a generation. This is enough for the statuses and cards of 4,000 members. Each statement
     /// takes 32 bytes plus the set's overhead.

@@ -5,8 +5,8 @@ internal import Synchronization
 /// Knows the members of this node's network and their keys. All signatures of statements are verified here.
 ///
 /// A node belongs to the network if it is the founder, or if a member has signed its certificate. Certificates have no
-/// expiry date. They stay when a node's card is forgotten, so that statements of a departed publisher can still be
-/// verified. All servers and clients of a node share one verifier. Its lock is never held while a signature is
+/// expiry date. A certificate is kept when its node's card is forgotten, so that statements of a departed publisher can
+/// still be verified. All servers and clients of a node share one verifier. Its lock is never held while a signature is
 /// verified.
 public final class StatementVerifier: Sendable {
     /// The most certificates remembered: twice the number of members in the largest network. See `CertificateStore`.
@@ -29,7 +29,7 @@ public final class StatementVerifier: Sendable {
     /// The founder, whose NodeID also identifies the network.
     public var founder: NodeID { state.withLock(\.founder) }
 
-    /// Replaces the card of a member, or this node's own. The card's keys and addresses are used from now on.
+    /// Stores the latest card of a member or of this node. The card's keys and addresses are used from now on.
     public func learn(_ card: Verified<ContactCard>) {
         state.withLock {
             // Ignores a card of another network. It may arrive just after this node has changed networks.
@@ -43,7 +43,7 @@ public final class StatementVerifier: Sendable {
     /// Notes that a node is no longer in the member table. Its certificate may now be removed to make room.
     public func noteForgotten(_ id: NodeID) { state.withLock { _ = $0.store.members.remove(id) } }
 
-    /// Whether the members would accept a certificate of this issuer for the node.
+    /// Whether the members would accept a certificate for `node` that `issuer` has signed.
     public func mayCertify(_ node: NodeID, by issuer: NodeID) -> Bool {
         state.withLock { $0.isAdmitted(node) || $0.store.hasRoom(forInviteeOf: issuer) }
     }
@@ -98,8 +98,8 @@ public final class StatementVerifier: Sendable {
         return table.indices.filter { !failed.contains($0) }.map { Verified(checked: table[$0]) }
     }
 
-    /// Returns the value without the list entries that are not valid, and adds their number to `rejections`. Throws if
-    /// any other statement is not valid.
+    /// Returns the value without its invalid statements, and adds their number to `rejections`. Throws if the value
+    /// cannot do without one of them.
     public func verifyPartially<Value: PartiallyVerifiable>(_ value: Value) throws(VerificationError) -> Verified<Value>
     {
         let failed = Set(failures(among: value.statements.map { [$0] }, stoppingAtFirst: false).map(\.index))
@@ -108,10 +108,10 @@ public final class StatementVerifier: Sendable {
         return try verify(value.keeping { !failed.contains($0) })
     }
 
-    /// The most passes over a table. Several can be needed, since an entry can depend on a later one. The limit bounds
-    /// the work that a peer can cause by ordering the entries badly. In the worst order, each pass verifies only one
-    /// more certificate of each chain that leads to the founder. The rest of a longer chain is verified when another
-    /// table arrives.
+    /// The most passes over a table of statements. Several passes can be needed, since an entry can depend on a later
+    /// one. The limit bounds the work that a peer can cause by ordering the entries badly. In the worst order, each
+    /// pass verifies only one more certificate of each chain that leads to the founder. The rest of a longer chain is
+    /// verified when another table arrives.
     private static let passLimit = 32
 
     /// Returns the entries that are not valid. Tries an entry again if it may depend on another one of the table.

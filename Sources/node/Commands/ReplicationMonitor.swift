@@ -12,7 +12,7 @@ struct ReplicationMonitor {
     let daemon: DaemonClient
 
     static let pollInterval = Duration.milliseconds(250)
-    /// After this time without progress, the command ends if no member can take a copy. If a member can take one, the
+    /// The command ends after this time without progress, if no member can take a copy. If a member can take one, the
     /// command prints a possible reason for the delay and goes on waiting.
     static let patience = Duration.seconds(30)
     /// If no member can take a copy, the command says why after this time without progress.
@@ -79,7 +79,7 @@ struct ReplicationMonitor {
     }
 
     /// The final message, if all wanted copies exist or no other member can take one.
-    /// - Parameter returning: the copies on members that do not answer, from `MissingCopiesForecast.returning`.
+    /// - Parameter returning: a phrase about the copies on silent members, from `MissingCopiesForecast.returning`.
     static func sentence(name: String, copies: Int, wanted: Int, returning: String? = nil) -> String {
         if copies >= wanted { return "\(HumanReadable.count(wanted, "copy", "copies")) of “\(name)” on other nodes." }
         if let returning {
@@ -119,7 +119,7 @@ struct ReplicationMonitor {
             + "`\(program) show\(option) \(file.link)` shows the progress."
     }
 
-    /// A warning if the node knows that others cannot reach it, so that its links do not work.
+    /// A warning that links to the node do not work; nil unless the node knows that others cannot reach it.
     static func warning(_ daemon: DaemonClient) async -> String? {
         let status: StatusView? = try? await daemon.ask(AdminAPI.Path.status, [AdminAPI.repeatFailedChecks: "yes"])
         return warning(status?.troubles ?? [], option: daemon.option)

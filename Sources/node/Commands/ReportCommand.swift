@@ -25,7 +25,7 @@ struct ReportCommand: AsyncParsableCommand {
     @OptionGroup var commonOptions: CommonOptions
 
     func validate() throws {
-        // If the reason has no quotes, the parser takes its further words for parts of the file's name.
+        // If the reason is not in quotes, the parser treats all but its first word as part of the file's name.
         guard file.furtherWords.isEmpty || FileLink(typed: file.word) == nil else {
             throw ValidationError("Put the reason into quotes, as in --reason \"It is illegal here\".")
         }

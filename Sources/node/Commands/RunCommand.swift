@@ -16,7 +16,8 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let settings = try options.settings()
-        // A person might think that the flags are saved. A service passes them each time and needs no reminder.
+        // A user might think that the flags are saved. A system service passes them at each start and needs no
+        // reminder.
         if Terminal.rewritesLines, let reminder = Self.reminder(of: options.overrides, settings) {
             Terminal.remark(reminder)
         }

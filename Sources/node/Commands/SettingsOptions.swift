@@ -127,7 +127,7 @@ struct SettingsOptions: ParsableArguments {
         }
     }
 
-    /// Asks for the limits of a new node, if no flag or variable sets them.
+    /// Asks the user for the limits of a new node, if no flag or environment variable sets them.
     mutating func askForLimits() throws {
         let answers = LimitQuestions.ask(overrides, in: try data.directory())
         if let answer = answers[Settings.Key.allowance.rawValue] { allowance = answer }

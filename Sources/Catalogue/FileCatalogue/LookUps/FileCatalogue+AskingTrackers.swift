@@ -1,12 +1,12 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// Finds a file that this node does not know by asking the file's trackers in order of rank.
+/// Looks up an unknown file: asks the file's trackers in order of rank.
 extension FileCatalogue {
     mutating func wanted(_ file: FileID) {
         guard clock.isRunning else {
-            // The public server may start a moment before this node knows which trackers to ask. Files that clients
-            // request until then are looked up later.
+            // The public server may start a moment before this node knows which trackers to ask. If clients request
+            // files in the meantime, the files are looked up later.
             guard lookUps.early.count < limits.lookUps else {
                 return resolve(file, .postponed(Constants.lookUpPause))
             }
@@ -68,8 +68,8 @@ extension FileCatalogue {
     }
 
     private func hasWithdrawn(_ file: FileID, _ tracker: NodeID) -> Bool {
-        // A tracker that withdraws its own posting also sends all postings by other publishers that it knows. So it
-        // need not be asked again. But if the withdrawal is older than this node's start, this node has forgotten those
+        // When a tracker withdraws its own posting, it also sends the other publishers' postings of the file. So the
+        // tracker need not be asked again. But if this node has restarted since the withdrawal, it has forgotten those
         // postings.
         withdrawals[file].contains { $0.publisher == tracker && $0.statement.value.at > clock.began }
     }
@@ -136,8 +136,8 @@ extension FileCatalogue {
         }
     }
 
-    /// Stores the postings from a tracker. They take precedence over those that other members sent without being asked,
-    /// and displace them if there are too many postings.
+    /// Stores the postings from a tracker. They take precedence over postings that other members sent without being
+    /// asked. If there are too many postings, those of the other members are dropped.
     private mutating func take(_ postings: [Verified<Posting>], of file: FileID) {
         let publishers = OrderedSet(postings.filter { $0.value.file == file }.map(\.value.publisher))
         if let entry = files[file], entry.isUnconfirmed {
@@ -189,8 +189,8 @@ extension FileCatalogue {
         if downloads[file] != nil { continueDownload(file) }
     }
 
-    /// Notes that the trackers were asked, or that this node is one of them. From then on, clients are told what is
-    /// known of the file.
+    /// Notes that the trackers were asked, or that this node is one of them. From then on, the file is no longer hidden
+    /// from clients.
     mutating func stopAwaitingTrackers(of file: FileID) {
         guard files[file]?.awaitsTrackers == true else { return }
         files[file]?.awaitsTrackers = false
@@ -206,9 +206,8 @@ extension FileCatalogue {
     }
 
     /// Whether this node, or a tracker that it asked, remembers a withdrawal of the file. Another publisher may still
-    /// offer the file. Nodes keep withdrawals across a restart, but not postings, so a node that remembers the
-    /// withdrawal might not know the other publisher's posting. The file is only gone if no reachable tracker knows a
-    /// posting.
+    /// offer the file. A restarted node remembers withdrawals but forgets postings, so it might not know the other
+    /// publisher's posting. The file is gone only if no reachable tracker knows a posting.
     func isWithdrawalKnown(_ file: FileID) -> Bool {
         !withdrawals[file].isEmpty || !(files[file]?.withdrawals.isEmpty ?? true)
             || !(lookUps[file]?.withdrawals.isEmpty ?? true)

@@ -10,10 +10,10 @@ internal import Primitives
 ///
 /// Trackers may be alive and still never answer, because they have used up their share of the allowance or their HTTP
 /// server does not respond. If this node has the last copy of a file, no client could get the file until a tracker
-/// answers. That is worse than serving a withdrawn file a little longer. So after `confirmationPatience`, and after
-/// `confirmationTries` questions to each tracker, the file is served unless this node knows of a withdrawal. A tracker
-/// that remembers a withdrawal sends it in response to this node's announcement. This node then gives the file up after
-/// all.
+/// answers. That is worse than serving a withdrawn file a little longer. So this node stops waiting once
+/// `confirmationPatience` has passed and it has asked each tracker `confirmationTries` times. It then serves the file,
+/// unless it knows of a withdrawal. A tracker that remembers a withdrawal sends it in response to this node's
+/// announcement. This node then gives the file up after all.
 extension FileCatalogue {
     mutating func confirm(_ file: FileID) {
         let trackers = trackers(of: file).filter { $0 != own }
@@ -45,8 +45,8 @@ extension FileCatalogue {
             return
         } else if revalidation.wasAnswered, !revalidation.wasSilent || stands(file) {
             // Trackers remember withdrawals. If the trackers that answered know of no withdrawal of this file, the file
-            // is served. If they know of a withdrawal, and no other publisher offers the file, `confirmed` applies the
-            // withdrawal, and this node gives the file up.
+            // is served. If they know of a withdrawal, and no other publisher offers the file, `endRevalidation`
+            // applies the withdrawal, and this node gives the file up.
             endRevalidation(file)
         } else {
             let rest = min(
@@ -73,7 +73,7 @@ extension FileCatalogue {
         timers.add(.hedgeInquiry(id), at: now + Constants.hedgeDelay)
     }
 
-    /// Asks the next trackers too, because this one has not answered for a while.
+    /// Asks the next trackers too, because the call has been unanswered for a while.
     mutating func hedgeInquiry(_ id: CallID) {
         guard let call = calls[id], case .confirm(let asked) = call.purpose else { return }
         for file in asked where files[file]?.revalidation?.waiting.isEmpty == false { inquireNext(file) }
@@ -110,7 +110,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Whether a posting allows this node to hold the file and, as far as this node knows, was not withdrawn.
+    /// Whether the file has a posting that allows this node to hold it, and that is not known to be withdrawn.
     private func stands(_ file: FileID) -> Bool {
         guard let entry = files[file] else { return false }
         let heard = entry.revalidation?.withdrawals ?? []

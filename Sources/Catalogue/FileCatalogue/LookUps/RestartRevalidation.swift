@@ -17,7 +17,7 @@ struct RestartRevalidation: Sendable {
     var withdrawals: [Verified<Withdrawal>] = []
     /// How often this node asked all trackers without a result.
     var failures = 0
-    /// Since when this node has been asking trackers.
+    /// When this node began to ask the trackers.
     let began: Instant
     /// How often each of the current trackers was asked.
     var asked: [NodeID: Int] = [:]

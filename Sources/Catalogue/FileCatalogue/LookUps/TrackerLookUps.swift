@@ -16,13 +16,12 @@ struct LookUp: Sendable {
     var silent = 0
     /// Trackers that did not know the file.
     var ignorant: [NodeID] = []
-    /// Whether any tracker has answered, even if only that it does not know the file. Also true if there is no tracker
-    /// to ask.
+    /// Whether any tracker has answered, even with "unknown". Also true if there is no tracker to ask.
     var wasAnswered: Bool
     /// The withdrawals that trackers sent.
     var withdrawals: [Verified<Withdrawal>] = []
-    /// Whether the look-up ends after the first tracker that does not know the file. This saves allowance when many
-    /// look-ups find nothing.
+    /// Whether the look-up ends as soon as one tracker does not know the file. This saves allowance when many look-ups
+    /// find nothing.
     let isFrugal: Bool
     /// Whether a client waits for the result.
     var isWanted: Bool
@@ -34,8 +33,8 @@ struct LookUp: Sendable {
     /// How long a client waits for the third tracker if two trackers do not know the file. The time counts from the
     /// start of the look-up.
     static let trackerPatience = Duration.seconds(1)
-    /// A look-up can end without an answer from the third tracker if this many trackers, including this node, do not
-    /// know the file.
+    /// If this many trackers do not know the file, a look-up can end without an answer from the third tracker. This
+    /// node counts too if it is a tracker.
     private static let quorum = 2
 
     /// Asks these trackers too, after the others.
@@ -56,15 +55,16 @@ struct LookUp: Sendable {
 struct TrackerLookUps: Sendable {
     private typealias Constants = FileCatalogue.Constants
 
-    /// Records that look-ups did not find a file: until when this node believes that the file does not exist, and how
-    /// often in a row it was not found.
+    /// Records that look-ups did not find a file. The result is cached until `until`, and `times` counts the
+    /// consecutive failures.
     struct Failure: Sendable {
         let until: Instant
         let times: Int
         /// Whether a tracker said that it does not know the file, or there was no tracker to ask. If false, the
         /// trackers did not answer.
         let wasAnswered: Bool
-        /// How often in a row trackers remembered the file as withdrawn while another tracker did not answer.
+        /// The number of consecutive look-ups in which a withdrawal of the file was known, but a tracker did not
+        /// answer.
         let doubts: Int
     }
 
@@ -72,7 +72,7 @@ struct TrackerLookUps: Sendable {
     private var underWay: [FileID: LookUp] = [:]
     /// The failed look-ups by file, the oldest first.
     private var failures: OrderedDictionary<FileID, Failure> = [:]
-    /// Limits look-ups that find nothing.
+    /// The rate limit for look-ups that find nothing.
     private var budget = TokenBucket()
     /// Files that clients asked for before this node had started.
     var early: [FileID] = []
@@ -91,7 +91,7 @@ struct TrackerLookUps: Sendable {
 
     // MARK: The budget
 
-    /// Counts a look-up against the limit for look-ups that find nothing, since its result is still unknown.
+    /// Charges a new look-up to the budget for look-ups that find nothing, since its result is still unknown.
     /// - Returns: `nil` if the look-up may begin, otherwise how long the client should wait.
     mutating func admit(at now: Instant) -> Duration? {
         budget.spend(Constants.failedLookUpBudget, at: now)
@@ -109,12 +109,12 @@ struct TrackerLookUps: Sendable {
 
     mutating func forgetFailure(of file: FileID) { failures[file] = nil }
 
-    /// Notes that the file is not offered. Returns until when this result is cached. The file may be posted, or posted
-    /// again, at any moment. So the time is short at first and grows each time the file is not found.
+    /// Notes that the file is not offered. Returns the time until which this result is cached. The file may be posted,
+    /// or posted again, at any moment. So the result is cached briefly at first, and longer after each further failure.
     @discardableResult
     mutating func noteFailure(of file: FileID, wasAnswered: Bool = true, doubts: Int = 0, at now: Instant) -> Instant {
         let times = failures.removeValue(forKey: file)?.times ?? 0
-        // A silent tracker might answer soon, so the time does not grow.
+        // A silent tracker might answer soon, so its silence does not lengthen the caching time.
         let doublings = wasAnswered ? min(times, 20) : 0
         let until = now + min(Constants.negativeLifetime * (1 << doublings), Constants.longestNegativeLifetime)
         failures[file] = Failure(
