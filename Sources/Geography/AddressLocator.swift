@@ -28,7 +28,7 @@ public final class AddressLocator: Sendable {
 
     private struct State {
         var loaded: Loaded
-        /// The files as they were just before the last read.
+        /// The state of the files just before they were last read.
         var files: [FileStamp]
         /// The changed files that the last refresh noticed but did not read yet; nil if no change is pending.
         var changed: [FileStamp]?
@@ -77,10 +77,10 @@ public final class AddressLocator: Sendable {
     /// The source of the places, for the log: `"the country tables /usr/share/tor/geoip and geoip6"`.
     public var source: String { current.name }
 
-    /// The files that were found but skipped, each with its reason: a sentence for the log.
+    /// One sentence for the log about each file that was found but skipped, with the reason.
     public var skipped: [String] { current.skipped }
 
-    /// The problem with the files, and what to do about it; nil if there is none.
+    /// A sentence that says what is wrong with the location files and what to do; nil if nothing is wrong.
     public var problem: String? { state.withLock { $0.refusal ?? $0.loaded.source.damaged.first?.sentence } }
 
     /// The place of an address; nil for private addresses, and for those that the source does not know.
@@ -148,7 +148,7 @@ private struct FileStamp: Equatable {
     let inode: UInt64
     let size: Int64
     /// When the file's content last changed, and when its metadata last changed, in nanoseconds since 1970. Programs
-    /// can set the time of the content, but not that of the metadata, so the latter reveals every change.
+    /// can set the first time (mtime) but not the second (ctime), so the second reveals every change.
     let changes: [Int64]
 
     init?(_ path: String) {

@@ -14,7 +14,7 @@ final class FileSnapshot {
     static let memoryLimit = 32 << 20
     private static let blockLength = 1 << 20
 
-    /// - Parameter memoryLimit: only tests pass another value than the default.
+    /// - Parameter memoryLimit: only tests override the default.
     init(of path: String, memoryLimit: Int = memoryLimit) throws(GeographyError) {
         let original = open(path, O_RDONLY | O_CLOEXEC)
         guard original >= 0 else { throw Self.failure(path, "cannot be opened", "check its permissions") }

@@ -6,7 +6,7 @@ import Primitives
 struct GeoIPTables: Sendable {
     private var four = RangeTable<UInt32>()
     private var six = RangeTable<UInt128>()
-    /// The place of each country. The index is the country's number in these tables; 0 means no country.
+    /// The place of each country. Countries are numbered in the order in which they are read; index 0 means no country.
     private var places: [Place?] = [nil]
     /// The number of each country code that was read so far. The key is the code's two letters.
     private var numbers: [UInt16: UInt8] = [:]
@@ -64,8 +64,8 @@ struct GeoIPTables: Sendable {
         return table
     }
 
-    /// Adds the range in a line to the table. Splits the line in place, and lets the C library parse the addresses, so
-    /// that a build without optimisation also reads the tables in a second.
+    /// Parses a line and adds its range to the table. The line is split in place, and the C library parses the
+    /// addresses. So even a build without optimisation reads the tables in a second.
     private mutating func append<Address>(
         _ line: UnsafeMutableBufferPointer<CChar>, to table: inout RangeTable<Address>, parse: Parser<Address>
     ) -> Bool {

@@ -3,7 +3,8 @@
 public enum CountryPlaces {
     /// The approximate centre of a country's population; nil if `code` is unknown. The code may be in lower case.
     public static func place(of code: some StringProtocol) -> Place? {
-        // Codes outside ASCII are unknown. `uppercased` would turn some of them into two ASCII letters: "ß" into "SS".
+        // Codes with non-ASCII characters count as unknown, because `uppercased` would turn some of them into two ASCII
+        // letters: "ß" into "SS".
         code.utf8.allSatisfy { $0 < 128 } ? places[code.uppercased()] : nil
     }
 

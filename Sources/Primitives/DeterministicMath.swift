@@ -52,9 +52,9 @@ public enum DeterministicMath {
         sin(x > 0 ? .pi / 2 - x : .pi / 2 + x)
     }
 
-    /// Arcsine, for 0 ≤ x ≤ 1, by halving the angle until the series converges fast; absolute error below 1e-12.
+    /// Arcsine, for 0 ≤ x ≤ 1; absolute error below 1e-12.
     public static func asin(_ x: Double) -> Double {
-        // Halves the angle three times: tan(a/2) = t / (1 + sqrt(1 + t²)).
+        // Halves the angle three times, so that the series converges fast: tan(a/2) = t / (1 + sqrt(1 + t²)).
         guard x < 1 else { return .pi / 2 }
         var tangent = x / (1 - x * x).squareRoot()
         for _ in 0..<3 { tangent /= 1 + (1 + tangent * tangent).squareRoot() }

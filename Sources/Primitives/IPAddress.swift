@@ -39,7 +39,7 @@ public enum IPAddress: Hashable, Comparable, Sendable {
     }
 
     /// Whether the address is loopback, private, link-local, shared, documentation, benchmarking, multicast or reserved
-    /// (RFC 6890 and its registries). All others belong to single hosts on the public internet.
+    /// (RFC 6890 and its registries). All other addresses are public unicast addresses.
     public var isPrivate: Bool {
         switch self {
         case .v4(let word):
@@ -211,7 +211,7 @@ extension Endpoint: WireCodable {
 }
 
 extension FixedWidthInteger {
-    /// Reads a number of ASCII digits only. The standard library's initialiser also accepts a sign.
+    /// Parses a number that consists only of ASCII digits. The standard library's initialiser would also accept a sign.
     init?(digits: some StringProtocol) {
         guard digits.utf8.allSatisfy({ (48...57).contains($0) }) else { return nil }
         self.init(digits)

@@ -24,8 +24,9 @@ public struct ShortID: Hashable, Comparable, Sendable {
     public static func < (left: Self, right: Self) -> Bool { left.word < right.word }
 }
 
-/// Identifies a file: the SHA-256 of its length (8 bytes, big-endian), followed by the root of its BitTorrent v2 Merkle
-/// tree ("pieces root" in BEP 52). The nodes know a private file by another ID: see `PrivateLink`.
+/// Identifies a file. The ID is the SHA-256 of two concatenated values: the file's length (8 bytes, big-endian) and the
+/// root of its BitTorrent v2 Merkle tree ("pieces root" in BEP 52). The nodes know a private file by another ID: see
+/// `PrivateLink`.
 public struct FileID: Hashable, Comparable, Sendable {
     public let bytes: Bytes32
 
@@ -77,7 +78,7 @@ public struct Signature: Hashable, Sendable {
         self.second = second
     }
 
-    /// Reads exactly 64 bytes; nil for any other number.
+    /// Reads exactly 64 bytes; nil for any other length.
     public init?(_ bytes: some Collection<UInt8>) {
         guard bytes.count == Self.byteCount, let first = Bytes32(bytes.prefix(Bytes32.byteCount)),
             let second = Bytes32(bytes.dropFirst(Bytes32.byteCount))

@@ -8,7 +8,7 @@ internal import Primitives
 struct EventQueue {
     private struct Entry {
         let at: Int64
-        /// The lowest `slotBits` bits are the slot of the event. The bits above them count the insertions.
+        /// The lowest `slotBits` bits are the slot of the event. The higher bits are the insertion's sequence number.
         let order: UInt64
 
         static let slotBits: UInt64 = 24

@@ -22,8 +22,8 @@ indirect enum SimulationEvent {
     case fetchEnded(PieceFetchID, PieceFetchOutcome, Run)
     /// The next slice of a file has been paid for from the sender's allowance. The sender begins to send the slice.
     case sliceBegins(TransferID, ByteCount)
-    /// A transfer has sent a slice of a file over this node's uplink. The event is ignored if the rates of the uplink's
-    /// transfers have changed since it was scheduled.
+    /// A transfer has sent a slice of a file over the given node's uplink. The event is ignored if the rates of the
+    /// uplink's transfers have changed since the event was scheduled.
     case uplink(Int, version: Int)
     case arrived(ReceivedSlice)
     /// Fetched pieces are durable on the node's disk.

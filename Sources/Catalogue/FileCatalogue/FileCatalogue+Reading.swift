@@ -2,7 +2,7 @@ public import Primitives
 
 /// Read access to the catalogue.
 extension FileCatalogue {
-    /// The current routes of all offered files known here, in ascending order of the files.
+    /// The current routes of all offered files known here, in ascending order of their IDs.
     public var routes: [FileRoute] { files.ids.compactMap { route(of: $0) } }
 
     /// The current route of a file, or `nil` if it is not offered.
@@ -28,8 +28,8 @@ extension FileCatalogue {
     /// tracker may know one.
     public func isWithdrawn(_ file: FileID) -> Bool { route(of: file) == nil && isWithdrawalKnown(file) }
 
-    /// The files that are no longer offered and that were posted here or are denied here, in ascending order. Files
-    /// that this node has forgotten are not included.
+    /// The files that are no longer offered, in ascending order. Includes only files that were posted here or are
+    /// denied here, and that this node has not forgotten.
     public var ended: [DelistedFile] {
         let known = files.ids.compactMap { file -> DelistedFile? in
             guard let ending = ending(of: file) else { return nil }
@@ -52,8 +52,8 @@ extension FileCatalogue {
         files.ids.count { files[$0]?.revalidation != nil && files[$0]?.holding?.isComplete == true }
     }
 
-    /// Whether this node has withdrawn a posting of the file, or is about to. It may have posted the file again since
-    /// then.
+    /// Whether this node has withdrawn a posting of the file, or is about to. The result is true even if the node has
+    /// since posted the file again.
     public func hasWithdrawn(_ file: FileID) -> Bool {
         withdrawals.toSign[file] != nil || withdrawals.sequence(of: file, by: own) != nil
     }
@@ -86,7 +86,8 @@ extension FileCatalogue {
         }
     }
 
-    /// Whether any file posted here in this range of time asks for copies and has no other known holder yet.
+    /// Whether a file that was posted here in this range of time still waits for its first copy. This is so if its
+    /// posting asks for copies and no other holder is known.
     public func isWaitingForCopies(postedIn time: Range<WallTime>) -> Bool {
         files.ids.contains { file in
             guard let entry = files[file], let holding = entry.holding, holding.isOwn else { return false }
@@ -96,8 +97,8 @@ extension FileCatalogue {
         }
     }
 
-    /// The sequence for this node's next posting of the file. It is higher than that of all earlier postings and
-    /// withdrawals.
+    /// The sequence number for this node's next posting of the file. It is higher than the numbers of this node's
+    /// earlier postings and withdrawals of the file.
     public func nextSequence(for file: FileID, at now: WallTime) -> UInt64 {
         let last = max(ownPosting(of: file)?.sequence ?? 0, withdrawals.sequence(of: file, by: own) ?? 0)
         return max(last == .max ? .max : last + 1, UInt64(clamping: now.milliseconds))
@@ -106,7 +107,7 @@ extension FileCatalogue {
     /// Whether this node has the file or a part of it, or is reserving disk space for it.
     public func holds(_ file: FileID) -> Bool { files[file]?.holding != nil }
 
-    /// Why a member declined to hold a file that this node offered it; `nil` if that is unknown.
+    /// Why a member declined this node's request to hold a file; `nil` if that is unknown.
     public func refusal(of file: FileID, by member: NodeID) -> CatalogueAnswer.Refusal? {
         let offers = files[file]?.placement?.offers.all.filter { $0.member == member } ?? []
         if let refusal = offers.lazy.compactMap(\.refusal).first { return refusal }

@@ -1,8 +1,8 @@
 internal import Primitives
 
-/// Tells routing which nodes can serve each file, or why it is no longer offered.
+/// Tells the router which nodes can serve each file, or why the file is no longer offered.
 extension FileCatalogue {
-    /// Tells routing about a file if anything relevant has changed.
+    /// Tells the router the file's state, if that state has changed since the router was last told.
     mutating func publishRoute(_ file: FileID) {
         let snapshot = snapshot(of: file)
         guard snapshot != routed[file] else { return }
@@ -14,7 +14,7 @@ extension FileCatalogue {
         }
     }
 
-    /// The state of a file, as routing needs it.
+    /// The state of a file, as the router needs it.
     enum FileAvailability: Equatable, Sendable {
         case offered(FileRoute)
         case ended(DelistingReason)
@@ -34,8 +34,8 @@ extension FileCatalogue {
         guard !inForce.isEmpty else {
             if let reason = rules.denials[.file(file)] { return .ended(.denied(reason)) }
             if !entry.postings.isEmpty { return .ended(isBanned(entry) ? .banned : .expired) }
-            // A withdrawal says nothing about other publishers, and another tracker may know another publisher. So the
-            // trackers are asked before clients are told that the file was withdrawn.
+            // A withdrawal ends only one publisher's posting, and a tracker may know a posting by another publisher. So
+            // the trackers are asked before clients are told that the file was withdrawn.
             return isWithdrawalKnown(file) && entry.goneUntil.map { now < $0 } ?? false ? .ended(.withdrawn) : nil
         }
         let shown = inForce.filter { $0.value.publisher == own || !rules.isDenied($0.value) }

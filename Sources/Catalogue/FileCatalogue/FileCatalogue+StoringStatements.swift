@@ -1,9 +1,9 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// Stores postings and announcements, within the limits.
+/// Stores postings and announcements, up to the numbers that `limits` allows for each file.
 extension FileCatalogue {
-    /// Stores the posting if it is newer than the known one of its publisher. Returns whether the file is known
+    /// Stores the posting if it is newer than the stored one by the same publisher. Returns whether the file is known
     /// afterwards.
     @discardableResult
     mutating func insert(_ posting: Verified<Posting>, into file: FileID) -> Bool {
@@ -13,7 +13,7 @@ extension FileCatalogue {
             note(.falseLength, by: posting.value.publisher, of: file)
             return true
         }
-        // The piece hashes held here prove which key is right.
+        // Ignores a posting with another key hash than the file held here, whose piece hashes prove its key hash right.
         if let holding = entry.holding, holding.manifest.value.posting.keyHash != posting.value.keyHash { return true }
         if let known = entry.holding?.sha256, known != posting.value.sha256, posting.value.publisher != own {
             refuse(posting.value)
@@ -36,9 +36,9 @@ extension FileCatalogue {
         return true
     }
 
-    /// The index of the posting that a new one replaces when the file has reached `limits.postings`. `nil` if the new
-    /// posting is ignored instead. An expired posting is replaced first. If none has expired, the new posting must be
-    /// by this node or by a holder of the file. It then replaces the last posting whose publisher does not have the
+    /// The index of the posting that a new one replaces when the file has the maximum number of postings. `nil` if the
+    /// new posting is ignored instead. An expired posting is replaced first. If none has expired, the new posting must
+    /// be by this node or by a holder of the file. It then replaces the last posting whose publisher does not have the
     /// file. If all publishers have the file, a posting by this node replaces the last one, and any other is ignored.
     private func displaceable(for posting: Posting, in entry: FileEntry) -> Int? {
         if let over = entry.postings.firstIndex(where: { isOver($0.value) }) { return over }
@@ -50,15 +50,15 @@ extension FileCatalogue {
 
     /// The effect of an announcement on this node's data.
     enum AnnouncementChange: Hashable, Sendable {
-        /// The announcement was known, outdated, or there was no room for it.
+        /// The announcement was already known or outdated, or there was no room for it.
         case stale
-        /// The announcement has a later version but the same state. The holder has restarted, or has learned that its
-        /// earlier version was too low.
+        /// The announcement has a higher version than the stored one, but the same state. The holder has restarted, or
+        /// has learned that its earlier version was too low.
         case renewed
         case changed
     }
 
-    /// Stores the announcement if it is newer than the known one of its holder.
+    /// Stores the announcement if it is newer than the stored one by the same holder.
     @discardableResult
     mutating func insert(_ announcement: Verified<HolderAnnouncement>, into file: FileID) -> AnnouncementChange {
         let holder = announcement.value.holder
@@ -118,7 +118,7 @@ extension FileCatalogue {
         drop(file)
     }
 
-    /// Forgets the looked-up file that would expire first.
+    /// Forgets the cached look-up result that would expire first.
     mutating func forgetStalest() -> Bool {
         guard files.lookedUpCount > 0 else { return false }
         var stalest: (until: Instant, file: FileID)?
@@ -132,8 +132,8 @@ extension FileCatalogue {
         return true
     }
 
-    /// If a file is no longer held, tracked or fetched, forgets it after some time, like the result of a look-up. The
-    /// default time is long enough to tell the trackers that this node gave the file up.
+    /// Sets a timer to forget a file that is no longer held, tracked or fetched. Until then, the file's entry counts as
+    /// a cached look-up result. The default lifetime is enough to tell the trackers that this node gave the file up.
     mutating func treatAsLookedUp(_ file: FileID, for lifetime: Duration? = nil) {
         guard let entry = files[file], entry.holding == nil, entry.placement == nil, entry.freshUntil == nil,
             downloads[file] == nil
@@ -147,16 +147,16 @@ extension FileCatalogue {
         markRouteChanged(file)
     }
 
-    /// Keeps a file permanently, not just as the result of a look-up.
+    /// Keeps a file's entry permanently, so that it does not expire like a cached look-up result.
     mutating func keepPermanently(_ file: FileID) {
         lookUps.forgetFailure(of: file)
         if files[file] == nil { files[file] = FileEntry(file: file) }
         if files[file]?.freshUntil != nil { files[file]?.freshUntil = nil }
     }
 
-    /// Keeps a file that another member reported without being asked. If the file is new to this node and this node is
-    /// not one of its trackers, the trackers are asked before clients are told of the file. One member's claim is not
-    /// enough.
+    /// Keeps the entry of a file whose posting another member sent without being asked. If the file is new to this node
+    /// and this node is not one of its trackers, the trackers are asked before clients are told of the file. One
+    /// member's claim is not enough.
     /// - Parameter posting: the posting that the member sent.
     mutating func keepUnsolicited(_ file: FileID, under posting: Posting) {
         let isNews = files[file].map { inForce($0).isEmpty } ?? true

@@ -3,8 +3,8 @@ internal import Primitives
 /// Keeps the copies of a publisher's files while the publisher renews its identity. A holder can learn that the old
 /// posting has ended before it learns of the new one.
 extension FileCatalogue {
-    /// Called when no posting allows this node to hold the file. Returns true if the copy stays for now, without being
-    /// served, while the trackers are asked for a posting by the publisher's successor.
+    /// Returns whether this node keeps its copy for now, although no posting allows it to hold the file. Meanwhile, the
+    /// node does not serve the copy, and asks the trackers for a posting by the publisher's successor.
     mutating func awaitSuccessor(of file: FileID) -> Bool {
         guard let entry = files[file], let holding = entry.holding, !holding.isOwn, !rules.isDenied(file),
             hasSuccessor(holding.manifest.value.posting.publisher, for: entry)
@@ -18,7 +18,7 @@ extension FileCatalogue {
         return true
     }
 
-    /// Asks the trackers for the successor's posting, or gives the file up if it is too late.
+    /// Asks the trackers for the successor's posting, or gives the file up if the waiting time is over.
     mutating func lookForSuccessor(of file: FileID) {
         guard let end = files[file]?.awaitsSuccessorUntil else { return }
         guard now < end else { return review(file) }

@@ -1,17 +1,17 @@
 internal import Primitives
 
 /// When the table of files is full, its entries are shared fairly among publishers. A new file of a publisher with few
-/// tracked files displaces a file of a publisher with more. This continues until all publishers have equally many
-/// files, or as many as they want.
+/// tracked files displaces a file of a publisher with more. This continues until each publisher has either as many
+/// entries as the others, or all that it needs.
 ///
-/// If several publishers posted a file, the lowest of their file counts determines whether the file can be displaced.
-/// So a publisher with many files cannot displace another publisher's file by posting it too. Two nodes gain nothing by
+/// If several publishers posted a file, the one with the fewest files determines whether the file can be displaced. So
+/// a publisher with many files cannot displace another publisher's file by posting it too. Two nodes gain nothing by
 /// posting the same files, because each file counts for both. Files that this node holds, fetches or posted are never
 /// displaced.
 extension FileCatalogue {
     /// Makes room for one more file of this publisher. Returns false if no file can be displaced. A file can be
-    /// displaced only if it is neither held nor fetched here. Its publisher must also have more files than the given
-    /// publisher will have with the new file.
+    /// displaced only if it is neither held nor fetched here. In addition, that file's publisher must have more files
+    /// than `publisher` will have once the new file is added.
     mutating func makeTableRoom(for file: FileID, by publisher: NodeID?) -> Bool {
         if files[file] != nil || files.count < limits.files { return true }
         if forgetStalest() { return true }
@@ -28,8 +28,8 @@ extension FileCatalogue {
                 counted.displaceable.removeLast()
                 continue
             }
-            // The publisher that loses a file must have more files than the gaining one will have. Otherwise the two
-            // would displace each other's files in turn.
+            // The publisher that loses a file must have more files than `publisher` will have afterwards. Otherwise the
+            // two would displace each other's files in turn.
             guard counted.standing(of: entry) > wanted else { return false }
             counted.displaceable.removeLast()
             for posting in entry.postings { counted.counts[posting.value.publisher, default: 1] -= 1 }

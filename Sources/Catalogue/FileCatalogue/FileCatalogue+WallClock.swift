@@ -1,32 +1,32 @@
 internal import Primitives
 
-/// Decisions that depend on the wall clock. If no other member has confirmed this node's clock since the start, the
-/// clock may be ahead. This node then stops offering and serving the files that have expired by its clock, but deletes
-/// nothing, because the clock may be corrected within the hour. Without NTP, even a confirmed clock may be a few
-/// minutes ahead, so the deletion is delayed by that time.
+/// Decisions that depend on the wall clock. If no other member has confirmed this node's clock since the node started,
+/// the clock may be ahead. This node then stops offering and serving the files that have expired according to its
+/// clock, but deletes nothing, because the clock may be corrected within the hour. Without NTP, even a confirmed clock
+/// may be a few minutes ahead, so the node waits for that long before it deletes an expired file.
 extension FileCatalogue {
-    /// The current time by the last reading of the wall clock.
+    /// The current time, derived from the last reading of the wall clock.
     var wall: WallTime? { clock.wall(at: now) }
 
-    /// The earliest possible true time if the clock is confirmed, otherwise `nil`. Used for decisions that cannot be
-    /// undone.
+    /// A lower bound for the true time; `nil` if the clock is not confirmed. Used for decisions that cannot be undone.
     var confirmedWall: WallTime? { clock.isConfirmed ? wall.map { $0 + (.zero - clock.lead) } : nil }
 
-    /// Whether the posting has expired by a confirmed clock.
+    /// Whether the clock is confirmed and shows that the posting has expired.
     func isOver(_ posting: Posting) -> Bool {
         guard let expires = posting.expires, let confirmedWall else { return false }
         return confirmedWall >= expires
     }
 
-    /// Whether any posting allows this node to hold the file and has not expired by a confirmed clock.
+    /// Whether any posting allows this node to hold the file. A posting counts until a confirmed clock shows that it
+    /// has expired.
     func mayKeepCopy(_ entry: FileEntry) -> Bool { entry.postings.contains { mayHold($0.value) && !isOver($0.value) } }
 
     mutating func read(_ wall: WallTime, isConfirmed: Bool, lead: Duration) {
         let isNew = isConfirmed && (!clock.isConfirmed || lead < clock.lead)
         clock.read(wall, isConfirmed: isConfirmed, lead: lead, at: now)
         if isNew {
-            // Deletes the files that have expired by the confirmed clock. Files that only seemed to have expired are
-            // offered again.
+            // Deletes the files that have expired according to the confirmed clock. Files that only seemed to have
+            // expired are offered again.
             for file in files.ids where files[file]?.postings.contains(where: { $0.value.expires != nil }) == true {
                 review(file)
             }
@@ -46,14 +46,14 @@ extension FileCatalogue {
         arrangeExpiry()
     }
 
-    /// Sets a timer for the next posting or withdrawal that ends, if that is soon. Those that end later are handled
-    /// when the clock is read again.
+    /// Sets a timer if a posting or withdrawal expires soon. Later expiry times are handled when the clock is read
+    /// again.
     mutating func arrangeExpiry() {
         if let check = clock.nextCheck(at: now) { timers.addOnce(.expire, at: check) }
     }
 
-    /// Handles postings and withdrawals that have ended. Runs at most once in `expiryCheckPause`, even if more of them
-    /// end in that time.
+    /// Handles postings and withdrawals that have expired. Runs at most once per `expiryCheckPause`, however many of
+    /// them expire.
     mutating func expire() {
         guard let wall, clock.beginCheck(at: now) else { return }
         for file in files.ids {

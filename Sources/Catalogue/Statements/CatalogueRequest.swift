@@ -1,10 +1,10 @@
 public import Primitives
 
-/// A question from one node's catalogue to that of another node.
+/// A request from one node's catalogue to another node's catalogue.
 public enum CatalogueRequest: Hashable, Sendable {
-    /// Tells a tracker which members hold some files, and in which state. The postings are for trackers that do not
-    /// know a file yet, and the withdrawals for trackers that do not know that a file is gone. A tracker also sends
-    /// this request to a holder, to tell it of the other holders.
+    /// Tells a tracker which members hold certain files, and the state of each copy. The postings are for trackers that
+    /// do not know a file yet, and the withdrawals for trackers that do not know that a file is gone. A tracker also
+    /// sends this request to a holder, so that the holder learns of the other holders.
     case announce([HolderAnnouncement], [Posting], [Withdrawal] = [])
     /// Asks a tracker which nodes posted this file and which hold it.
     case lookUp(FileID)
@@ -16,7 +16,7 @@ public enum CatalogueRequest: Hashable, Sendable {
     case pieces(FileID)
     /// After a restart, a holder asks a tracker whether these files are still offered.
     case confirm([FileID])
-    /// A holder tells a tracker how many bytes of some files the holder lately sent to readers. Nodes of the first
+    /// A holder tells a tracker how many bytes of each listed file it has recently sent to readers. Nodes of the first
     /// release refuse this request.
     case demand([DemandReport])
 

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A tracker's request to a member to hold a file.
+/// A tracker's request that a member hold a copy of a file.
 public struct FileOffer: Hashable, Sendable {
     public static let holderLimit = 32
     public static let groupLimit = 64
@@ -12,7 +12,7 @@ public struct FileOffer: Hashable, Sendable {
     /// the pieces among themselves and pass them on to each other.
     public let group: [NodeID]
 
-    /// Leaves out holders and group members beyond the limits, and removes duplicates from the group.
+    /// Keeps at most `holderLimit` holders and `groupLimit` group members, and removes duplicates from the group.
     public init(posting: Posting, holders: [NodeID], group: [NodeID]) {
         self.posting = posting
         self.holders = Array(holders.prefix(Self.holderLimit))

@@ -21,14 +21,15 @@ public struct Manifest: Hashable, Sendable {
         return posting.file == posting.keyHash.map { FileID(of: content, withKey: $0) } ?? content
     }
 
-    /// The ID computed from the piece hashes alone, without a key. Links contain this ID. There must be as many hashes
-    /// as the geometry has pieces.
+    /// The ID computed from the piece hashes alone, without a key. Links contain this ID. `pieces` must contain one
+    /// hash for each piece of the file.
     private var content: FileID { FileID(geometry: geometry, pieces: pieces) }
 }
 
 extension Manifest {
-    /// The manifest as downloaders get it: it has the ID from their link, and hides the permitted holders. The
-    /// publisher's signature no longer matches, so it is left out too. The piece hashes are enough to verify the file.
+    /// The form of the manifest that is sent to downloaders. It has the ID from their link, and omits the permitted
+    /// holders. The publisher's signature would no longer match, so it is omitted too. The piece hashes are enough to
+    /// verify the file.
     public var forDownloaders: Manifest {
         guard posting.audience != .network || posting.keyHash != nil else { return self }
         let hidden = Posting(

@@ -1,6 +1,7 @@
 public import Primitives
 
-// When a publisher renews its identity, its new key posts each file again, and its old key withdraws it for good.
+// When a publisher renews its identity, it posts each file again with its new key, and withdraws the old posting
+// permanently with its old key.
 
 extension Posting {
     /// An unsigned draft of the same posting by the publisher's new key.
@@ -20,13 +21,13 @@ extension Posting {
 }
 
 extension Withdrawal {
-    /// The sequence of a withdrawal for good. It is far above the sequences of postings, which are taken from the
-    /// clock, and far too low to overflow.
+    /// The sequence number of a permanent withdrawal. It is far above the numbers of postings, which are taken from the
+    /// clock. It is also low enough not to overflow.
     private static let finalSequence: UInt64 = 1 << 62
 
     /// A draft that withdraws all postings of the file by this posting's publisher, even those signed by a duplicate
-    /// node with the same key. Nodes of older versions ignore revoked keys, and would otherwise offer the file under
-    /// these postings after the successor has withdrawn it.
+    /// node with the same key. Nodes of older versions ignore key revocations. Without this withdrawal, they would keep
+    /// offering the file under the old key's postings after the successor has withdrawn the file.
     public init(forGood posting: Posting, at now: WallTime) {
         self.init(
             file: posting.file, publisher: posting.publisher, sequence: Self.finalSequence, at: now, keptUntil: nil)

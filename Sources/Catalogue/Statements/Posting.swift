@@ -18,8 +18,8 @@ public enum PermittedHolders: Hashable, Sendable {
     }
 }
 
-/// A publisher's signed offer of a file. Of two postings for the same file and publisher, the one with the higher
-/// sequence counts.
+/// A publisher's signed offer of a file. Of two postings for the same file and publisher, only the one with the higher
+/// sequence number is valid.
 public struct Posting: Statement {
     public static let context = "potluck posting 1"
     public static let nameLimit = 255
@@ -133,8 +133,8 @@ extension Posting {
 }
 
 extension PermittedHolders: WireCodable {
-    /// In the posting of a private file, this value and the hash of the key precede the permitted holders. The first
-    /// versions of Potluck do not know this value, and refuse the posting. So they never hold a private file.
+    /// In the posting of a private file, this value and the hash of the key precede the permitted holders on the wire.
+    /// The first versions of Potluck do not know this value, and refuse the posting. So they never hold a private file.
     fileprivate static let kindWithKey: UInt8 = 2
 
     public func encode(into writer: inout WireWriter) {

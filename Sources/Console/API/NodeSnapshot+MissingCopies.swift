@@ -10,13 +10,13 @@ extension NodeSnapshot {
     /// A member that has been dead for longer than this is not listed among the members without a copy. It can still
     /// take copies if it returns.
     private static let longestAbsence = Duration.seconds(3600)
-    /// The most members without a copy that are listed.
+    /// The maximum length of the list of members without a copy.
     private static let namedLimit = 32
 
-    /// The number of members that answer, including this node.
+    /// The number of present members, including this node. Members that are dead, banned or have left do not count.
     var presentCount: Int { 1 + overlay.membership.members.count(where: \.isPresent) }
 
-    /// How many of the wanted copies are possible with the members that answer.
+    /// How many of the wanted copies the present members can hold.
     /// - Parameter present: the value of `presentCount`.
     func possibleReplicas(of posting: Posting, among present: Int) -> Int {
         let holders =

@@ -12,7 +12,8 @@ extension NodeSnapshot {
 
     func link(to posting: Posting) -> String { link(to: posting.file, name: posting.name, for: posting.audience) }
 
-    /// This node's other posts of a private file's content: the public one first, then the private ones.
+    /// This node's other postings with the same content as this private file. The public posting comes first, then the
+    /// private ones.
     func otherPosts(ofContentOf file: FileID) -> [Posting] {
         guard let content = facts.privateLinks[file]?.content else { return [] }
         let others = facts.privateLinks.filter { $0.key != file && $0.value.content == content }

@@ -19,8 +19,8 @@ extension NodeSnapshot {
         return nodes.map { self.name(of: $0) }
     }
 
-    /// The files here that other members have reported, the one with the latest report first; nil if there are none.
-    /// Denied files are left out, since the operator has decided about them.
+    /// The files on this node that other members have reported; nil if there are none. The most recently reported file
+    /// comes first. Denied files are left out, since the operator has decided about them.
     var reportedFiles: [ReportedFileView]? {
         let files = facts.reports.compactMap { file, reports -> (view: ReportedFileView, latest: WallTime)? in
             guard let route = overlay.catalogue.route(of: file), route.own != .none, !route.isBlocked,

@@ -5,9 +5,9 @@ import Primitives
 // Keys that were revoked, and their successors.
 
 extension NodeSnapshot {
-    /// The unsigned statement with which the founder or a deputy confirms a node. The node is the successor of a
-    /// revoked key, or is excluded because of such a key. A successor can be confirmed in advance, before a thief of
-    /// the old key names another one.
+    /// The unsigned statement with which the founder or a deputy confirms that a node is a legitimate member. The node
+    /// is either the successor of a revoked key, or is excluded because of a revoked key. A successor can be confirmed
+    /// in advance, before a thief of the old key names another successor.
     /// - Returns: nil if there is nothing to confirm. The operator then wants to lift an ordinary ban.
     func confirmation(of node: NodeID) throws(AdminError) -> Ban? {
         let shown = name(of: node).shown
@@ -29,7 +29,8 @@ extension NodeSnapshot {
                 + "or of a deputy, can end that.")
     }
 
-    /// Leaves out revoked keys if there are other nodes, since a successor has the name of its predecessor.
+    /// Leaves out nodes with revoked keys, unless no node would remain. A successor has the same name as its
+    /// predecessor, so a name can match both.
     func preferringValidKeys(_ nodes: [NodeID]) -> [NodeID] {
         let valid = nodes.filter { !rules.isRevoked($0) }
         return valid.isEmpty ? nodes : valid

@@ -7,10 +7,10 @@ import Primitives
 // start of its silence does not change.
 
 extension NodeSnapshot {
-    /// The most silent members that are listed.
+    /// The maximum length of the list of silent members.
     private static let namedLimit = 32
-    /// How long to wait before a member is reported as failing only over HTTP. The member might have stopped
-    /// completely, which takes time to notice. Another datagram from the member ends the wait.
+    /// How long a member's URL must be silent before the views say that only its HTTP fails. The member might have
+    /// stopped completely, which takes time to notice. The wait ends early if a datagram arrives from the member.
     private static let patience = Duration.seconds(30)
 
     var silentMembers: [SilentMemberView]? {

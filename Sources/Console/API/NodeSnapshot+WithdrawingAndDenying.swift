@@ -36,8 +36,8 @@ extension NodeSnapshot {
         facts.withdrawnNames[file].map { "“\($0.printable)”" } ?? "This file"
     }
 
-    /// When the last posting of the file expired; nil if it has not expired. The time comes from the history, because
-    /// the catalogue may know only that an earlier posting was withdrawn.
+    /// When the last posting of the file expired; nil if it has not expired. The time comes from the node's history,
+    /// because the catalogue may know only that an earlier posting was withdrawn.
     func expiry(of file: FileID) -> WallTime? {
         facts.history.ends[file].flatMap { $0 <= facts.wallClock ? $0 : nil }
     }
@@ -68,8 +68,8 @@ extension NodeSnapshot {
             unheard: unheard.isEmpty ? nil : unheard)
     }
 
-    /// Members that might have a copy. After a restart, a node does not know which members hold its files until they
-    /// report their copies. The members returned here have not done so yet.
+    /// Members that might have a copy. After a restart, a node does not know which members hold its files until these
+    /// members announce their copies. The members returned here have not done so yet.
     private func unheard(of posting: Posting) -> [NodeReference] {
         guard posting.postedAt < facts.startedAt else { return [] }
         return overlay.membership.members.filter { member in
@@ -162,7 +162,8 @@ extension NodeSnapshot {
         }
         let files = overlay.catalogue.routes.map { DenyRule.file($0.posting.file) }
         let known = nodes.map { DenyRule.publisher($0) } + files
-        // Denied files have no route. They are candidates too, since the operator can change the reason for a denial.
+        // Denied files have no route, so `known` lacks them. They are added, since the operator can change the reason
+        // for a denial.
         let isKnown = Set(known)
         let candidates = known + denied.filter { !isKnown.contains($0) }
         if let denial = try one(of: candidates, named: text) { return denial }

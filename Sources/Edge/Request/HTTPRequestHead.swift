@@ -1,8 +1,7 @@
 /// The head of one HTTP/1.1 request (RFC 9112). It is parsed strictly. The standard permits servers to accept some
-/// malformed requests, but a proxy could understand such a request differently than this server, so the parser refuses
-/// it.
+/// malformed requests. This parser refuses them, because a proxy could interpret them differently from this server.
 ///
-/// A value is reused for all requests of a connection, so its storage is allocated only once.
+/// Each connection reuses one instance for all its requests, so the storage is allocated only once.
 public struct HTTPRequestHead: Sendable {
     public enum Method: Hashable, Sendable {
         case get, head, post, options
@@ -14,7 +13,7 @@ public struct HTTPRequestHead: Sendable {
         case http10, http11
     }
 
-    /// A field line, as positions in the head.
+    /// The positions of a header field's name and value in `bytes`.
     struct Field: Hashable, Sendable {
         var name: Range<Int>
         var value: Range<Int>

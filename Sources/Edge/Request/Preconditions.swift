@@ -31,7 +31,7 @@ struct EntityTag: Sendable {
 }
 
 extension HTTPRequestHead {
-    /// The result of the request's conditions for a file (RFC 9110, section 13.2.2).
+    /// The result of evaluating the request's preconditions for a file (RFC 9110, section 13.2.2).
     enum Precondition: Hashable {
         case met, failed, notModified
     }

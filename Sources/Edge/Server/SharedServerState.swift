@@ -78,7 +78,8 @@ final class SharedServerState: Sendable {
 
     // MARK: Coming and going
 
-    /// Takes a slot for a connection, and may close an idle or slow one for it. Returns nil when no slot is free.
+    /// Takes a slot for a connection, and may close an idle or slow connection to free the slot. Returns nil when no
+    /// slot is free.
     func enter(_ channel: any Channel, from address: IPAddress) -> Ticket? {
         let origin = settings.trustedProxies.contains(address) ? Origin.proxy : .prefix(address.sitePrefix)
         return displacing { state in
@@ -118,7 +119,7 @@ final class SharedServerState: Sendable {
         for promise in waiting { promise.succeed() }
     }
 
-    /// File descriptors or memory have run out: closes the connections that have been idle longest.
+    /// Closes the connections that have been idle longest. Called when file descriptors or memory have run out.
     func shed() {
         let shed = state.withLock { state in
             state.counts[.descriptors] &+= 1

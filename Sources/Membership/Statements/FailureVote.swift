@@ -1,7 +1,7 @@
 public import Primitives
 
-/// A member's signed statement that another member no longer answers it. Votes from three branches (see `InviteTree`)
-/// make a member dead.
+/// A member's signed statement that it gets no answers from another member. A member counts as dead when members of
+/// three branches (see `InviteTree`) have signed such votes about it.
 public struct FailureVote: Statement {
     public static let context = "potluck verdict 1"
 

@@ -1,7 +1,7 @@
 public import Primitives
 
-/// News about a member, as members pass it on. The enumeration is indirect so that copies share the statement in
-/// memory, because a node keeps news about every member.
+/// News about a member, as members pass it on. A node keeps news about every member. To save memory, the enumeration is
+/// indirect: copies of a value share one statement.
 public indirect enum MemberNews: Hashable, Sendable {
     case card(ContactCard)
     case status(ResourceStatus)
@@ -18,7 +18,7 @@ public indirect enum MemberNews: Hashable, Sendable {
         }
     }
 
-    /// The member whose card contains the key for the signature.
+    /// The member that signed the news. Its card contains the key that verifies the signature.
     public var author: ShortID {
         switch self {
         case .card, .status, .departure: subject
@@ -28,7 +28,7 @@ public indirect enum MemberNews: Hashable, Sendable {
 }
 
 extension MemberNews {
-    /// The node that the card belongs to, without a copy of the card; nil for other news.
+    /// The node that the card belongs to; nil for other news. Unlike `card`, this property does not copy the card.
     var cardholder: NodeID? { if case .card(let card) = self { card.nodeID } else { nil } }
     /// The version of a card or status; 0 for votes and departures.
     var version: UInt64 {
@@ -42,7 +42,7 @@ extension MemberNews {
     var status: ResourceStatus? { if case .status(let status) = self { status } else { nil } }
 
     /// A short identifier of this news. A pulse (a regular gossip message) can contain it instead of the whole news.
-    /// The digest is computed from the signature, so different news hardly ever has the same digest.
+    /// The digest is computed from the signature, so two pieces of news hardly ever have the same digest.
     var digest: UInt32 {
         let signature =
             switch self {

@@ -1,7 +1,7 @@
 public import Primitives
 
-/// A statement about the network, which all members keep and pass on. It is not part of `MemberNews`, because nodes of
-/// older versions refuse news of an unknown kind.
+/// A statement about the network. All members keep it and pass it on. It is not a case of `MemberNews`, because nodes
+/// of older versions refuse news of an unknown kind.
 public enum NetworkStatement: Hashable, Sendable {
     case ban(Ban)
     case charter(Charter)
@@ -9,7 +9,8 @@ public enum NetworkStatement: Hashable, Sendable {
 
     /// Identifies a statement. A newer statement replaces an older one with the same key.
     public struct Key: Hashable, Comparable, Sendable {
-        /// The banned node. For a charter, the founder, who cannot be banned. For a revocation, the successor.
+        /// The node that the statement is about: the banned node for a ban, the successor for a revocation, and the
+        /// founder for a charter. The founder cannot be banned, so no ban has the key of a charter.
         public let subject: NodeID
         public let issuer: NodeID
 
@@ -67,8 +68,8 @@ extension NetworkStatement {
         }
     }
 
-    /// Whether this statement replaces the other one, which has the same key. A node that lost its data may use a
-    /// version twice. All members then compare the signatures, and so keep the same statement.
+    /// Whether this statement replaces the other one, which has the same key. A node that lost its data may use the
+    /// same version number twice. All members then compare the signatures, and so keep the same statement.
     func isNewer(than other: NetworkStatement) -> Bool {
         guard version == other.version else { return version > other.version }
         let (left, right) = (signature, other.signature)

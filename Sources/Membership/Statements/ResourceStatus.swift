@@ -1,16 +1,16 @@
 public import Primitives
 
-/// A node's signed values that change often: remaining bytes, load, free disk space and coordinate. A newer status also
-/// shows that the node is alive. So it refutes suspicions, and the failure votes of members that knew only an older
-/// status.
+/// A node's signed statement of its values that change often: remaining allowance, load, free disk space and
+/// coordinate. A new status also shows that the node is alive. So it refutes any suspicion that the node has failed,
+/// and the failure votes of members that knew only an older status.
 public struct ResourceStatus: Statement {
     public static let context = "potluck status 1"
-    /// The largest status in wire form, with its signature.
+    /// The maximum size of an encoded status in bytes, including its signature.
     public static let byteLimit = 112
     public static let heaviestLoad: UInt8 = 7
 
     public var node: ShortID
-    /// Orders the statuses of one node.
+    /// Of two statuses of one node, the one with the higher version is newer.
     public var version: UInt64
     /// The bytes that the node can still send to clients in the current period of its allowance.
     public var remaining: QuantisedByteCount
@@ -38,9 +38,9 @@ public struct ResourceStatus: Statement {
     /// Whether the node can send nothing more to clients in the current period.
     public var isExhausted: Bool { remaining == .nothing }
 
-    /// Whether this is the last status before the node stops: nothing to send, no disk space, and the heaviest load.
-    /// Nodes of the first release do not recognise such a status, and only conclude that the allowance is spent. The
-    /// first status after the node's next start replaces it.
+    /// Whether this is the last status before the node stops. Such a status reports no allowance, no disk space and the
+    /// heaviest load. Nodes of the first release do not recognise such a status, and only conclude that the allowance
+    /// is spent. When the node starts again, its first status replaces this one.
     public var isFarewell: Bool { isExhausted && freeDisk == .nothing && load == Self.heaviestLoad }
 
     public func encodeBody(into writer: inout WireWriter) {

@@ -3,8 +3,8 @@ import Primitives
 
 /// Finds amounts with a missing unit: `--daily 50` means 50 bytes, but the operator probably wanted 50 megabytes.
 extension Settings {
-    /// The smallest plausible amount. Less is not enough to answer a single reader, so the unit is probably missing.
-    /// The whole allowance has a minimum of its own (`quotaMinimum`).
+    /// The smallest plausible amount. A smaller one is not enough to answer a single reader, so its unit is probably
+    /// missing. The whole allowance has a minimum of its own (`quotaMinimum`).
     static let amountMinimum = ByteCount(100_000 as Int64)
     static let rateMinimum = BitRate(bitsPerSecond: 10_000)
 

@@ -23,7 +23,7 @@ extension Settings {
         }
         let text = ([head] + sections).joined(separator: "\n\n") + "\n"
         // On machines with Node.js, `node` is another program. Operators there start this program as `potluck`, so the
-        // comments in the file call it that too.
+        // comments in the file then use that name too.
         let isPotluck = CommandLine.arguments.first.map { URL(filePath: $0).lastPathComponent } == "potluck"
         return isPotluck ? text.replacing(#/([“`'])node (?=[a-z])/#) { "\($0.output.1)potluck " } : text
     }

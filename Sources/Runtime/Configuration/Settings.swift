@@ -26,7 +26,7 @@ public struct Settings: Equatable, Sendable {
     /// The host name for which the node obtains a certificate; nil if the node is to obtain a certificate for the host
     /// in its URL, which may be a public IP address.
     public var domain: String?
-    /// A host name that leads to several members, so that links keep working when one of these members fails. Nil if
+    /// A host name that resolves to several members, so that links keep working when one of these members fails. Nil if
     /// the network has no such name.
     public var networkName: String?
     /// The paths of a certificate that the operator provides; nil if the node is to obtain one.
@@ -73,15 +73,15 @@ public struct Settings: Equatable, Sendable {
     public var log: Logger.Level
     /// The path of the access log; nil for none.
     public var accessLog: String?
-    /// The loopback port for Prometheus; nil for none.
+    /// The loopback address and port at which the node serves metrics for Prometheus; nil for none.
     public var metrics: Endpoint?
-    /// A warning for each value in `node.yaml` that is probably a mistake. Such a value does not prevent the start,
-    /// since the node may have run with the same file before.
+    /// A warning for each value in `node.yaml` that is probably a mistake. The node starts despite such a value, since
+    /// the node may have run with the same file before.
     public internal(set) var warnings: [String] = []
     /// The flags and environment variables that the node was started with.
     public internal(set) var launchOptions = LaunchOptions()
 
-    /// A node's flags and environment variables. The flags (`overrides`) are keyed by their names in `node.yaml`.
+    /// A node's flags and environment variables. `overrides` has the flags, under their keys in `node.yaml`.
     public struct LaunchOptions: Equatable, Sendable {
         var overrides: [String: String] = [:]
         var environment: [String: String] = [:]

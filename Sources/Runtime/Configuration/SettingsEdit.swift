@@ -4,7 +4,7 @@ import Foundation
 struct SettingsEdit {
     /// The whole file, with the changes.
     let text: String
-    /// The resulting settings. Keys that are not changed may have values from the command line or the environment.
+    /// The resulting settings. Unchanged ones may have values from the command line or the environment.
     let settings: Settings
 
     /// The settings that a command can change while a node runs.
@@ -69,8 +69,8 @@ extension Settings.LaunchOptions {
             + "command or service that starts the node."
     }
 
-    /// Leaves out the flags that have the same value in the file. When a node joins a network, it saves its flags in
-    /// the file. These flags must not override later changes to the file.
+    /// Leaves out each flag whose value equals that of the same setting in `node.yaml`. When a node joins a network, it
+    /// saves its flags in the file. These flags must not override later changes to the file.
     func without(_ file: SettingsFile?) -> Self {
         var rest = self
         for key in SettingsEdit.keys where file?.text(of: key) == overrides[key.rawValue] {
@@ -79,7 +79,7 @@ extension Settings.LaunchOptions {
         return rest
     }
 
-    /// Removes these keys, since a command has set newer values.
+    /// Removes the flags and variables for these settings, since a command has set newer values.
     mutating func forget(_ keys: some Sequence<Settings.Key>) {
         for key in keys {
             overrides[key.rawValue] = nil

@@ -26,14 +26,15 @@ final class CurrentNetwork: Sendable {
     var membership: NetworkMembership { state.withLock(\.membership) }
     var via: RedirectHistoryTokens { state.withLock(\.via) }
 
-    /// Whether nodes are admitted without an invite while there is no charter. The founder follows its own setting. Any
-    /// other member requires no invite if it joined without one itself.
+    /// Whether this node admits others without an invite while the network has no charter. On the founder, the value
+    /// comes from the settings. On any other member, it is true if that member itself joined without an invite.
     var isOpen: Bool { state.withLock(\.isOpen) }
 
     /// The source address of this node's join request, as the admitting member saw it.
     var seenAs: IPAddress? { state.withLock(\.seenAs) }
 
-    /// Makes this node's next card newer than `cardVersion`, if the node still belongs to this network.
+    /// Ensures that this node's next contact card gets a higher version than `cardVersion`, if the node still belongs
+    /// to this network.
     /// - Parameter network: the ID of the network's founder.
     /// - Returns: whether the node still belongs to the network.
     func raise(cardVersion: UInt64, in network: NodeID) -> Bool {

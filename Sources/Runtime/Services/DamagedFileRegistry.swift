@@ -30,9 +30,10 @@ final class DamagedFileRegistry: Sendable {
     private let alerts: ActiveAlerts
     private let state = Mutex(State())
 
-    /// - Parameter holdings: the files in the database when the node starts. An incomplete file counts as damaged if
-    ///   it was complete before, or if the database lists none of its pieces. The disk may then hold intact pieces, so
-    ///   the node looks for them before it fetches any. A file that was posted here was always complete before.
+    /// - Parameter holdings: the files in the database when the node starts. An incomplete file counts as damaged if it
+    ///   was complete before, or if the database lists none of its pieces. (Every file that was posted here was once
+    ///   complete.) The disk may still hold intact pieces of a damaged file, so the node looks for them before it
+    ///   fetches any.
     init(_ holdings: [Holding], alerts: ActiveAlerts) {
         self.alerts = alerts
         state.withLock { state in
@@ -102,7 +103,7 @@ final class DamagedFileRegistry: Sendable {
         }
     }
 
-    // The alerts are raised under the lock, so that they reflect the last change.
+    // The alerts are raised under the lock, so that they always show the latest state.
 
     private func tellDamaged(_ state: State) {
         let names = state.damaged.values.filter(\.isTold).map(\.name).sorted()

@@ -4,9 +4,9 @@ import Primitives
 import Synchronization
 import Transport
 
-/// Tells a member whether it is reachable. The member sends its own card, and this node contacts the URL and endpoints
-/// on that card. Cards of other nodes are refused and calls are rate-limited, so that members cannot use this node to
-/// flood another host.
+/// Lets a member find out whether others can reach it. The member sends its own contact card, and this node calls back:
+/// it contacts the URL and endpoints on that card. This node refuses cards of other nodes and limits the rate of its
+/// calls, so that members cannot use it to flood another host.
 final class DialBackService: Sendable {
     /// The shortest time between two calls to one member. If the member asks again sooner, it gets the result of the
     /// last call. It gets no result if its card has changed since that call.
@@ -17,7 +17,7 @@ final class DialBackService: Sendable {
     private struct State {
         var minute = Int64.min
         var count = 0
-        /// The last calls to members.
+        /// The latest call to each member.
         var last: [NodeID: Call] = [:]
     }
 
@@ -43,8 +43,8 @@ final class DialBackService: Sendable {
         return await call(card, at: SystemClock.wallTime)?.value
     }
 
-    /// From now on, members are contacted by datagram too. This is not possible from the start, because the socket for
-    /// datagrams is opened only after the public server accepts requests.
+    /// Sets the transport with which this service also contacts members by datagram. The initialiser cannot take the
+    /// transport, because its socket is opened only after the public server has begun to accept requests.
     func attach(_ datagrams: DatagramTransport) { self.datagrams.withLock { $0 = datagrams } }
 
     private func call(_ card: ContactCard, at now: WallTime) -> Task<DialBackResult, Never>? {

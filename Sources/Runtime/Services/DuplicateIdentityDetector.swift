@@ -12,8 +12,8 @@ import Transport
 /// Each process signs a contact card with its own addresses. Members send datagrams to the addresses on the newer card,
 /// so the process with the older card no longer gets datagrams. That process then asks members over HTTP whether they
 /// hold a newer card of this identity. If they do, the process signs an even newer card, which cuts off the other
-/// process in turn. So as long as both run, each process hears of the other again and again. These signs of a twin end
-/// once one of the processes has stopped.
+/// process in turn. So as long as both run, each process hears of the other again and again. Once one process has
+/// stopped, the other no longer hears of a twin.
 struct DuplicateIdentityDetector: Service {
     let inbox: Inbox
     let client: PeerClient
@@ -26,10 +26,10 @@ struct DuplicateIdentityDetector: Service {
     let pulse: Duration
 
     /// The assumed interval between pulses (gossip exchanges with neighbours) if the settings do not fix it. In a small
-    /// network, the membership protocol chooses about this interval.
+    /// network, the membership protocol chooses an interval close to this one.
     static let usualPulse = Duration.seconds(60)
 
-    /// The longest interval at which the overlay's state is polled. It can be this short, since polling is very cheap.
+    /// The longest time between two polls of the overlay's state. Polling is very cheap, so it can be frequent.
     static let longestTick = Duration.seconds(5)
     /// The time limit for contacting the twin, and also for contacting members if the twin does not answer.
     static let contactLimit = Duration.seconds(3)
@@ -137,9 +137,9 @@ struct DuplicateIdentityEvidence {
     /// A twin counts as running for at least this long after it was last heard from, however short the interval between
     /// pulses is.
     static let leastQuiet = Duration.seconds(30)
-    /// The shorter timeout for a twin that was probably stopped: it answered at its URL before, but nothing listens
-    /// there any more. If the twin is in fact still running, it notices that it is cut off, and this node detects it
-    /// again.
+    /// The timeout that replaces `quiet` if the twin was probably stopped. That is assumed if the twin answered at its
+    /// URL before, but nothing listens there any more. If the twin is in fact still running, it notices that it is cut
+    /// off, and this node detects it again.
     static let shortQuiet = leastQuiet
     /// How many times members are asked within the timeout (`quiet`). If two attempts in a row fail, the next one still
     /// notices the twin before it counts as gone.
@@ -158,7 +158,7 @@ struct DuplicateIdentityEvidence {
     private var address: String?
     private var contact = Contact.none
     /// Whether to ask members at once, not at the next regular time. This is set when a twin has gone, since members
-    /// may still hold its last card and send datagrams to its addresses.
+    /// may still hold the twin's last card and send datagrams to the twin's addresses.
     private var isAskingDue = false
 
     /// The result of the attempts to contact the twin at its URL.
@@ -174,7 +174,7 @@ struct DuplicateIdentityEvidence {
         pause = quiet / Self.questions
     }
 
-    /// The shortest time between two questions.
+    /// The shortest pause before members are asked about a twin again.
     var interval: Duration { quiet / Self.questions }
 
     /// Whether to ask members now.

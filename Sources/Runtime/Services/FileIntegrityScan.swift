@@ -21,12 +21,12 @@ struct FileIntegrityScan: Service {
     /// Whether all pieces of a file are here.
     let isWhole: @Sendable (FileID) async -> Bool
 
-    /// The percentage of time that the scan uses the disk and one core. Ten percent hardly slows downloads, and is
-    /// enough to read 9 TB a week from a hard disk of 150 MB/s. A busy disk takes longer for each read, so the pauses
-    /// get longer too.
+    /// The percentage of time during which the scan uses the disk and one core. Ten per cent hardly slows downloads,
+    /// and is enough to read 9 TB a week from a hard disk of 150 MB/s. A busy disk takes longer for each read, so the
+    /// pauses get longer too.
     static let share = 10
-    /// How long the scan reads between two pauses: short enough that other work does not wait long for the disk, and
-    /// long enough to read sequentially.
+    /// How long the scan reads between two pauses. The time is short enough that other work does not wait long for the
+    /// disk, and long enough for sequential reads.
     private static let stretch = Duration.milliseconds(50)
     /// How often the scan saves its progress. After a pass over all files, the scan checks at the same interval whether
     /// the next pass is due.
@@ -122,7 +122,7 @@ struct FileIntegrityScan: Service {
     }
 }
 
-/// The progress of a scan, which reads files in ascending order.
+/// The progress of a scan, which reads files in ascending order of their IDs.
 struct ScanProgress: Equatable, CustomStringConvertible {
     var began: WallTime
     /// The last file that was read.

@@ -1,21 +1,21 @@
 internal import Primitives
 
-/// Compares the member tables of the running nodes with the truth. The wrong entries of each node are counted whenever
-/// a table changes, so that reading the counts costs nothing.
+/// Compares the member tables of the running nodes with the truth. The number of wrong entries of each node is updated
+/// whenever its table changes, so that reading the numbers costs nothing.
 struct Agreement: Sendable {
     /// Which observers see which members as present: a row for each member, a bit for each observer.
     private var rows: [BitRow] = []
     private var isUp: [Bool] = []
-    /// The number of wrong entries, by observer.
+    /// The number of wrong entries in each observer's member table.
     private var wrong: [Int] = []
     private(set) var running = 0
     /// How many running nodes are right about all members.
     private(set) var agreeing = 0
-    /// Wrong entries of all running nodes.
+    /// The total number of wrong entries in the tables of all running nodes.
     private(set) var wrongEntries = 0
 
-    /// The time from the end of a fault, or from the start of the network, until all nodes agreed. `took` is nil if
-    /// they have not agreed yet.
+    /// The time from the end of a fault, or from the start of the network, until all nodes agreed, which means that all
+    /// member tables were right. `took` is nil if they have not agreed yet.
     struct Recovery: Sendable {
         let at: Duration
         var took: Duration?
@@ -27,7 +27,7 @@ struct Agreement: Sendable {
     /// Agreement counts only if it lasts this long, because the first node of a new network agrees with itself while it
     /// is alone.
     private static let hold = Duration.seconds(1)
-    /// The most recoveries that are kept.
+    /// The maximum length of `recoveries`.
     private static let recoveryLimit = 1000
 
     var isComplete: Bool { running > 0 && agreeing == running }
@@ -72,7 +72,7 @@ struct Agreement: Sendable {
         if recoveries.count < Self.recoveryLimit { recoveries.append(Recovery(at: now - .zero)) }
     }
 
-    /// Completes the open recoveries if all nodes have agreed for long enough. Has to be called regularly.
+    /// Sets `took` for the unfinished recoveries if all nodes have agreed for long enough. Has to be called regularly.
     mutating func confirm(at now: Instant) {
         guard let since = completeSince, now - since >= Self.hold else { return }
         // If a recovery is complete, all earlier recoveries are complete too.
@@ -103,7 +103,7 @@ struct Agreement: Sendable {
         note(at: now)
     }
 
-    /// The observer has just changed its entry for the member.
+    /// Updates the observer's number of wrong entries after it has changed its entry for the member.
     private mutating func noteView(_ observer: Int, of member: Int) {
         wrong[observer] += rows[member].contains(observer) == isUp[member] ? -1 : 1
     }

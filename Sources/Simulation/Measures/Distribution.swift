@@ -8,7 +8,8 @@ struct Distribution: Equatable, Sendable {
     /// The number of observations in each bin, up to the highest bin in use.
     private var bins: [UInt32] = []
 
-    /// Each value below this number has a bin of its own. Above it, each doubling of the value spans this many bins.
+    /// Each value below this number has a bin of its own. Above this number, the range from each power of two to the
+    /// next is divided into this many bins.
     private static let binsPerOctave = 128
 
     /// A negative observation counts as 0.

@@ -8,8 +8,8 @@ struct FailureDetection: Sendable {
     private(set) var wrongSuspicions = 0
     /// How long each wrong suspicion lasted.
     private(set) var wrongSpells = Distribution()
-    /// The time from a member's stop until the first failure vote, until there were enough votes (the quorum), and
-    /// until 99 % of the nodes saw the member as dead.
+    /// Three times that are measured from a member's stop: until the first failure vote, until there were enough votes
+    /// (the quorum), and until 99 % of the nodes saw the member as dead.
     private(set) var firstVoteTimes = Distribution()
     private(set) var quorumTimes = Distribution()
     private(set) var knownDeathTimes = Distribution()
@@ -22,7 +22,8 @@ struct FailureDetection: Sendable {
     private(set) var wrongPasses = 0
     /// How long each running holder was skipped.
     private(set) var wrongPassSpells = Distribution()
-    /// For how many seconds nodes watched busy holders, summed over all pairs of a node and a holder.
+    /// For how many seconds nodes watched holders to which they redirected many clients, summed over all pairs of a
+    /// node and a holder.
     private(set) var busySeconds = 0
 
     /// The failure votes about one member.
@@ -37,8 +38,8 @@ struct FailureDetection: Sendable {
     /// For each pair of a node and a holder: when the node first and last reported that it redirects many clients to
     /// the holder.
     private var watches: [Pair: (since: Instant, last: Instant)] = [:]
-    /// Every second, nodes report the holders to which they redirect many clients. A pause of up to this length between
-    /// two reports is ignored.
+    /// Every second, nodes report the holders to which they redirect many clients. A watch counts as uninterrupted if
+    /// two reports are at most this far apart.
     private static let watchPause = Duration.seconds(2)
     /// For each pair in which a node wrongly skips a running holder: the time when this began.
     private var wrongPassStarts: [Pair: Instant] = [:]
@@ -90,12 +91,12 @@ struct FailureDetection: Sendable {
         cases[member].isConvicted = false
     }
 
-    /// 99 % of the nodes now see the member as dead.
+    /// Records that 99 % of the nodes now see the member as dead.
     mutating func noteKnownDeath(_ member: Int, at now: Instant) {
         if let stopped = cases[member].stoppedAt { knownDeathTimes.add((now - stopped).wholeNanoseconds) }
     }
 
-    /// Once a second, a node reports the holders to which it redirects many clients.
+    /// Records the holders to which a node redirects many clients. Each node reports them once a second.
     mutating func watches(_ observer: Int, _ holders: [Int], at now: Instant) {
         busySeconds += holders.count
         if watches.count >= Self.spellLimit { watches = watches.filter { now - $0.value.last <= Self.watchPause } }
@@ -106,7 +107,7 @@ struct FailureDetection: Sendable {
         }
     }
 
-    /// A node stops redirecting clients to a member, or starts again.
+    /// Records that a node stops redirecting clients to a member, or starts again.
     /// - Parameter isWrong: whether the member runs, and the two nodes could reach each other.
     mutating func passes(_ observer: Int, _ member: Int, _ isPassing: Bool, isWrong: Bool, at now: Instant) {
         let pair = Pair(observer: observer, member: member)
@@ -126,7 +127,7 @@ struct FailureDetection: Sendable {
         }
     }
 
-    /// A node suspects a member, or sees it as alive again.
+    /// Records that a node suspects a member, or sees the member as alive again.
     mutating func regards(_ observer: Int, _ member: Int, isAlive: Bool, isWrong: Bool, at now: Instant) {
         guard !isAlive else {
             if !suspicionStarts.isEmpty,

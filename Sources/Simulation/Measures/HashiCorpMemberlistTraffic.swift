@@ -1,8 +1,8 @@
 internal import Primitives
 
-/// The bytes that memberlist would send with its defaults in a network of the same size. Memberlist is HashiCorp's SWIM
-/// library, which Consul, Nomad and Loki use for gossip. The figures are computed from its source, not measured. Where
-/// a number had to be guessed, it was chosen in memberlist's favour.
+/// Estimates how many bytes memberlist would send with its defaults, in a network as large as the simulated one.
+/// Memberlist is HashiCorp's SWIM library, which Consul, Nomad and Loki use for gossip. The figures are computed from
+/// its source, not measured. Where a number had to be guessed, it was chosen in memberlist's favour.
 ///
 /// Source: github.com/hashicorp/memberlist, `config.go` (`DefaultLANConfig`, `DefaultWANConfig`), `util.go`
 /// (`pushPullScale`, `retransmitLimit`), `state.go` and `net.go` (what is sent when). Memberlist signs nothing, and by
@@ -32,28 +32,28 @@ struct HashiCorpMemberlistTraffic {
 
     /// The size of the IPv4 and UDP headers. All sizes here are in bytes.
     private static let datagramHeaders = 28.0
-    /// A message's type and the datagram's checksum.
+    /// The size of a message's type and the datagram's checksum.
     private static let framing = 6.0
-    /// A ping in MessagePack, whose maps contain their keys as text: SeqNo, Node, SourceAddr, SourcePort, SourceNode.
-    /// Names have ten characters.
+    /// The size of a ping in MessagePack, which also sends the keys as text: SeqNo, Node, SourceAddr, SourcePort,
+    /// SourceNode. Node names are assumed to have ten characters.
     private static let ping = 80.0
-    /// An acknowledgement of a ping: SeqNo and an empty Payload.
+    /// The size of a ping's acknowledgement: SeqNo and an empty Payload.
     private static let acknowledgement = 21.0
-    /// Memberlist lets each node add metadata. For this comparison, the metadata has the same content as a Potluck
-    /// status.
+    /// The size of the metadata that memberlist lets each node add. For this comparison, the metadata has the same
+    /// content as a Potluck status.
     private static let metadata = 12.0
-    /// A message that a node is alive: Incarnation, Node, Addr, Port, Meta, Vsn.
+    /// The size of a message that says that a node is alive: Incarnation, Node, Addr, Port, Meta, Vsn.
     private static let alive = 74.0 + metadata
-    /// One entry of a member table: Name, Addr, Port, Meta, Incarnation, State, Vsn.
+    /// The size of one entry of a member table: Name, Addr, Port, Meta, Incarnation, State, Vsn.
     private static let entry = 83.0 + metadata
     /// The fraction of a table entry that remains after LZW compression (`EnableCompression`). The number is a guess.
     private static let compressed = 0.5
-    /// The overhead of TCP. `segmentFactor` is the factor for the IPv4 and TCP headers; `connection` is the bytes for
-    /// opening and closing.
+    /// The overhead of TCP. `segmentFactor` adds the IPv4 and TCP headers to a payload. `connection` is the number of
+    /// bytes for opening and closing a connection.
     private static let segmentFactor = 1500.0 / 1448
     private static let connection = 400.0
 
-    /// A node's bytes in a month, in either direction.
+    /// The bytes that one node sends in a month. It receives the same amount.
     struct Traffic {
         let name: String
         let probes: ByteCount

@@ -9,10 +9,10 @@ struct History: Sendable {
         /// fraction of correct entries in the tables of all running nodes. Both are from 0 to 1.
         var agreement: Double
         var entries: Double
-        /// The fraction of its share that each node has spent in its current period: quantiles over the nodes, and the
-        /// maximum.
+        /// The quantiles and the maximum, over all nodes, of the fraction of its share that a node has spent in its
+        /// current period.
         var spent: Spent
-        /// The same fraction by node, for the first nodes only (`followed`); nil if the node was down.
+        /// The spent fraction of each of the first `followed` nodes; nil for a node that was down.
         var each: [Float?]
     }
 
@@ -49,7 +49,8 @@ struct History: Sendable {
         if samples.count >= Self.limit { thin() }
     }
 
-    /// Merges samples in pairs. Keeps the later sample, but the lower agreement and the higher maximum spent.
+    /// Merges samples in pairs. Keeps the later sample of each pair, but with the pair's lowest `agreement` and
+    /// `entries`, and its highest `spent.max`.
     private mutating func thin() {
         samples = stride(from: 1, to: samples.count, by: 2).map { index in
             var sample = samples[index]

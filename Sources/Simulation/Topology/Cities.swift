@@ -9,13 +9,13 @@ struct City: Equatable, Sendable {
     let people: Double
 }
 
-/// The large cities of the world. Nodes and clients can be placed there. Any place counts as part of the continent of
-/// its nearest city.
+/// The large cities of the world. Nodes and clients can be placed there. Every other place is assigned to the continent
+/// of the nearest city.
 enum Cities {
     /// The name for all continents together.
     static let world = "world"
 
-    /// The names of the continents, in the order of their first city.
+    /// The names of the continents, in the order in which they appear in `table`.
     static let continents: [String] = all.reduce(into: []) { names, city in
         if !names.contains(city.continent) { names.append(city.continent) }
     }

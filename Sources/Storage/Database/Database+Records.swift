@@ -27,7 +27,7 @@ extension Database {
         if let newest { try? ledgerBackup.note(newest) }
     }
 
-    /// Makes the allowance record durable in the file beside the database. This is for times when the database cannot
+    /// Writes the allowance record durably to the backup file beside the database. Call this when the database cannot
     /// be written. The caller must write the record to the database once the database works again.
     public func writeAside(_ state: LedgerState) throws(StorageError) {
         try ledgerBackup.keep(ledgerBackup.entry(for: state))
@@ -77,7 +77,7 @@ extension GRDB::Database {
     }
 
     /// The columns that, together with the subject, form the key of a `news` row. A statement replaces the earlier one
-    /// of the same kind about the same member. But a failure vote replaces only its issuer's earlier vote.
+    /// of the same kind about the same member. But a failure vote replaces only an earlier vote by the same issuer.
     private static func key(of news: MemberNews) -> (kind: Int64, issuer: Int64) {
         switch news {
         case .card: (1, 0)

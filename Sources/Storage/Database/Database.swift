@@ -2,8 +2,8 @@ import GRDB
 import Glibc
 import Primitives
 
-/// The node's persistent data: members, holdings, the allowance record, its network. The data is in one SQLite database
-/// with one writer.
+/// The node's persistent data: the members, the files that it holds, its allowance record and its network. The data is
+/// in one SQLite database with one writer.
 ///
 /// A write is durable when it returns, and a transaction is stored completely or not at all, even after a crash
 /// (write-ahead log, `synchronous = FULL`). Reading and writing block the calling thread, so use a separate queue for
@@ -12,9 +12,9 @@ public struct Database: Sendable {
     let path: String
     private let queue: DatabaseQueue
     let ledgerBackup: LedgerBackup
-    /// Whether the database has lost its last transactions. True if, when the database was opened, the backup had a
-    /// newer allowance record than the database. The node then uses the record from the backup. The other data of these
-    /// transactions is lost.
+    /// Whether the database has lost its last transactions. This is checked when the database is opened, and is true if
+    /// `ledgerBackup` has a newer allowance record than the database. The node then uses the record from the backup.
+    /// The other data of these transactions is lost.
     public let isBehind: Bool
 
     /// How long to wait for another program that has locked the database, such as a backup.
@@ -46,9 +46,9 @@ public struct Database: Sendable {
         }
     }
 
-    /// Creates the database file with a mode that lets only its owner read it. If SQLite created the file, other users
-    /// could read it. SQLite gives the files beside the database the same mode. An existing file is checked but not
-    /// opened: closing the file would release the locks that this process's other connections hold on it (fcntl(2)).
+    /// Creates the database file, readable only by its owner. If SQLite created the file, other users could read it.
+    /// SQLite gives the files beside the database the same permissions. An existing file is checked but not opened:
+    /// closing the file would release the locks that this process's other connections hold on it (fcntl(2)).
     static func makeFile(_ path: String) throws(StorageError) {
         do {
             _ = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
@@ -74,8 +74,8 @@ public struct Database: Sendable {
         do {
             try inspect(path, isReadOnly: true)
         } catch let error as DatabaseError where error.resultCode == .SQLITE_READONLY {
-            // An earlier process was killed while it created the database. Its transaction must be rolled back before
-            // anything can be read, and that requires writing.
+            // An earlier process was killed while it created the database. That process's transaction must be rolled
+            // back before anything can be read, and that requires writing.
             try inspect(path, isReadOnly: false)
         }
     }
@@ -152,8 +152,8 @@ extension StorageError {
     }
 
     /// Finds the cause of an input/output error of SQLite. SQLite also reports this error if a quota is used up, or if
-    /// there is no space for shared memory. So this writes a test file beside the database at `path`, and returns the
-    /// system's error. Nil if writing works.
+    /// there is no space for shared memory. So this function writes a test file beside the database at `path`, and
+    /// returns the system's error. Nil if writing works.
     private static func refusal(beside path: String) -> StorageError? {
         let probe = path + "-probe"
         defer { unlink(probe) }

@@ -4,13 +4,14 @@ import Glibc
 import Primitives
 import Synchronization
 
-/// A second copy of the allowance record, in a small file beside the database. It has two slots that are overwritten in
-/// place, so that the record can be made durable even if the disk is full or the database fails.
+/// A second copy of the allowance record, in a small file beside the database. The file has two slots that are
+/// overwritten in place, so that the record can be made durable even if the disk is full or the database fails.
 ///
-/// Each state of the record has a number, which is stored here and in the database. The state with the higher number is
-/// newer. Usually, the database stores a state first, and then one slot is written without waiting for the disk. If a
-/// slot has a higher number than the database when the node starts, the database has lost its last transactions. If the
-/// database cannot be written, both slots are written durably, so that one damaged slot does no harm.
+/// Each state of the record has a sequence number, which is stored here and in the database. The state with the higher
+/// number is newer. Usually, the database stores a state first, and then one slot is written without waiting for the
+/// disk. If a slot has a higher number than the database when the node starts, the database has lost its last
+/// transactions. If the database cannot be written, both slots are written durably, so that one damaged slot does no
+/// harm.
 final class LedgerBackup: Sendable {
     struct Entry: Hashable {
         var number: Int64
@@ -23,8 +24,8 @@ final class LedgerBackup: Sendable {
     static let slots: Int64 = 2
     static let length = ByteCount(slots * slotStride)
     private static let title: [UInt8] = Array("potluck account 1\n".utf8)
-    /// The title for entries that also contain the current day and the bytes spent before that day. It must have the
-    /// same length as `title`.
+    /// The header that replaces `title` in entries that also contain the current day and the bytes spent before that
+    /// day. It must have the same length as `title`.
     private static let titleWithDay: [UInt8] = Array("potluck account 2\n".utf8)
     private static let checksumLength = 8
 

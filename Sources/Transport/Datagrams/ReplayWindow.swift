@@ -2,7 +2,7 @@
 /// sender numbers its datagrams with a counter. At each start, the sender begins a new epoch and resets the counter, so
 /// a window covers one epoch. Datagrams may arrive out of order, but none is accepted twice.
 struct ReplayWindow {
-    /// Counters this far behind the newest are always refused.
+    /// A counter is always refused if it is at least this far behind the newest one.
     static let size: UInt32 = 1_024
 
     private var newest: UInt32 = 0
@@ -37,12 +37,12 @@ struct ReplayWindow {
     }
 }
 
-/// Detects replayed challenges and responses of one sender. Keeps a window for each of the sender's latest epochs; a
-/// sender begins a new epoch at each start. A replay from an older epoch is accepted once, but its only effect is
-/// another response.
+/// Detects replays of the challenge and response datagrams from one sender. Keeps a window for each of the sender's
+/// latest epochs; a sender begins a new epoch at each start. A replay from an epoch that has no window is accepted
+/// once, but its only effect is another response.
 struct EpochReplayWindows {
     /// How many epochs are remembered. An attacker can replay datagrams from before this node's last start, and each
-    /// old epoch then takes a place here. There is room for the current epoch and three old ones.
+    /// old epoch then occupies one of the windows. There is room for the current epoch and three old ones.
     static let epochLimit = 4
 
     private var epochs: [(epoch: UInt64, window: ReplayWindow)] = []

@@ -3,8 +3,8 @@ internal import Foundation
 public import Primitives
 internal import Synchronization
 
-/// Sends HTTP requests with libcurl: to other nodes and servers, and from a command to the Unix socket of a running
-/// node. One thread serves all connections and keeps some open for later requests.
+/// Sends HTTP requests with libcurl. Nodes use it to reach other nodes and servers, and commands use it to reach the
+/// Unix socket of a running node. One thread serves all connections and keeps some open for later requests.
 ///
 /// Follows redirects only if a request allows them. Ignores proxy settings of the environment, since requests must go
 /// to exactly the addresses on the nodes' signed cards. Cancelling the task that waits for a transfer ends the
@@ -37,8 +37,9 @@ public final class HTTPClient: Sendable {
     public init(settings: Settings = Settings()) throws(HTTPClientError) {
         guard Self.isLibraryReady, let multi = curl_multi_init() else { throw .other("libcurl cannot be started") }
         curl_multi_set_long(multi, CURLMOPT_MAXCONNECTS, Self.idleConnections)
-        // libcurl has no time limit for transfers that wait for a connection. So its two connection limits are set as
-        // high as those of `HTTPClientQueue`. Transfers then wait only in that queue, which has a time limit.
+        // libcurl has no time limit for transfers that wait for a connection. So libcurl's two connection limits are
+        // set as high as those of all lanes of `HTTPClientQueue` together. Transfers then wait only in that queue,
+        // which has a time limit.
         let lanes = HTTPClientQueue.Lane.allCases.count
         curl_multi_set_long(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, settings.connections * lanes)
         curl_multi_set_long(multi, CURLMOPT_MAX_HOST_CONNECTIONS, settings.connectionsPerHost * lanes)
@@ -96,8 +97,8 @@ public final class HTTPClient: Sendable {
                     continuation.resume(returning: $0)
                 }
                 if let refusal = mailbox.post(order) { continuation.resume(returning: .failure(refusal)) }
-                // If the cancellation handler ran before the request was posted, it had no effect, and the request must
-                // be cancelled here.
+                // If the cancellation handler ran before the request was posted, the handler had no effect. The request
+                // must then be cancelled here.
                 if Task.isCancelled { mailbox.cancel(number) }
             }
         } onCancel: {

@@ -4,11 +4,11 @@ internal import Glibc
 internal import Primitives
 
 /// Counts the bytes that this node has sent on each of the client's connections, including packet headers. The bytes
-/// are charged to the exchange that uses the connection. If the connection is idle, they are charged to its last
-/// exchange. Accessed only on the client's thread.
+/// are charged to the exchange (a request and its answer) that uses the connection. If the connection is idle, they are
+/// charged to its last exchange. Accessed only on the client's thread.
 final class HTTPClientConnectionCosts {
-    /// The packets to charge for closing a connection. Closing takes two packets; the third accounts for the longer
-    /// header of the connection's first packet.
+    /// The number of packets that are charged for closing a connection. Closing takes two packets; the third pays for
+    /// the longer header of the connection's first packet.
     private static let closingPackets: Int64 = 3
     /// The most packets that a sender has in flight before the first acknowledgement (RFC 6928).
     private static let initialPackets: Int64 = 10

@@ -3,7 +3,7 @@ public import Primitives
 
 /// Why a transfer failed.
 public enum HTTPClientError: Error, Hashable, Sendable {
-    /// The URL, a field or the method cannot be sent.
+    /// The request cannot be sent, because its URL, method, range or a header field is invalid.
     case badRequest(String)
     case unresolved
     case unreachable

@@ -4,7 +4,8 @@ internal import Primitives
 
 /// The loop of the HTTP client's thread. No other thread uses the transfers.
 final class HTTPClientLoop {
-    /// The longest time that the loop waits for activity, in milliseconds. libcurl's time-outs wake it earlier.
+    /// The longest time that the loop waits for activity, in milliseconds. The loop wakes earlier if one of libcurl's
+    /// time-outs is due.
     private static let longestWait: Int32 = 1_000
 
     private let mailbox: HTTPClientMailbox

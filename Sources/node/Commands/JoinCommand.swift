@@ -31,9 +31,9 @@ struct JoinCommand: AsyncParsableCommand {
 
     @OptionGroup var options: SettingsOptions
 
-    /// The most bytes of an invite or address. All real ones are shorter.
+    /// The maximum length of an invite or address in bytes. All real ones are shorter.
     static let peerLimit = 4096
-    /// The most bytes that are read from standard input. A mail with an invite is shorter.
+    /// The maximum number of bytes that are read from standard input. An e-mail with an invite is shorter.
     private static let inputLimit = 1 << 16
 
     mutating func run() async throws {
@@ -86,8 +86,8 @@ struct JoinCommand: AsyncParsableCommand {
         if let advice = joined.advice { Terminal.print(advice) }
     }
 
-    /// Whether the text is neither an invite nor an address with a dot, a port or a scheme. Such a word may still be a
-    /// host name that only the local network knows.
+    /// Whether the text is a bare word: not an invite, and without a dot, a port or a scheme. Such a word may still be
+    /// a host name that only the local network knows.
     static func isBareWord(_ peer: String) -> Bool {
         !peer.lowercased().hasPrefix("potluck") && !peer.contains { ".:".contains($0) }
     }
@@ -152,9 +152,9 @@ struct JoinCommand: AsyncParsableCommand {
         return String(text[start...]).withoutOuterQuotes
     }
 
-    /// The address, if the text contains nothing else.
+    /// The address in a text; nil unless the text consists only of an address.
     private static func address(in text: String) -> String? {
-        // Removes what UTF-16 adds to ASCII text: the byte order mark, and a zero byte for each character.
+        // The text may be ASCII encoded as UTF-16, so the byte order mark and each character's zero byte are removed.
         let plain = text.filter { $0 != "\0" && $0 != "\u{FFFD}" }.withoutOuterQuotes.asciiFolded
         let word = plain.trimmingCharacters(in: CharacterSet(charactersIn: "<>\"'.,;"))
         if word.contains("://") { return word.contains(where: \.isWhitespace) ? nil : word }

@@ -43,7 +43,7 @@ struct LeaveCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     static let pollInterval = Duration.milliseconds(250)
-    /// The extra time after --within in which the node tells the members that it leaves, and ends its downloads.
+    /// How long the node gets in addition to --within, to tell the members that it is leaving and to end its downloads.
     static let grace = Duration.seconds(60)
 
     func run() async throws {
@@ -76,7 +76,7 @@ struct LeaveCommand: AsyncParsableCommand {
         }
         let came = try await handOver(seconds, daemon)
         try await waitForEnd(of: directory)
-        // Skips the check for users who can operate the service but cannot read its data.
+        // Checks that the node has left, unless the user can operate the service but cannot read its data.
         let canCheck = access(directory + "/identity.key", R_OK) == 0
         guard try !canCheck || LocalNode.isAlone(in: directory) else {
             throw CommandError(
@@ -119,7 +119,7 @@ struct LeaveCommand: AsyncParsableCommand {
         }
     }
 
-    /// The most files that are checked, because each costs a request to the node.
+    /// The maximum number of files that `onlyHere` checks. Each check costs a request to the node.
     private static let checkedLimit = 256
 
     /// The names of the files that are complete here and, as far as this node knows, on no other member.
@@ -212,7 +212,7 @@ struct LeaveCommand: AsyncParsableCommand {
         ids.compactMap { id in files.first { $0.id == id } }.map { "“\($0.name.excerpt)”" }
     }
 
-    /// `"; “a.mp4” is not"`: the files that no other member has taken over.
+    /// Names the files that no other member has taken over, as the end of a sentence: `"; “a.mp4” is not"`.
     private static func rest(_ view: LeavingView, _ count: Int, _ files: [FileView]) -> String {
         let onlyHere = Set(view.onlyHereFiles ?? [])
         let named = names(of: (view.leftFiles ?? []).filter { !onlyHere.contains($0) }, files).prefix(max(0, count))

@@ -36,7 +36,8 @@ struct ListCommand: AsyncParsableCommand {
         }
     }
 
-    /// Says when more copies will follow. Nil unless a file lacks copies although every responsive member has one.
+    /// A remark that says when more copies will follow. It applies if a file has too few copies although every member
+    /// that answers has one. Otherwise the result is nil.
     static func remark(on files: [FileView], _ members: MemberCounts) -> String? {
         // `replicasPossible` also counts members that are slow to answer, but `replicas` does not count their copies.
         // So the number of these members is added to `replicas`.
@@ -107,6 +108,6 @@ extension FileView {
         return [id.description] + (linked.map { [$0] } ?? [])
     }
 
-    /// The first letters of the identifier, enough to name the file in a command.
+    /// The first letters of the file's ID, enough to name the file in a command.
     var letters: String { String(id.description.prefix(ItemLookup.shownLetters)) }
 }

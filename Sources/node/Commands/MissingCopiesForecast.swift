@@ -29,8 +29,9 @@ enum MissingCopiesForecast: Equatable {
         return min(file.replicasWanted, file.replicas + others.count(where: \.canFinish))
     }
 
-    /// Says how many copies will count again when their silent holders answer. Nil if no holder is silent, if no copies
-    /// are missing, or if enough other members can take the missing ones (`withoutCopy` is then nil).
+    /// Says how many more copies will be available when holders that are silent now answer again. Nil if no holder is
+    /// silent, if no copies are missing, or if enough other members can take the missing ones (`withoutCopy` is then
+    /// nil).
     static func returning(_ detail: FileDetailView) -> String? {
         let missing = detail.file.replicasWanted - detail.file.replicas
         guard missing > 0, detail.withoutCopy != nil else { return nil }

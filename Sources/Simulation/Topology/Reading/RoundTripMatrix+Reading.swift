@@ -1,9 +1,9 @@
 internal import Primitives
 
 extension RoundTripMatrix {
-    /// Reads a table of round trips in milliseconds, with columns separated by tabs. The header is `name lat lon` and
-    /// the name of each host. A row for each host follows, in the same order. An empty cell means that the round trip
-    /// is unknown. If a host's latitude and longitude are empty, its place is unknown.
+    /// Reads a table of round trips in milliseconds, with columns separated by tabs. The header is `name lat lon`,
+    /// followed by the names of the hosts. A row for each host follows, in the same order. An empty cell means that the
+    /// round trip is unknown. If a host's latitude and longitude are empty, its place is unknown.
     /// - Throws: the first error, with its line number in `file`.
     public init(text: String, file: String) throws(TopologyError) {
         var lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)

@@ -91,7 +91,7 @@ extension TopologyReader {
                 TopologyValueParsers.count(1...1_000_000_000)))
     }
 
-    /// The position of the file with this name.
+    /// The index in `topology.files` of the file with this name.
     func position(ofFile written: YAMLValue) throws(TopologyError) -> Int {
         let name = try written.text()
         if let positions = files[name] {
@@ -105,12 +105,12 @@ extension TopologyReader {
             advice: "write the name of a file, such as film-1 for one of a group")
     }
 
-    /// A time within the run.
+    /// Reads a time, which must lie within the simulated run.
     func moment(_ written: YAMLValue) throws(TopologyError) -> Duration {
         try check(try written.read(TopologyValueParsers.duration), written)
     }
 
-    /// A range of times within the run.
+    /// Reads a range of times, which must lie within the simulated run.
     func moments(_ written: YAMLValue) throws(TopologyError) -> ClosedRange<Duration> {
         let moments = try written.read(TopologyValueParsers.durations)
         _ = try check(moments.upperBound, written)

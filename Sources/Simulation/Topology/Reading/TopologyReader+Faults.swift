@@ -122,7 +122,7 @@ extension TopologyReader {
         return .drawn(count, of: members)
     }
 
-    /// The positions of the named nodes. Each name can be that of a node, a group or a continent.
+    /// The indices in `topology.nodes` of the named nodes. Each name can be that of a node, a group or a continent.
     func members(_ written: YAMLValue) throws(TopologyError) -> [Int] {
         var found: Set<Int> = []
         for item in try written.items(orOne: true) {
