@@ -5,10 +5,11 @@ import Routing
 
 /// Clients wait while the holders of a file prove their URLs, or are asked whether they still answer.
 extension OverlayNode {
-    /// The most files whose clients wait for a holder's proof. The clients of any further file are answered at once.
+    /// The most files for which clients can wait at the same time. The clients of any further file are answered at
+    /// once.
     private static let heldFilesLimit = 1_024
-    /// How long clients wait for nearer holders once one holder can serve them. A holder anywhere on Earth can answer
-    /// within this time.
+    /// If one holder can already serve the clients, they wait this long for nearer holders. A holder anywhere on Earth
+    /// can answer within this time.
     static let nearerPatience = Duration.milliseconds(500)
     /// How long clients wait if no holder answers at present, or if this node knows only its own incomplete copy. In
     /// this time, a holder that has just stopped answering datagrams is asked again at least twice. So clients are not
@@ -18,8 +19,8 @@ extension OverlayNode {
     /// have more holders. The holders of such files answer other requests all the time, so they need not be asked.
     private static let holdersChecked = 8
 
-    /// Clients that asked for the file wait until they can be sent to a holder, and then a little longer for nearer
-    /// holders. They stop waiting when no holder is left that could still answer.
+    /// Answers the clients that asked for the file, or makes them wait. They wait until a holder can serve them, and
+    /// then a little longer for nearer holders. They stop waiting when no holder is left that could still answer.
     mutating func resolve(_ file: FileID, _ outcome: LookUpOutcome, at now: Instant, into actions: inout [Action]) {
         if let route = catalogue.route(of: file) {
             proveHolders(of: route, at: now, into: &actions)
@@ -35,8 +36,8 @@ extension OverlayNode {
     }
 
     /// Called after the public server has learnt of a change to the file's route. If the copy on this node is now
-    /// complete, clients stop waiting. `resolveHeld(at:into:)` does not check this, because it may run before the
-    /// public server knows the change.
+    /// complete, clients stop waiting. `resolveHeld(at:into:)` does not check the copy, because that function may run
+    /// before the public server knows of the change.
     mutating func resolveHeld(_ file: FileID, at now: Instant, into actions: inout [Action]) {
         guard let position = awaitedFiles.firstIndex(where: { $0.file == file }) else { return }
         var held = awaitedFiles[position]
@@ -133,9 +134,9 @@ extension OverlayNode {
     }
 
     /// Called when a client is about to be sent to one of the holders. The client's place is not known here, so all
-    /// holders are asked whether they answer. Otherwise the nearest could be skipped only because it was not asked
-    /// recently. Does nothing if a holder is already being asked: the public server has then chosen which holders to
-    /// ask.
+    /// holders are asked whether they answer. Otherwise the nearest holder might be skipped just because it has not
+    /// been asked recently. Does nothing if a holder is already being asked: the public server has then chosen which
+    /// holders to ask.
     private mutating func checkHolders(of route: FileRoute, at now: Instant, into actions: inout [Action]) {
         let proven = candidates(of: route).filter { proofs.isProven($0) }
         guard !proven.contains(where: { proofs.isAwaited($0) }) else { return }
@@ -149,9 +150,10 @@ struct AwaitedFile: Sendable {
     let file: FileID
     /// Whether the file is complete on this disk, the public server knows this, and there is allowance to send it.
     var isHere: Bool
-    /// Whether this node is making a copy. If it has just begun, a tracker is about to tell it of the other holders.
+    /// Whether this node is making a copy. If the copy has just begun, a tracker will soon tell this node of the other
+    /// holders.
     var isArriving: Bool
     /// The time until which clients wait for holders that may be nearer, or that do not answer at present. Nil while no
-    /// holder can serve the file and one is being asked: clients then wait for that holder's answer.
+    /// holder can serve the file yet, but a check of one is pending. Clients then wait for the result of that check.
     var until: Instant?
 }

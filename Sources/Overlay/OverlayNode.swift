@@ -29,7 +29,7 @@ public struct OverlayNode: Sendable {
     var isBanned = false
     /// Nil if this node takes no part in exchanging statements about the network.
     var exchange: StatementExchange?
-    /// Nil if `exchange` is.
+    /// Nil if `exchange` is nil.
     var audits: Audits?
     var proofs = URLProofs()
     /// The tree of invites, as the catalogue and the router know it.
@@ -275,8 +275,8 @@ public struct OverlayNode: Sendable {
         if let notice = conditions.notice(of: member, isNew: isNew) { actions.append(.notice(notice)) }
     }
 
-    /// Passes on the tree of invites if it has changed. The tree is passed on before the news of members, because the
-    /// choice of a file's trackers depends on both.
+    /// Passes on the tree of invites if it has changed. The choice of a file's trackers depends on the tree as well as
+    /// on the members, so the tree is passed on before any news of members.
     private mutating func publishInvitations(at now: Instant, into actions: inout [Action]) {
         let tree = membership.invitations
         guard tree != publishedInvitations else { return }
@@ -369,8 +369,8 @@ public struct OverlayNode: Sendable {
     }
 
     private mutating func reportCapacity(at now: Instant) {
-        // A node with almost no allowance is of no use to others. It reports zero early, while it still has bytes to
-        // send the report.
+        // A node with almost no allowance is of no use to others. So it reports an allowance of zero early, while it
+        // can still afford to send that report.
         let isExhausted = remaining.bytes < ledger.limits.most.bytes / Self.exhaustionDivisor
         catalogue.handle(.capacity(replication: remaining, freeDisk: freeDisk), at: now, into: &catalogueActions)
         let farewell = MembershipProtocol.Event.measured(

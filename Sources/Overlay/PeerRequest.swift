@@ -11,7 +11,7 @@ public enum PeerRequest: Hashable, Sendable {
     /// Asks a node to prove that the URL on its card is its own. The request is sent to that URL, and contains the
     /// asker's card in case the node does not have it yet. The answer is a `URLProof`.
     case prove(nonce: Bytes32, by: ContactCard)
-    /// Asks a node to call the asker back at every address of this card. The answer contains the results, and a newer
+    /// Asks a node to contact the asker at every address on this card. The answer contains the results, and a newer
     /// card of the asker if the node knows one.
     case callBack(ContactCard)
     /// Compares the statements about the network. Nodes of older versions refuse this request.
@@ -31,7 +31,7 @@ public enum PeerRequest: Hashable, Sendable {
     /// allowance too.
     public static let unansweredLimit = ByteCount.kibibytes(64)
 
-    /// Whether the request only tells the other node which files this node has.
+    /// Whether the request is an announcement, which says which members hold some files.
     public var isAnnouncement: Bool {
         if case .catalogue(.announce) = self { true } else { false }
     }

@@ -1,8 +1,8 @@
 import Membership
 import Primitives
 
-/// The condition in which each member was last reported to the operator, so that each change is reported once. A member
-/// that is not listed was last reported as present.
+/// Remembers which condition was last reported to the operator for each member, so that each change is reported once. A
+/// member that is not listed was last reported as present.
 struct ReportedMemberConditions: Sendable {
     private var absent: [NodeID: Condition] = [:]
     /// Members that joined the network before this node did, and that this node has not found alive yet.

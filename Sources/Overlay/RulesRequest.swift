@@ -6,7 +6,7 @@ public enum RulesRequest: Hashable, Sendable {
     /// Carries one digest over all the asker's statements. If the receiver's own digest differs, the receiver answers
     /// with the digest of each of its statements.
     case compare(digest: UInt64)
-    /// Passes statements on, and asks for those with the wanted digests.
+    /// Sends statements to the receiver, and asks for the statements whose digests are in `wanted`.
     case exchange([NetworkStatement], wanted: [UInt64] = [])
 
     /// The most statements in a request or an answer. They take up to 200 kB.
@@ -21,7 +21,7 @@ public enum RulesAnswer: Hashable, Sendable {
     case held([UInt64])
     case statements([NetworkStatement])
 
-    /// The most digests in an answer. A node keeps at most about half as many statements.
+    /// The most digests in an answer. This is about twice the number of statements that a node can keep.
     public static let digestLimit = 10_000
 }
 

@@ -3,22 +3,22 @@ import Primitives
 
 /// Decides when this node compares its statements about the network with another member's, and chooses the member.
 ///
-/// Nodes of older versions refuse such requests. They are asked again only once they have signed a newer card, as they
-/// do at each start.
+/// Nodes of older versions refuse such requests. Such a node is asked again only after it has signed a newer card,
+/// which it does at each start.
 struct StatementExchange: Sendable {
     /// The usual time between two comparisons. Each is shortened or lengthened at random by up to a half.
     static let interval = Duration.seconds(3_600)
     /// The pause before the first comparison, and after one that failed or found a difference. It doubles each time,
     /// until a comparison finds no difference.
     static let firstPause = Duration.seconds(5)
-    /// A request refused with 403 can mean that this node is banned without knowing it. The node therefore compares
-    /// after `firstPause`, unless it has compared within this time.
+    /// The least time from one comparison to an early one that a refusal causes. If a member refuses a request with
+    /// 403, this node may be banned without knowing it. So the next comparison then comes after `firstPause`.
     static let refusalPause = Duration.seconds(600)
     /// After a start, the pause grows to `interval` only after this many comparisons found no difference. One is not
     /// enough: the other member might have just started too, and know as little as this node.
     static let firstAgreements = 3
-    /// If a node's monthly share is smaller than this, it compares and is chosen as a partner proportionally less
-    /// often. Hourly requests would use up its allowance for answers.
+    /// A node whose monthly share is smaller than this starts proportionally fewer comparisons. Other nodes also choose
+    /// it less often, because hourly requests would use up its allowance for answers.
     static let fullShare = ByteCount.gigabytes(2)
     /// The longest usual time between two comparisons.
     static let longestInterval = interval * 8
@@ -29,7 +29,7 @@ struct StatementExchange: Sendable {
     enum Origin: Equatable, Sendable {
         /// The operator of this node.
         case here
-        /// A member passed the statements on because it had just learnt them.
+        /// A member that had just learnt the statements, and passed them on.
         case neighbour(NodeID)
         /// A comparison. The other members probably have these statements already.
         case comparison
@@ -38,9 +38,9 @@ struct StatementExchange: Sendable {
     private(set) var due: Instant?
     var origin = Origin.here
     private(set) var attemptedAt: Instant?
-    /// The comparisons since the last one that found no difference.
+    /// The number of comparisons since the last one that found no difference.
     private var attempts = 0
-    /// The comparisons since the start that found no difference, up to `firstAgreements`.
+    /// How many comparisons since the start have found no difference, up to `firstAgreements`.
     private var agreements = 0
     private var lastNumber: UInt64 = 0
     /// The member to which each pending call goes.
@@ -88,8 +88,8 @@ struct StatementExchange: Sendable {
 
     // MARK: With which member
 
-    /// A random member for which `mayKnow` is true. Members with a proven URL are preferred, because a proof costs more
-    /// than a comparison.
+    /// A random member for which `mayKnow` is true. Members with a proven URL are preferred, because proving a URL
+    /// costs more than the comparison itself.
     mutating func choose(from members: some RandomAccessCollection<Member>, isProven: (NodeID) -> Bool) -> NodeID? {
         var (other, small): (NodeID?, NodeID?)
         for _ in 0..<Self.sampleSize {
@@ -131,8 +131,8 @@ struct StatementExchange: Sendable {
 }
 
 extension CallID {
-    /// Distinguishes audits and exchanges of statements from the catalogue's calls. Nodes of older versions refuse the
-    /// first two.
+    /// Distinguishes audits and exchanges of statements from the catalogue's calls. Nodes of older versions refuse
+    /// audits and exchanges.
     private static let exchangeMark: UInt64 = 1 << 62
 
     static func exchange(_ number: UInt64) -> CallID { CallID(exchangeMark | number) }

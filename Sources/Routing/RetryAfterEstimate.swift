@@ -7,7 +7,7 @@ import Primitives
 /// A copy usually takes seconds, but might never be made, for example because disks are full or the tracker makes no
 /// copies. So the pauses grow: each is half of the time since the first client asked.
 struct RetryAfterEstimate: Sendable {
-    /// The most allowance that any member has left. It is looked up at most once a second (`memory`).
+    /// The largest remaining allowance of any member. The value is cached for one second (`memory`).
     var mostLeft: (size: ByteCount, at: Instant)?
     /// For each file, when clients began to wait for a copy, and when the last client asked.
     private var waits: [FileID: (since: Instant, last: Instant)] = [:]

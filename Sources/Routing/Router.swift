@@ -17,13 +17,13 @@ public struct Router: Sendable {
     private var invitations: InviteTree?
     private var copyQuotas = CopyQuotas()
 
-    /// Responses below this size are served by the node that was asked, if it has the file: a redirect would cost about
-    /// as much as the response.
+    /// If a node has the file, it serves responses below this size itself: a redirect would cost about as much as the
+    /// response.
     public static let smallResponse = ByteCount.kibibytes(64)
     /// The most redirects for one request of a client.
     public static let mostRedirects = 2
     /// Holders within this distance of each other count as being in one place. A round trip between them takes a third
-    /// of a millisecond, and the predictions are not that precise.
+    /// of a millisecond, and predicted round trips are less precise than that.
     public static let onePlaceKilometres = 20.0
     /// Scores within this fraction of the best one count as equal to it.
     public static let nearTie = 0.02
@@ -96,7 +96,7 @@ public struct Router: Sendable {
     }
 
     /// How long until the client should ask again for a file that no holder can afford to send just now. Nil if no
-    /// holder is expected to afford it before the period ends.
+    /// holder is expected to have enough allowance before the period ends.
     public mutating func untilServed(_ query: RoutingQuery, at now: Instant) -> Duration? {
         guard let file = files[query.file] else { return nil }
         return hasHolderWithAllowance(file, for: query) || canBeCopied(file, for: query, at: now)
@@ -215,8 +215,8 @@ public struct Router: Sendable {
         if remaining < size { return .cannotAfford(remaining: remaining) }
         if query.isSecure, secureURL(of: node) == nil { return .withoutHTTPS }
         if query.tried.count >= Self.mostRedirects { return .redirectedEnough }
-        // The following reasons may soon no longer apply, so a client may wait for the node. They are checked last: if
-        // another reason excludes the node, waiting would not help.
+        // The following reasons can be temporary, so a client may wait for the node. They are checked last: if another
+        // reason excludes the node, waiting would not help.
         if !node.isProven { return node.isUnreached ? .unreached : .unproven }
         if node.isPassedOver { return .passedOver }
         if node.isSilent { return .silent }

@@ -28,8 +28,8 @@ public struct RoutingNode: Equatable, Sendable {
     public let place: Place?
     /// The node's network coordinate, from its newest status.
     public let coordinate: NetworkCoordinate?
-    /// The bytes that the node can still serve, according to its newest status, which rounds them down to a power of
-    /// 2^¼. Equal to `share` if the node has no status yet, or has reported that it is stopping.
+    /// The bytes that the node can still serve, according to its newest status. A status rounds this number down to a
+    /// power of 2^¼. Equal to `share` if the node has no status yet, or has reported that it is stopping.
     public let remaining: ByteCount
     /// The most that the node may send to clients in a whole period: its share, minus the part that is kept for other
     /// traffic.
@@ -37,8 +37,8 @@ public struct RoutingNode: Equatable, Sendable {
     /// The node's load class, from its newest status: 0 (idle) to 7 (busiest).
     public let load: UInt8
     public let isAlive: Bool
-    /// The node does not answer the probes that the router's own node sends, or has reported that it is stopping. Until
-    /// this changes, clients are sent to other nodes.
+    /// Whether the node fails to answer the probes from the router's own node, or has reported that it is stopping.
+    /// Until this changes, clients are sent to other nodes.
     public let isPassedOver: Bool
     /// The node has proven that it answers at `url`, so clients may be sent there.
     public let isProven: Bool
@@ -48,8 +48,8 @@ public struct RoutingNode: Equatable, Sendable {
     /// The node's datagrams arrive, but it does not answer at `url`. Until it does, clients are sent to other nodes.
     public let isSilent: Bool
     /// Until this time, clients are sent to `url` without another check, because the node answered there recently. Nil
-    /// for the router's own node, which needs no check. Also nil if the node gets no clients because `url` is unproven
-    /// or does not answer.
+    /// for the router's own node, which needs no check. Also nil if `url` is unproven or does not answer, since no
+    /// clients are sent there.
     public let trustedUntil: Instant?
     public let families: AddressFamilies
     /// The version of the status that `remaining` and `load` come from.
@@ -190,7 +190,7 @@ public enum RoutingChange: Equatable, Sendable {
     case fileEnded(FileID, GoneReason)
     /// This node no longer knows anything about the file.
     case fileGone(FileID)
-    /// Which member invited which. Until this arrives, each member is a branch of its own.
+    /// Which member invited which. Until the router has this tree, it treats each member as a branch of its own.
     case invitations(InviteTree)
 }
 

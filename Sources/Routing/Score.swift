@@ -7,7 +7,8 @@ enum Score {
     static let slowMilliseconds = 400.0
     /// The lowest v: however far away a holder is, it is better than none.
     static let smallestValue = 0.05
-    /// Assumed for a node without a known place: the round trip over about a quarter of the Earth's circumference.
+    /// The round trip that is assumed for a node without a known place. It corresponds to about a quarter of the
+    /// Earth's circumference.
     static let unplacedMilliseconds = 155.0
 
     /// v: the value of a round trip. A shorter round trip has a higher value.
@@ -15,9 +16,9 @@ enum Score {
         max(smallestValue, 1 - 0.5 * roundTripMilliseconds / slowMilliseconds)
     }
 
-    /// The part of its score that a holder loses by spending its whole allowance. A round trip that is 16 ms longer
-    /// lowers the score by the same amount. If this constant were higher, readers would be sent to more distant
-    /// holders. That is not needed, since new copies are made before a holder's allowance is spent.
+    /// A holder that has spent its whole allowance loses this fraction of its score. An extra 16 ms of round trip costs
+    /// about as much. If this constant were higher, readers would be sent to more distant holders. That is not needed,
+    /// since new copies are made before a holder's allowance is spent.
     static let scarcity = 0.02
 
     /// The factor for a node that has spent the fraction x of its allowance. If two holders are about equally far away,

@@ -69,7 +69,7 @@ private struct RotatedFile: ~Copyable {
     mutating func append(_ text: [UInt8], at path: String) -> Int32? {
         if !isOpen(at: path) {
             if descriptor >= 0 { close(descriptor) }
-            // With `O_NONBLOCK`, a pipe that nobody reads is an error instead of blocking the thread.
+            // With `O_NONBLOCK`, opening a pipe that has no reader fails, and does not block the thread.
             descriptor = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0o640)
             guard descriptor >= 0 else { return errno }
         }

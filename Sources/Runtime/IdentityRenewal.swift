@@ -80,7 +80,7 @@ struct IdentityRenewal: Sendable {
     }
 
     private func fileChanges(in restored: RestoredState, at now: WallTime) -> [StoredCatalogueChange] {
-        // The withdrawals below include those that were still to be signed.
+        // Unsigned withdrawals are dropped, because the withdrawals below cover them.
         var changes = restored.owed.map { StoredCatalogueChange.withdrawalToSignRemoved($0.file) }
         let earlier = ownWithdrawals(in: restored)
         for holding in postedFiles(in: restored) {

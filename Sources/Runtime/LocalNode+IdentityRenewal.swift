@@ -10,7 +10,7 @@ extension LocalNode {
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
         let database = try Database(at: directory.databasePath)
-        // A damaged posting must not get a valid signature.
+        // The renewal signs all postings again, and must not sign a damaged one.
         if let sentence = try database.setDamagedAside().sentence(path: directory.databasePath) {
             throw AdminError(.failed, "The identity was not renewed; run this command again after this: \(sentence)")
         }

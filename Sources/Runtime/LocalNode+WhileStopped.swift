@@ -11,8 +11,8 @@ extension LocalNode {
     /// Whether the node founded its network and has always been the only member.
     public static func isAlone(in data: String) throws -> Bool { try hadMembers(in: data) == false }
 
-    /// Whether the node gets a new identity when it leaves its network. It does if it founded the network, and the
-    /// network ever had another member.
+    /// Whether the node gets a new identity when it leaves its network. This happens if the node founded the network,
+    /// and the network ever had another member.
     public static func isFounder(in data: String) throws -> Bool { try hadMembers(in: data) == true }
 
     /// Whether the network that the node founded ever had another member; nil if another node founded it.
@@ -27,9 +27,9 @@ extension LocalNode {
         try Database(at: DataDirectory(existing: data).databasePath).posted()
     }
 
-    /// Makes the node leave its network, without telling the members. Afterwards it is alone in a new network. It
-    /// always keeps its allowance record. It also keeps its identity and postings, unless it founded the old network.
-    /// Copies held for others are deleted.
+    /// Makes the node leave its network, without telling the members. Afterwards the node is alone in a new network.
+    /// The node always keeps its allowance record. It also keeps its identity and postings, unless it founded the old
+    /// network. Copies held for others are deleted.
     /// - Throws: a sentence for the operator, for example if there is no network to leave. In that case, nothing has
     ///   changed.
     public static func leave(_ data: String) throws {

@@ -116,8 +116,8 @@ public enum LocalNode {
         signals.begin(stop: { _exit(EXIT_SUCCESS) }, reload: {})
         try replacement.start()
         await replacement.remaining?.end()
-        // systemd ignores the message about the new process if the sender has ended before systemd reads it. So this
-        // process stays for another second.
+        // This process has told systemd about the new process. systemd ignores a message whose sender has already
+        // ended, so this process stays for another second.
         try await Task.sleep(for: .seconds(1))
     }
 

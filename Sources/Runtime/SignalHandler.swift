@@ -21,9 +21,9 @@ final class SignalHandler: @unchecked Sendable {
         case stopping
     }
 
-    /// The time limit for stopping, in seconds. Running responses get `ShutdownDeadline.limit`, and the rest is for
-    /// recording the used allowance and closing everything. The total is well below the 90 seconds after which service
-    /// managers usually kill a process.
+    /// The time limit for stopping, in seconds. Responses in progress may take `ShutdownDeadline.limit` to end. The
+    /// remaining time is for recording the used allowance and closing everything. The total is well below the 90
+    /// seconds after which service managers usually kill a process.
     static let patienceSeconds = 20
 
     private let phase = Mutex(Phase.starting)
@@ -43,7 +43,7 @@ final class SignalHandler: @unchecked Sendable {
         }
     }
 
-    /// From now on, the first signal calls `stop`, or `reload` if it is SIGHUP.
+    /// From now on, the first signal to stop calls `stop`. Without a terminal, SIGHUP calls `reload` instead.
     func begin(stop: @escaping @Sendable () -> Void, reload: @escaping @Sendable () -> Void) {
         phase.withLock { $0 = .running(stop: stop, reload: reload) }
     }

@@ -8,7 +8,7 @@ extension VirtualNetwork {
     /// Creates a node on the inviter's side of a partition and gives it the inviter's member table.
     @discardableResult
     mutating func join(through inviter: Int, share: ByteCount = .gigabytes(1)) -> Int {
-        // If the founder has certified all other nodes, it certifies the new node too. Otherwise the inviter does.
+        // The inviter certifies the new node. But if the founder has certified all other nodes, the founder does.
         let index = create(share: share, invitedBy: nodes.contains { $0.machine.invitedBy != 0 } ? inviter : 0)
         nodes[index].side = nodes[inviter].side
         nodes[index].inviter = inviter

@@ -60,8 +60,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// A paused process has ended, and its waiting events are lost. Clients and nodes that wait see their connection
-    /// close.
+    /// A paused process has ended, and its waiting events are lost. The connections of waiting clients and nodes are
+    /// closed.
     mutating func dropHeld(_ index: Int) {
         let held = nodes[index].held
         nodes[index].held = PausedProcessEvents()

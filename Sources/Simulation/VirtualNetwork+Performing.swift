@@ -70,8 +70,8 @@ extension VirtualNetwork {
         payWaiting(run)
     }
 
-    /// Returns the statement that the node signs. A node that understates its spending claims a full allowance in each
-    /// status.
+    /// Returns the statement that the node signs. If the node is set to understate its spending, each of its statuses
+    /// claims a full allowance.
     private func lie(_ draft: UnsignedStatement, at index: Int) -> UnsignedStatement {
         guard nodes[index].honesty == .understatesSpend, case .news(.status(var status)) = draft else { return draft }
         status.remaining = QuantisedByteCount(AllowanceLimits(share: nodes[index].share).ceiling(.serving))

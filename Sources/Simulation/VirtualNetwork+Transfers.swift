@@ -63,9 +63,9 @@ extension VirtualNetwork {
     /// The approximate number of slices in a response to a client. In a response to a node, each piece of the file is a
     /// slice of its own, because nodes store single pieces.
     private static let clientSlices = 16
-    /// A connection breaks after a slice with the probability `loss * breakingPart`. TCP sends lost packets again. But
-    /// paths that lose many packets also break connections, for example when an address or a route changes. The number
-    /// is a guess.
+    /// After each slice, a connection breaks with the probability `loss * breakingPart`. Lost packets alone break no
+    /// connection, because TCP sends them again. But on paths with much loss, connections also break more often, for
+    /// example when an address or a route changes. The number is a guess.
     private static let breakingPart = 0.1
 
     mutating func fetch(_ id: PieceFetchID, _ file: FileID, _ pieces: Range<Int>, by run: Run, from holder: NodeID) {

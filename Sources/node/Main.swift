@@ -94,8 +94,8 @@ extension CommandError {
         return advice.map { "\(line); \($0)." } ?? "\(line)."
     }
 
-    /// Removes the parser's suggestion if the suggested option is not similar to the typed one, such as --data for
-    /// --all.
+    /// Removes the parser's suggestion if it is not similar to the option that was typed. For example, the parser
+    /// suggests --data for --all.
     private static func withoutFarGuess(_ line: String) -> String {
         guard let match = line.firstMatch(of: #/^(Unknown option '-+([^']+)')\. Did you mean '-+([^']+)'\?$/#),
             SpellingSuggestion.word(to: String(match.2), of: [String(match.3)]) == nil

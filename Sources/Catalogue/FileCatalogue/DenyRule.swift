@@ -12,7 +12,7 @@ public enum DenialReason: Hashable, Sendable {
     /// The operator does not want to hold or serve it.
     case unwanted
     /// The operator is forbidden to serve it, for example by a court. Clients are told that the reason is a legal one.
-    /// A denied file is not served, even if it was posted here.
+    /// With this reason, even a file that was posted here is not served.
     case legal
 }
 

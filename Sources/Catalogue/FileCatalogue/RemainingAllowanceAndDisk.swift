@@ -9,9 +9,9 @@ struct RemainingAllowanceAndDisk: Sendable {
     var freeDisk = ByteCount.zero
     /// The disk space for other publishers' files, including the space that such files already take.
     var forOthers = ByteCount.zero
-    /// The disk space of copies that hardly any reader needs.
+    /// The disk space taken by copies that hardly any reader needs.
     var idleCopies = ByteCount.zero
     var idleCopiesCountedAt: Instant?
-    /// The bytes of all files that readers took from this node lately.
+    /// How many bytes readers have downloaded from this node lately, over all files.
     var taken = RecentBytes(at: .zero)
 }

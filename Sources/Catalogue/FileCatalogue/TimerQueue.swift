@@ -25,13 +25,13 @@ struct TimerQueue: Sendable {
         /// Ask again whether a file is still offered.
         case confirm(FileID)
         case hedgeInquiry(CallID)
-        /// Pass a changed posting on to the holders.
+        /// Forward a changed posting to the holders.
         case relay(FileID)
         /// The publisher of a held file has a successor. Check whether the successor has posted the file.
         case succession(FileID)
         /// Check which postings and withdrawals have ended.
         case expire
-        /// Check how far the handover has come.
+        /// This node is leaving the network. Check how far the handover of its files has come.
         case leave
         /// Repeat the announcements of files whose trackers have changed lately.
         case repeatAnnouncements

@@ -1,13 +1,13 @@
 public import Primitives
 
-/// A current trouble of this node that its operator should know about. `node status` and the log show it until it is
-/// over.
+/// A current problem of this node that its operator should know about. `node status` and the log show the problem until
+/// it is over.
 public struct Alert: Codable, Hashable, Sendable {
-    /// The kind of trouble. A node reports each kind only once, even if several of its parts notice the trouble.
+    /// The kind of problem. A node reports each kind only once, even if several of its parts notice the problem.
     public enum Kind: String, Codable, CaseIterable, Sendable {
         /// The disk has no space for the data that the node must write.
         case diskFull
-        /// The data directory cannot be written: a file system that is read-only, or missing permission.
+        /// The data directory cannot be written, because the file system is read-only or a permission is missing.
         case diskReadOnly
         /// Reading or writing fails because of a fault of the disk.
         case diskFailing
@@ -25,7 +25,7 @@ public struct Alert: Codable, Hashable, Sendable {
         case datagramsBlocked
         /// Another process runs with this node's identity.
         case twin
-        /// Non-members have used up the part of the allowance that is for answering them, and get no more answers.
+        /// The allowance for answers to non-members is used up, so they get no more answers.
         case strangers
         /// This machine cannot handle its load.
         case overloaded
@@ -66,7 +66,7 @@ public struct Alert: Codable, Hashable, Sendable {
     public var kind: Kind
     /// One sentence that says what is wrong and what to do.
     public var sentence: String
-    /// When the node noticed the trouble, never earlier than its last start.
+    /// When the node noticed the problem. This is never earlier than the node's last start.
     public var since: WallTime
 
     public init(kind: Kind, sentence: String, since: WallTime) {
@@ -77,10 +77,10 @@ public struct Alert: Codable, Hashable, Sendable {
 }
 
 extension Alert.Kind {
-    /// Whether links to this node fail for others as long as this trouble lasts.
+    /// Whether links to this node fail for others as long as this problem lasts.
     public var breaksLinks: Bool { [.portBlocked, .door, .twin].contains(self) }
 
-    /// The log message when the trouble is over.
+    /// The log message when the problem is over.
     public var resolvedMessage: String {
         switch self {
         case .diskFull: "There is room on the disk again."

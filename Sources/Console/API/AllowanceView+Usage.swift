@@ -44,8 +44,8 @@ extension AllowanceOutlook {
             leastToAnswer: usage.limits.leastShareToAnswer(beside: usage.spent + usage.reserved))
     }
 
-    /// There is no forecast during the first twentieth of a period, which is too short for an average. An allowance
-    /// that lasts until the last twentieth counts as lasting until the end of the period.
+    /// There is no forecast during the first twentieth of a period, which is too short for an average. If the allowance
+    /// would run out only in the last twentieth, the forecast says that it lasts for the whole period.
     private static let margin = 20
 
     private static func usedUpAt(_ usage: AllowanceSnapshot, _ period: Period, _ now: WallTime) -> WallTime? {

@@ -31,7 +31,7 @@ public struct BanView: Codable, Equatable, Sendable {
     public var isInEffect: Bool
     /// Whether all members follow the ban, because its issuer is the founder or a deputy.
     public var isForAll: Bool
-    /// After a ban was lifted: the issuer of another ban that still excludes the node here.
+    /// The issuer of another ban that still excludes the node here. Set only in the answer to lifting a ban.
     public var stillBannedBy: NodeReference?
     /// True if this entry stands for a revoked key, and not for a ban that a member has signed; otherwise nil.
     public var isRevocation: Bool?

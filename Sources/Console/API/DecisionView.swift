@@ -25,11 +25,11 @@ public struct DecisionView: Codable, Equatable, Sendable {
     /// The chosen node and those that are equally good. Each request goes to one of them at random. Nil if no other
     /// node is equally good.
     public var equals: [NodeReference]?
-    /// If the client has reached the limit for one reader: when this node will serve the file to it again. Nil if this
-    /// node would serve the file now.
+    /// The time until which this node refuses the file to the client, who has reached the limit for one reader. Nil if
+    /// this node would serve the file now.
     public var refusedHereUntil: WallTime?
-    /// If this node has no allowance left, not even for redirects and errors: when it can answer the client again. Nil
-    /// if the client gets an answer now.
+    /// The time until which this node cannot answer at all, because it has no allowance left even for redirects and
+    /// errors. Nil if the client gets an answer now.
     public var unansweredUntil: WallTime?
 
     public enum Choice: String, Codable, Sendable {

@@ -1,6 +1,7 @@
 /// The body of `POST /v1/denials`.
 public struct DenialRequest: Codable, Equatable, Sendable {
-    /// The link of a file, or a node: its ID, the beginning of its ID as `node peers` shows it, or its name.
+    /// The file or node to deny. A file is given by its link. A node is given by its ID, the beginning of its ID as
+    /// `node peers` shows it, or its name.
     public var what: String
     /// Whether to lift the denial instead.
     public var isUndone: Bool

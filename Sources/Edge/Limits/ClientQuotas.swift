@@ -5,15 +5,16 @@ import Transport
 /// Limits how much of a node's monthly allowance one reader gets. It counts the bytes recently sent to each address and
 /// to each prefix (Sources/README.md, *Fairness*).
 ///
-/// - One address may get a part of the node's remaining allowance. If the address downloads only one file, it may get
-///   that file twice, even beyond this part. It may download the file again after one day, three days, seven days and
-///   so on, as long as the allowance is enough for many more downloads.
+/// - One address may get a part of the node's remaining allowance. An address that downloads only one file may get that
+///   file twice, even if this exceeds its part. The address may download the file again after one day, three days,
+///   seven days and so on, as long as the allowance is enough for many more downloads.
 /// - Thousands of readers share a prefix: a mobile carrier, a university, an office. So a prefix is limited only while
 ///   the allowance is scarce. This limit never applies to an address's first download of a file.
 ///
-/// Only bytes that were really sent in this period count. A client's sum over all files is halved each day; its count
-/// for a single file is not. The sums are kept in a count-min sketch, a table of fixed size in which clients share
-/// counters. So a sum is never too low. With 8 GB served in a day, a sum is half a megabyte too high on average.
+/// Only bytes that were really sent in this period count. Each client has a byte count for each file, and a sum over
+/// all files. Only the sum is halved each day. The sums are kept in a count-min sketch, a table of fixed size in which
+/// clients share counters. So a sum can be too high, but never too low. With 8 GB served in a day, a sum is half a
+/// megabyte too high on average.
 final class ClientQuotas: Sendable {
     static let columns = 32_768
     /// An address that gets no other files may get a file this many times, even if that is more than its part of the
@@ -26,7 +27,7 @@ final class ClientQuotas: Sendable {
     static let scarcePart: Int64 = 50
     /// While the period's remaining allowance is enough for this many downloads of a file, an address may download the
     /// file more than `copies` times. The pause before each further download doubles. So an address gets a file at most
-    /// six times in a month, which is at most a third of what the node can send.
+    /// six times in a month. These downloads take at most a third of the bytes that the node can send.
     static let spareCopies: Int64 = 12
     /// While the allowance is scarce, a prefix may get `max(prefixCopies * length, remaining / prefixPart)` bytes of
     /// all files together, where `length` is that of the requested file. This limit does not apply to an address's
@@ -92,8 +93,8 @@ final class ClientQuotas: Sendable {
 
     enum Outcome {
         case taken(Reservation)
-        /// Other responses to the client have reserved the rest of its limit. They might not use all of it, so an early
-        /// retry can succeed.
+        /// Other responses have reserved all bytes that the client may still get. They might not send all these bytes,
+        /// so an early retry can succeed.
         case held
         /// The client has reached its limit, and may get the file after `pause` seconds.
         case served(pause: Int64)
@@ -146,8 +147,8 @@ final class ClientQuotas: Sendable {
     }
 
     /// Counts the bytes that a response has sent so far, and extends its reservation to `ahead` bytes. If the client's
-    /// limits do not permit that, extends it to `next` bytes, which the response sends next. Returns false if the
-    /// limits permit neither.
+    /// limits do not permit that, extends the reservation only to `next` bytes, which are enough for the next write.
+    /// Returns false if the limits permit neither.
     func slide(_ reservation: inout Reservation, sent: Int64, next: Int64, ahead: Int64, _ allowance: AllowanceState)
         -> Bool
     {
@@ -180,8 +181,8 @@ final class ClientQuotas: Sendable {
         max(1, (day(time) + 1) * daySeconds - time.milliseconds / 1000)
     }
 
-    /// How many further downloads of a file an address may make, `days` days after its first download began. It gains
-    /// one after a day, and one more after three, seven and fifteen days.
+    /// How many further downloads of a file an address may make, `days` days after its first download began. The number
+    /// grows by one after one, three, seven and fifteen days.
     fileprivate static func furtherCopies(after days: Int64) -> Int64 {
         Int64(Int64.bitWidth - 1 - (max(0, days) + 1).leadingZeroBitCount)
     }

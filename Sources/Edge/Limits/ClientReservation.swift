@@ -5,7 +5,8 @@ import Routing
 /// Counts a download in progress, and its bytes, towards the limits of the reader's address and prefix. If the client
 /// is a member that makes a copy, the bytes count towards the limit of the member's branch instead.
 struct ClientReservation {
-    /// The reader's prefix. Nil if a proxy does not send its client's address. In this case, no limit applies.
+    /// The reader's prefix. Nil for a member, and if a proxy does not send its client's address. In the second case, no
+    /// limit applies.
     let prefix: AddressRange?
     /// The reserved bytes; nil if they are not limited.
     var bytes: ClientQuotas.Reservation?

@@ -4,7 +4,8 @@ import Primitives
 enum Origin: Hashable, Sendable {
     /// All addresses of a /24 or a /48.
     case prefix(AddressRange)
-    /// A proxy that this node trusts. Its clients share connections, so their requests are counted instead.
+    /// A proxy that this node trusts. Its clients share connections, so the limits count their requests instead of
+    /// their connections.
     case proxy
     /// A member that signed a request on the connection.
     case member(NodeID)
@@ -51,9 +52,9 @@ extension AddressRange {
 ///
 /// Members are the other nodes of the network; all other clients are strangers. Some slots (`Limits.reserve`) are only
 /// for members, so that members always find a free slot. Strangers may use all other slots. When the strangers' slots
-/// are all busy, further connections are admitted on trial, since each might be a member's. If a connection on trial
-/// turns out to be a stranger's, it replaces an idle or slow connection of another stranger. If no stranger's
-/// connection is idle or slow, the new one is refused.
+/// are all busy, further connections are admitted provisionally ("on trial"), since each might come from a member. If
+/// such a connection turns out to come from a stranger, it replaces an idle or slow connection of another stranger. If
+/// there is none to replace, the new connection is refused.
 struct ConnectionLimiter<Connection> {
     struct Limits {
         var connections: Int
@@ -164,8 +165,8 @@ struct ConnectionLimiter<Connection> {
         _ = vacate(ticket.slot)
     }
 
-    /// Removes up to this many idle connections: strangers' connections first, beginning with the one that has been
-    /// idle longest.
+    /// Removes up to `most` idle connections. Strangers' connections are removed first, beginning with the one that has
+    /// been idle longest.
     mutating func shed(_ most: Int) -> [Connection] {
         var shed: [Connection] = []
         while shed.count < most,
@@ -193,8 +194,8 @@ struct ConnectionLimiter<Connection> {
         case refused
     }
 
-    /// Decides whether a stranger is served. A stranger on trial needs a free slot, or the slot of an idle or slow
-    /// stranger.
+    /// Decides whether a stranger is served. A connection on trial needs one of the strangers' slots: a free one, or
+    /// that of an idle or slow connection.
     mutating func serveStranger(_ ticket: Ticket) -> ServiceDecision {
         guard holds(ticket), let slot = slots[ticket.slot] else { return .refused }
         guard slot.kind == .trial else { return .served(instead: nil) }

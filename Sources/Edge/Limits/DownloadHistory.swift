@@ -1,7 +1,7 @@
 import Primitives
 
 /// Records how much of each file was sent to each address, to distinguish a first download from a repeated one. If the
-/// table is full, the records that were updated longest ago are replaced, and their addresses count as new readers.
+/// table is full, the least recently updated records are replaced, and their addresses count as new readers.
 struct DownloadHistory {
     /// How much of a file was sent to an address.
     struct Record {

@@ -89,7 +89,7 @@ extension Connection {
                 return connection.refuse(HTTPError(.notFound, "This node does not have the piece hashes of this file."))
             }
             let services = connection.services
-            // 1024 bytes are more than the head.
+            // The response head takes less than 1024 bytes.
             let size = ByteCount(bytes.count + 1024)
             guard services.account.usage.remaining >= size else {
                 return connection.askToRetry(

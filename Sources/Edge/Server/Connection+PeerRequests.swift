@@ -45,8 +45,8 @@ extension Connection {
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
         guard isAnswered || mayWithdraw else { return refuseForLackOfAllowance(isStranger: isStranger) }
-        // If a member asks to join again, it gets one of the members' slots, because strangers may have taken all the
-        // slots for joining.
+        // Strangers may have taken all the slots for join requests. So a member that asks to join again gets one of the
+        // members' slots.
         let limiter = isStranger ? shared.joinBodies : shared.bodies
         guard limiter.take(for: signed.signer) == .taken else {
             head.keepsAlive = false
@@ -165,8 +165,8 @@ extension Connection {
         }
     }
 
-    /// Answers a request. The statements in the request are verified first, and the signer's membership afterwards,
-    /// because they may include the contact card and certificate that make the signer a member here.
+    /// Answers a request. The statements in the request are verified before the signer's membership is checked. These
+    /// statements may include the contact card and certificate that make the signer a member here.
     private static func answer(
         _ body: PeerBody, _ bytes: [UInt8], seenAs: IPAddress?, _ services: EdgeServices
     ) async throws(HTTPError) -> PeerResponse {
@@ -207,7 +207,8 @@ extension Connection {
 }
 
 extension Connection {
-    /// Keeps a member's answer to a certificate authority. The authority may contact this node instead of that member.
+    /// Stores a member's answer to a certificate authority's challenge. The authority may send the challenge to this
+    /// node instead of that member.
     private static func keepCheckAnswer(
         _ bytes: [UInt8], signedBy signer: NodeID, _ services: EdgeServices
     ) throws(HTTPError) -> PeerResponse {

@@ -111,14 +111,14 @@ extension Connection {
         let usage = services.account.usage
         guard usage.reserved != .zero else { return false }
         let size = Int64(request.bytes.count)
-        // 2048 bytes are more than any response head.
+        // Every response head takes less than 2048 bytes.
         let around = ByteCount(opening + cost.ahead(size + 2048) - size)
         var query = query
         query.ownRemaining = max(.zero, usage.limits.room(for: .serving, beside: usage.spent) - around)
         return services.routing.explain(query, at: services.now()).choice == .here
     }
 
-    /// For people: `"13 hours"`, rounded up.
+    /// Formats a pause for people, rounded up: `"13 hours"`.
     private static func text(_ pause: Duration) -> String {
         let seconds = pause.wholeMilliseconds / 1000
         if seconds == 1 { return "1 second" }
@@ -162,8 +162,8 @@ extension Connection {
         wait(for: link)
     }
 
-    /// Delays the answer until a holder can serve the client, or until no such holder can be expected any more. For a
-    /// file that is already known, the trackers are not asked.
+    /// Delays the answer until a holder can serve the client, or until it is clear that none will. For a file that is
+    /// already known, the trackers are not asked.
     private func wait(for link: RequestedLink) {
         let backend = services.backend
         ask {

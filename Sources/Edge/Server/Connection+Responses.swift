@@ -14,7 +14,7 @@ struct UnpaidResponse {
     var status: HTTPStatus
 }
 
-// Small responses are written whole into `outgoing` and paid at once; then the next request follows.
+// Small responses are written whole into `outgoing` and paid for at once. Then the next request is read.
 extension Connection {
     /// Sends an error response. The connection ends if the request could not be read to its end.
     /// - Parameter isStranger: whether a node that is not a member has sent the request. If such nodes have used up
@@ -33,7 +33,7 @@ extension Connection {
     func respond(
         _ status: HTTPStatus, text: String, isStranger: Bool = false, fields: (inout ByteBuffer) -> Void = { _ in }
     ) {
-        // Errors stay short while the allowance record cannot be written, since few bytes are left for them.
+        // While the allowance record cannot be written, few bytes are left for errors, so the details are omitted.
         let hasDetails = status.rawValue >= 400 && isFromReader && !services.account.cannotLease
         let text = text + "\n" + (hasDetails ? services.operatorDetails.lines : "")
         respond(
@@ -110,7 +110,7 @@ extension Connection {
 
     /// Tells the client when to retry. Programs follow `Retry-After`. Browsers follow `Refresh`, a field that is in no
     /// standard but that all browsers support. `Refresh` is sent only for short pauses. Its URL omits the `via`
-    /// parameter, which lists the nodes already tried, so that these nodes can be chosen again.
+    /// parameter (the list of nodes already tried), so that these nodes can be chosen again.
     private func writePause(_ pause: Duration, into buffer: inout ByteBuffer) {
         let seconds = pause.wholeMilliseconds / 1000
         buffer.write(field: "Retry-After: ", decimal: seconds)
@@ -130,7 +130,7 @@ extension Connection {
     // MARK: Paying
 
     /// Pays for the bytes in `outgoing` from `start` on. A response that does not fit into the allowance is dropped. If
-    /// it would fit, but no lease can be written to disk, a short refusal is sent instead.
+    /// the response fails only because no lease can be written to disk, a short refusal is sent instead.
     private func pay(
         from start: Int, bodyLength: Int, _ status: HTTPStatus, _ traffic: TrafficClass, isStranger: Bool = false
     ) {

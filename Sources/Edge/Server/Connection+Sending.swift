@@ -29,8 +29,8 @@ extension Connection {
         bytes.writeFields(of: request, modified: modified)
         bytes.endHead(contentLength: Int64(request.bytes.count), keepsAlive: !isLast)
         let reservation = try reserve(for: request)
-        // Members verify the bytes that they get. So only readers have to wait for the end of the body until the file
-        // is checked.
+        // The last bytes of the body are held back until this node has checked the file. Only readers need this,
+        // because members verify the bytes themselves.
         let isWatched = services.verification != nil && request.signer == nil
         let end = WithheldBodyEnd(of: request.bytes, isGuarded: isWatched && !isEncrypted)
         let budget = ResponseBudget(
@@ -84,7 +84,7 @@ extension Connection {
         advance()
     }
 
-    /// Answers a request whose file cannot be sent after all. No byte of the file's response was sent yet.
+    /// Answers a request whose file cannot be sent after all. No byte of the original response has been sent.
     func answer(_ request: FileRequest, insteadOfFile failure: SendFailure) {
         phase = .idle
         if failure == .unaffordable, services.account.isSuspended {

@@ -21,13 +21,13 @@ extension Connection {
         return info.state != TCPUsage.deadState
     }
 
-    /// Settles the final cost if the other side has reset the connection; otherwise does nothing.
+    /// Pays the connection's final cost if the other side has reset the connection; otherwise does nothing.
     func settleUsageIfDead() {
         guard usage != nil, let info = socket.info, info.state == TCPUsage.deadState else { return }
         settleUsage(info)
     }
 
-    /// Settles the final cost. If `isReset` is true, the kernel discards the bytes that it has not sent.
+    /// Pays the connection's final cost. If `isReset` is true, the kernel discards the bytes that it has not sent.
     func endUsage(isReset: Bool) {
         if isReset { socket.resetOnClose() }
         guard usage != nil, let info = socket.info else { return }

@@ -13,7 +13,8 @@ extension MembershipProtocol {
     }
 
     /// Handles a missing reply, in four stages. This node first sends the pulse again, and then asks other members
-    /// (helpers) to probe the member. Next, it sends the member a suspicion. Finally, it votes against the member.
+    /// (helpers) to probe the member. Next, this node tells the member that it is suspected. Finally, this node votes
+    /// against the member.
     mutating func noReply(_ index: Int, _ before: PendingReply, at now: Instant, _ effects: inout Effects) {
         var silence = before
         silence.unanswered += 1
@@ -52,7 +53,8 @@ extension MembershipProtocol {
             tellSuspicion(index, &silence, at: now, &effects)
             silence.deadline = now + max(wait, interval(of: index) / 8)
         case .condemned where isOwnVoteOutdated(index):
-            // The member signed a newer card, and may have crashed before it could send anything else.
+            // This node's vote is older than the member's latest card. The member may have crashed again right after it
+            // signed that card, so the stages start again.
             silence = PendingReply(since: now, deadline: now + wait)
             sendPulse(index, &silence, at: now, &effects)
         case .condemned:
@@ -96,8 +98,8 @@ extension MembershipProtocol {
         }
     }
 
-    /// Extends deadlines that passed while this node itself was suspended. The answers may have arrived without being
-    /// read yet.
+    /// Extends deadlines that passed while this node itself was suspended. Replies may have arrived in that time and
+    /// still be unread.
     mutating func forgiveOwnPause(at now: Instant) {
         guard let due = nextDeadline, now - due > settings.ownPause else { return }
         health.worsen()

@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// The requests for other members' tables after a start. This node asks one member after the other. A table is all news
-/// that a node has about members.
+/// The requests for other members' tables after a start. A table is all the news that a node has about members. This
+/// node asks one member after the other.
 struct StartupTableRequests: Equatable, Sendable {
     var due: Instant
     var asked: [NodeID]

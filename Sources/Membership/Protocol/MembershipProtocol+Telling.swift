@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// Selects the news for each neighbour. This node sends news in full to the first few neighbours, and only mentions it
-/// to the others. Urgent news is sent at once.
+/// Selects the news for each neighbour. This node sends an item in full to the first few neighbours. To the others, it
+/// only "mentions" the item: it sends a short digest. Urgent news is sent at once.
 extension MembershipProtocol {
     /// The news in one envelope.
     struct EnvelopeNews {
@@ -33,12 +33,12 @@ extension MembershipProtocol {
         !known.contains(change.position) && change.news.author != table.members.ids[index] && table.holds(change)
     }
 
-    /// Selects the news that fits into an envelope: first news that the member asked for, then changes that it has not
-    /// acknowledged, then the entries of its `catchUp`.
+    /// Selects the news that fits into an envelope: first the news that the member asked for, then the changes that the
+    /// member has not acknowledged, then the entries of the link's `catchUp`.
     mutating func load(for index: Int) -> EnvelopeNews {
         var load = EnvelopeNews(through: table.acknowledged(index))
         settleWants(of: index)
-        // Leaves space for the digests that this node asks for.
+        // Leaves space for the digests of the news that this node asks for.
         load.space -= table[link: index].wants.count * EnvelopeNews.digestBytes
         fill(&load, withOrdersOf: index)
         let told = fill(&load, withChangesFor: index)
@@ -68,7 +68,7 @@ extension MembershipProtocol {
         }
     }
 
-    /// Adds the news that the member asked for. If some of it does not fit, the member asks for it again.
+    /// Adds the news that the member asked for. If an item does not fit, the member will ask for that item again.
     private mutating func fill(_ load: inout EnvelopeNews, withOrdersOf index: Int) {
         let requested = table[link: index].requested
         guard !requested.isEmpty else { return }
@@ -108,15 +108,15 @@ extension MembershipProtocol {
         return true
     }
 
-    /// Adds an item with the votes or departure that belong to it. Omits those if even an empty envelope is too small
-    /// for all.
+    /// Adds an item, together with the votes or departure that belong to it. Adds the item alone if they do not all fit
+    /// even into an empty envelope.
     private func tell(_ item: MemberNews, to load: inout EnvelopeNews, on index: Int) -> Bool {
         append([item] + absenceNews(beside: item), to: &load, on: index)
             || load.news.isEmpty && append([item], to: &load, on: index)
     }
 
-    /// The votes or departure that belong to news about an absent member. Without them, the receiver would consider the
-    /// member alive for a moment.
+    /// If the item is the card or status of an absent member, returns the failure votes against that member, or its
+    /// departure. Without these, the receiver would consider the member alive for a moment.
     private func absenceNews(beside item: MemberNews) -> [MemberNews] {
         switch item {
         case .vote, .departure: return []
@@ -199,7 +199,7 @@ extension MembershipProtocol {
             }
             if !load.news.isEmpty { effects.append(.send(Envelope(.urgentNews, news: load.news), to: id)) }
         }
-        // The regular pulses only mention this news to members that have not received it.
+        // The news now counts as sent in full, so the regular pulses carry only its digest.
         for change in changes { table.log.told(change.position, times: settings.fullSends) }
     }
 }

@@ -23,7 +23,8 @@ extension MembershipProtocol {
         settle(before, at: now)
     }
 
-    /// Records that a member came or went. This changes the view only if the view is not full, or contains the member.
+    /// Records that a member became present or absent. The view has to be updated only if it contains the member or is
+    /// not full.
     mutating func noteComingOrGoing(of id: NodeID) {
         if view.contains(id) || view.slots.count < settings.viewLimit { isViewStale = true }
     }
@@ -39,8 +40,9 @@ extension MembershipProtocol {
         settle(before, at: now)
     }
 
-    /// Replaces a random neighbour with a member that might be dead. Only neighbours notice a death, and the member
-    /// might have too few neighbours for a quorum, because it has only just started or they have died.
+    /// If a member might be dead, puts it into the view in place of one of the random neighbours. Only neighbours
+    /// notice a death and vote. The member might have too few neighbours for a quorum, because it has only just started
+    /// or its neighbours have died.
     mutating func watch(_ index: Int, at now: Instant) {
         guard table.members.presentCount > settings.viewLimit, !view.contains(table.members.id(index)) else { return }
         let before = view.members
@@ -82,7 +84,7 @@ extension MembershipProtocol {
 
     /// Called when a member that was considered dead has answered. If a partition is likely, makes the member a
     /// neighbour, so that both nodes compare their tables at once. This happens at most once in
-    /// `partitionProbeInterval`, because a member from the other side has much to send.
+    /// `partitionProbeInterval`, because a member from the other side of a partition has much news to send.
     mutating func reunite(with index: Int, at now: Instant) {
         guard table.members.condition(index) == .alive, isLikelyPartitioned,
             reunited.map({ now - $0 >= partitionProbeInterval }) ?? true
@@ -95,9 +97,9 @@ extension MembershipProtocol {
         hasten(index, at: now)
     }
 
-    /// Whether the two sides of a partition have just met. Members that were considered dead then sign new statuses.
-    /// All members must receive these statuses soon, even those on the signer's own side, which never considered the
-    /// signer dead.
+    /// Whether the two sides of a partition have just met. At that time, the members that were considered dead sign new
+    /// statuses. Each such status must soon reach all nodes, including those on the signer's own side, which never
+    /// considered the signer dead.
     func isReuniting(at now: Instant) -> Bool { reunited.map { now - $0 < partitionProbeInterval * 2 } ?? false }
 
     // MARK: Choosing members

@@ -11,9 +11,9 @@ public import Primitives
 /// pass it on to their neighbours.
 ///
 /// A neighbour that does not reply is asked again, then through helpers (SWIM: Das, Gupta and Motivala, 2002), and then
-/// told that it is suspected. The suspected member answers. If its answers do not arrive, it refutes the suspicion with
-/// a status of a higher version. If the member stays silent, this node signs a failure vote. Enough votes make the
-/// member dead.
+/// told that it is suspected. If the suspected member is alive, it answers. If its answers get lost, it refutes the
+/// suspicion by signing a status with a higher version. If the member stays silent, this node signs a failure vote.
+/// With enough votes, the member counts as dead.
 public struct MembershipProtocol: Sendable {
     public enum Event: Equatable, Sendable {
         /// Starts this node, which signs a new status and announces itself. Must come once, after the first
@@ -41,14 +41,15 @@ public struct MembershipProtocol: Sendable {
         case renewed(Verified<ContactCard>)
         /// Measured values of this node. The node signs a new status when the quantised values change.
         case measured(remaining: ByteCount, load: UInt8, freeDisk: ByteCount)
-        /// The rate, in bytes a month, at which the remaining allowance for gossip lasts until the period ends.
+        /// How fast gossip may spend its remaining allowance so that it lasts until the period ends, in bytes a month.
         case gossipPace(monthly: ByteCount)
         /// Clients request a file of this length, but this node has too little allowance left to send it. Must come
         /// before the `.measured` event that reports the remaining allowance. The other nodes are told at once, because
         /// they would otherwise continue to redirect clients here.
         case fallingShort(of: ByteCount)
-        /// Clients were redirected to this member: the number of bytes since the last such event, and the present rate
-        /// per second. Must come about every second while the rate is high enough for a health check.
+        /// Clients were redirected to this member. Gives the bytes that they have requested since the last such event,
+        /// and the present rate in bytes per second. Must come about every second while the rate is high enough for a
+        /// health check.
         case redirected(to: NodeID, ByteCount, perSecond: ByteCount)
         /// Leave the network.
         case leave
@@ -64,11 +65,12 @@ public struct MembershipProtocol: Sendable {
         /// actions.
         case sign(MemberNews)
         indirect case persist([StoredMemberChange], then: [Action])
-        /// This member is new. Read its data from the protocol.
+        /// This member is new. Read its data with `subscript(id:)`.
         case joined(NodeID)
         /// This member was forgotten, or its card, status, condition or `isPassedOver` changed. Read its data again.
         case changed(NodeID)
-        /// All nodes that this node excludes from the network. Sent when the list changes. Refuse their requests.
+        /// All nodes that this node excludes from the network. Refuse their requests. This action comes whenever the
+        /// list changes.
         case ban([BannedNode])
         /// These statements about the network are new here.
         case learned([NetworkStatement])
@@ -85,7 +87,7 @@ public struct MembershipProtocol: Sendable {
     var rateControl: GossipRateControl
     /// The pulse interval from the rate control.
     var controlledInterval: Duration
-    /// The remaining probes for health checks.
+    /// Limits how many probes the health checks may send.
     var healthCheckBudget = TokenBucket()
     var broadcast = UrgentBroadcast()
     var ownStatements: OwnStatements
@@ -97,7 +99,7 @@ public struct MembershipProtocol: Sendable {
     /// The last calendar time, and when it was read.
     var calendar: (wallTime: WallTime, at: Instant)?
     var vivaldi: Vivaldi
-    /// Whether the coordinate has moved far enough since the last status to be worth a new status.
+    /// Whether this node's coordinate has moved so far since the last status that a new status is worth sending.
     var hasMoved = false
     var distantProbe = CoordinateProbeSchedule()
     /// The health checks of members that clients are redirected to, in order of ID.
@@ -121,7 +123,8 @@ public struct MembershipProtocol: Sendable {
     ///   - known: the persisted news, in any order; it may include this node's own card.
     ///   - statements: the persisted statements about the network, in any order.
     ///   - certificates: all known certificates, including those of former members.
-    ///   - lastVersion: the highest persisted version of this node, 0 if there is none.
+    ///   - lastVersion: the highest version number that this node has persisted for its own statements; 0 if there is
+    ///     none.
     public init(
         own: Verified<ContactCard>, known: [Verified<MemberNews>], statements: [Verified<NetworkStatement>] = [],
         certificates: [Verified<MembershipCertificate>] = [], lastVersion: UInt64, settings: Settings,

@@ -7,7 +7,7 @@ struct MembershipTable: Sendable {
     private(set) var members = MemberArray()
     /// The news since this node started.
     var log = ChangeLog()
-    /// The links to members with a recent exchange.
+    /// The links to the members that this node has recently exchanged messages with.
     private var links = PeerLinks()
     /// The members with votes against them, in order of ID. There are few, even if the network is large.
     private(set) var accused: [AccusedMember] = []
@@ -64,7 +64,7 @@ struct MembershipTable: Sendable {
 
     // MARK: Members
 
-    /// Replaces the set of banned nodes. Their news stays, so the hashes over the news stay the same.
+    /// Replaces the set of banned nodes. Their news is kept, so the hashes over the news do not change.
     mutating func ban(_ nodes: Set<ShortID>) { members.ban(nodes) }
 
     /// Reserves capacity for the expected number of members.
@@ -164,7 +164,7 @@ struct MembershipTable: Sendable {
         }
     }
 
-    /// Whether a change in the log is current. In most cases, this can be answered without the table.
+    /// Whether a change in the log is current. In most cases, this needs no look-up in the table.
     func holds(_ change: ChangeLog.Change) -> Bool {
         switch change.news {
         case .card, .status: change.news.subject == own.id.short ? holds(change.news) : !change.isOutdated
@@ -181,7 +181,7 @@ struct MembershipTable: Sendable {
         return Self.fold(quiet.hash(through: version))
     }
 
-    /// The hash of each bucket over all news that is quiet at this minute.
+    /// A hash for each bucket of members, over their news that is quiet (older than `age`) at this minute.
     func bucketHashes(at minute: UInt32, age: Duration) -> [UInt32] {
         let version = Self.lastQuiet(at: minute, age: age)
         return (quiet.reaches(version) ? quiet : digest(for: version)).hashes(through: version).map(Self.fold)
@@ -204,9 +204,9 @@ struct MembershipTable: Sendable {
         if let status = members.status(index)?.value.status { digest.toggle(AntiEntropyDigest.Item(status)) }
     }
 
-    /// The digests of the members in these buckets; members without quiet news are omitted. One half of each hash
-    /// covers the card, the other half the remaining news. Each hash also covers the minute, so a collision lasts only
-    /// until the next minute.
+    /// A hash for each member in these buckets. Members without quiet news (older than `age`) are omitted. One half of
+    /// each hash covers the card, the other half the remaining news. Each hash also covers the minute, so a collision
+    /// lasts only until the next minute.
     func rows(in buckets: BucketSet, at minute: UInt32, age: Duration) -> [(id: ShortID, row: MemberDigests.Row)] {
         let version = Self.lastQuiet(at: minute, age: age)
         var rows: [(id: ShortID, row: MemberDigests.Row)] = []
@@ -234,13 +234,14 @@ struct MembershipTable: Sendable {
 
     private static func fold(_ hash: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: hash ^ hash >> 32) }
 
-    /// The highest version of news that is quiet at this minute.
+    /// The highest version that counts as quiet at this minute. Versions are calendar times in milliseconds.
     private static func lastQuiet(at minute: UInt32, age: Duration) -> UInt64 {
         UInt64(clamping: Int64(minute) * 60_000 - age.wholeMilliseconds)
     }
 }
 
-/// A member with votes against it. Every event reads these small entries instead of the full data of the members.
+/// A member with votes against it. These small entries are read at every event, which is cheaper than reading the
+/// members' full data.
 struct AccusedMember: Equatable, Sendable {
     let member: ShortID
     let votes: Int

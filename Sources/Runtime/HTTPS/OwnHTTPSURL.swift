@@ -14,8 +14,8 @@ final class OwnHTTPSURL: Sendable {
         self.certificates = certificates
     }
 
-    /// The host and port of the usual URL. Nil if they lead to a web server or router in front of this node, since it
-    /// is not certain that TLS connections get through.
+    /// The host and port of the usual URL. Nil if they lead to a web server or router in front of this node, which
+    /// might not let TLS connections through.
     var direct: HostAndPort? {
         guard let authority = NodeURL(card.url)?.authority, !card.url.hasPrefix("https:"),
             authority.port == listen.port, !listen.address.isLoopback || authority.address?.isLoopback == true
@@ -33,8 +33,8 @@ final class OwnHTTPSURL: Sendable {
         else { return nil }
         if certificate.subjects.contains(where: { $0.covers(authority.host) }) { return "https://\(authority)" }
         // The certificate does not cover the usual URL's host. The IP addresses in the certificate could belong to
-        // other machines by now. If the certificate lists several names, some of those could too. So the certificate is
-        // used only if it has exactly one host name.
+        // other machines by now. If the certificate lists several names, some of them could also lead to other
+        // machines. So the certificate is used only if it has exactly one host name.
         let names = certificate.subjects.compactMap(\.hostName)
         return names.count == 1 ? "https://\(HostAndPort(host: names[0], port: authority.port))" : nil
     }

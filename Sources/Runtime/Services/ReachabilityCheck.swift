@@ -20,11 +20,11 @@ struct ReachabilityCheck: Service {
     let selfRequest: OwnURLCheck
     let clock: SystemClock
 
-    /// The pause before the first check, which gives members time to learn of a new node. It also applies while there
-    /// is no member to ask.
+    /// The pause before the first check, which gives members time to learn of a new node. The same pause applies while
+    /// there is no member to ask.
     static let firstPause = Duration.seconds(5)
-    /// The first pause while others do not reach this node. The pause doubles each time. It starts short, so that an
-    /// operator who has just opened a port soon sees the result.
+    /// The first pause while others do not reach this node. The pause doubles each time. The first one is short, so
+    /// that an operator who has just opened a port soon sees the result.
     static let shortPause = Duration.seconds(15)
     /// The longest pause while others do not reach this node. At about 3 kB a check, a node that others never reach
     /// spends 26 MB a month on checks.
@@ -34,10 +34,11 @@ struct ReachabilityCheck: Service {
     /// How often this node requests its own URL through the proxy on this machine, if there is one. These requests cost
     /// no allowance.
     static let glancePause = Duration.seconds(30)
-    /// The answer at this node's own URL counts as changed only if it is still different after this pause. So a short
+    /// If this node's own URL gives a different answer than before, the node asks again after this pause. So a short
     /// restart of the proxy in front of this node does not count as a change.
     static let restartPause = Duration.seconds(2)
-    /// If no node has begun to copy a file this long after it was posted here, this node may be unreachable.
+    /// Other nodes should begin to copy a file within this time after it was posted here. If none does, this node may
+    /// be unreachable.
     static let postPatience = Duration.seconds(10)
     /// How many answers are wanted at each check: a single member may have problems of its own.
     static let answersWanted = 2

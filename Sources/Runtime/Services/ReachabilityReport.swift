@@ -39,8 +39,8 @@ extension ReachabilityReport {
         let (port, inside) = (authority?.port ?? own.settings.listen.port, own.settings.listen.port)
         let hint = Self.hint(authority.map { $0.address == nil ? nil : own.elsewhere(seenAs) } ?? nil)
         let place = own.settings.location(of: .url)
-        // If members do not trust a certificate, they report that nobody answers. So with HTTPS, the sentence names
-        // this possible cause too.
+        // A member that does not trust this node's certificate reports that the URL does not answer. So with HTTPS, the
+        // explanation also names the certificate as a possible cause.
         let isSecure = own.url.hasPrefix("https:")
         return switch url {
         case .someoneElse:

@@ -4,8 +4,9 @@ internal import Overlay
 internal import Primitives
 internal import Routing
 
-/// Runs one random scenario. First, its faults happen, and no promise may be broken. Then the faults end, and only a
-/// random majority of the nodes runs. These nodes must reach a correct state in limited time.
+/// Runs one random scenario. In the first phase, faults occur, and the network must still keep its promises
+/// (Sources/README.md). Then the faults end, and only a random majority of the nodes keeps running. These nodes must
+/// reach a correct state in limited time.
 struct RandomScenarioRun {
     let world: RandomScenarioPlan
     var network: VirtualNetwork
@@ -112,8 +113,8 @@ struct RandomScenarioRun {
     private mutating func deny() {
         guard let (file, publisher) = files.randomElement(using: &chance), let index = randomNode() else { return }
         let denial = Bool.random(using: &chance) ? DenyRule.file(file) : .publisher(network.nodes[publisher].id)
-        // A publisher never gets the reason `legal`, because it would then give no copies to others, and the file could
-        // lack copies for good.
+        // The file's publisher never denies it for the reason `legal`. The publisher would then give no copies to
+        // others, and the file could lack copies for good.
         let reason = index == publisher || index.isMultiple(of: 2) ? DenialReason.unwanted : .legal
         network.deliver(.file(.deny(denial, reason: reason)), to: network.currentRun(of: index))
         last = index
@@ -257,10 +258,10 @@ struct RandomScenarioRun {
 }
 
 extension VirtualClient.Outcome {
-    /// How long the client has to wait before it asks again. Returns nil if the outcome is final, or if a network
-    /// without faults must not give it.
-    /// - Parameter hasHolderRunOut: whether the clients have used up the allowance of a holder. Only then may they have
-    ///   to wait for a new copy.
+    /// How long the client has to wait before it asks again. Returns nil if the outcome is final, or must not occur in
+    /// a network without faults.
+    /// - Parameter hasHolderRunOut: whether the clients have used up the allowance of a holder. Only in that case is it
+    ///   acceptable that they wait for a new copy.
     fileprivate func rightfulPause(hasHolderRunOut: Bool) -> Duration? {
         switch self {
         case .postponed(let pause): pause

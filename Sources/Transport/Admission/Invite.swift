@@ -5,8 +5,8 @@ public import Primitives
 /// An invite, which a member gives to a newcomer outside of Potluck, for example by mail. It contains the inviter's URL
 /// and NodeID, and a secret.
 ///
-/// As text it is one token, `potluck1…`. The secret is the seed of an Ed25519 key pair. The newcomer proves with the
-/// private key that it has the invite. The inviter stores only the public key, so a stolen database contains no usable
+/// As text it is one token, `potluck1…`. The secret is the seed of an Ed25519 key pair. The newcomer uses the private
+/// key to prove that it has the invite. The inviter stores only the public key, so a stolen database contains no usable
 /// invites.
 public struct Invite: Hashable, Sendable {
     public static let secretLength = 16
@@ -136,7 +136,7 @@ extension Invite: CustomStringConvertible {
         return beginning.count - reader.remaining + Int(url) + checksumLength
     }
 
-    /// Detects copying mistakes. Only the secret protects against forgery.
+    /// The checksum detects mistakes in copying, but not forgery. Only the secret protects against forgery.
     private static func checksum(of content: [UInt8]) -> [UInt8] {
         Array(SHA256.hash(data: content).prefix(checksumLength))
     }

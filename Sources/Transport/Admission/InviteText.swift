@@ -1,8 +1,8 @@
 internal import Primitives
 
-/// The characters of a text that may contain an invite, in lower case. Leaves out what mail programs insert when they
-/// break lines: quote marks before a line (RFC 3676, section 4.5), soft line breaks after it (RFC 2045, section 6.7),
-/// and spaces.
+/// The characters of a text that may contain an invite, in lower case. Omits the characters that mail programs insert
+/// when they break lines: quote marks at the start of a line (RFC 3676, section 4.5), soft line breaks at its end (RFC
+/// 2045, section 6.7), and spaces.
 struct InviteText {
     private var letters: [UInt8] = []
     /// The indices of letters that follow removed characters. A new word can begin there.

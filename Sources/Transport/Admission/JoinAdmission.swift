@@ -66,7 +66,8 @@ public enum JoinRefusal: Error, Hashable, Sendable {
     case inviteVoid
     /// The operator does not let newcomers join through this node. Thrown by the caller, which knows the settings.
     case notHere
-    /// The node has reached its limit of admitted members. Thrown by the caller, which knows the certificates.
+    /// This node has already admitted as many members as one node may admit. Thrown by the caller, which knows the
+    /// certificates.
     case issuerLimit
     case badAgreementKey
     /// The newcomer gives a private address, which members outside its local network cannot reach.

@@ -3,8 +3,8 @@ internal import Foundation
 internal import Membership
 public import Primitives
 
-/// A newcomer's request to a member to join the network. The HTTP request that carries it is signed with the newcomer's
-/// key.
+/// The request with which a newcomer asks a member for admission to the network. The HTTP request that carries it is
+/// signed with the newcomer's key.
 public struct JoinRequest: Hashable, Sendable {
     public let newcomer: NodeID
     /// The newcomer's X25519 key. The member uses it to encrypt the network key, a secret that all members share.

@@ -34,8 +34,8 @@ extension Joined {
             throw .untrusted("its signature is not valid")
         }
         let statementVerifier = StatementVerifier(founder: own.network)
-        // A certificate can be verified only if the certificate of its issuer is known. A certificate and that of its
-        // issuer may be in different parts of the answer, so all certificates are passed in one call.
+        // To verify a certificate, the verifier needs the issuer's certificate too. The two may be in different parts
+        // of the answer, so all certificates are passed in one call.
         let onCards = answer.table.compactMap { news -> MembershipCertificate? in
             guard case .card(let card) = news else { return nil }
             return card.certificate

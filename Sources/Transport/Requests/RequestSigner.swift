@@ -19,8 +19,8 @@ enum RequestSignatureFormat {
     /// How far the signer's clock may differ from the verifier's, in either direction.
     static let window: Duration = .seconds(60)
 
-    /// The components that the signature must cover. It must cover no others, so that there is only one valid form of
-    /// each request.
+    /// The components that the signature must cover. No other components are allowed, so that each request has only one
+    /// valid form.
     static func components(hasDigest: Bool, hasRun: Bool) -> [String] {
         ["@method", "@path", "@query"] + (hasDigest ? [digestField] : []) + [receiverField] + (hasRun ? [runField] : [])
     }
@@ -44,7 +44,7 @@ public struct RequestSigner: Sendable {
     /// - Parameters:
     ///   - target: the path and query exactly as on the request line.
     ///   - receiver: nil only to join an open network by address. The request is then valid at any node.
-    ///   - run: the name of the receiver's current run, if the receiver has told it to this node.
+    ///   - run: the random name that the receiver chose at its last start (`RunID`), if this node knows that name.
     public func fields(
         method: String, target: String, body: [UInt8]?, receiver: NodeID?, run: String? = nil, at now: WallTime
     ) -> [HeaderField] {

@@ -12,15 +12,15 @@ public final class RequestVerifier: Sendable {
     public enum Signers: Hashable, Sendable {
         case members
         /// Also accepts nodes that are not known to belong to this network. Used only for the requests in
-        /// `PeerProtocol.requestsFromUnknownNodes`. The nonces of these nodes are kept in a separate, small memory, so
-        /// that they cannot use up the memory for the members' nonces.
+        /// `PeerProtocol.requestsFromUnknownNodes`. The nonces of unknown nodes are kept in a small, separate store, so
+        /// that these nodes cannot fill the store for the members' nonces.
         case anyone
     }
 
     private let own: NodeID
     private let statementVerifier: StatementVerifier
-    /// This node's current run, which began with its last start. Each run has a random name. If a request should
-    /// contain this name and does not, the node refuses it and sends the name.
+    /// This node's current run, which began with its last start. Each run has a random name. If a request lacks the
+    /// name while it is required, the node refuses the request and sends the name in the response.
     public let run: RunID?
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)
@@ -52,8 +52,7 @@ public final class RequestVerifier: Sendable {
         }
         let isMember = statementVerifier.isAdmitted(claim.signer)
         guard isMember || signers == .anyone else { throw .stranger }
-        // Checking a signature is the most expensive step, so requests that the nonce memory refuses are rejected
-        // first.
+        // Checking a signature is the most expensive step, so the nonce is checked first.
         try withNonces(isMember) { nonces throws(RequestRefusal) in
             try nonces.check(claim.nonce, of: claim.signer, created: claim.created)
         }

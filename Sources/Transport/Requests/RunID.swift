@@ -15,8 +15,8 @@ public struct RunID: Hashable, Sendable {
 
     /// The length of 128 bits in base32.
     static let nameLength = 26
-    /// Requests have to name the run until this time has passed since the start. A request that was signed before the
-    /// start may carry a time up to a minute after the start, and expires a minute after that time.
+    /// How long after the start requests have to name the run. If the signer's clock is ahead, a request from before
+    /// the start may carry a time up to a minute after the start. That request stays valid for one more minute.
     static let required = RequestSignatureFormat.window * 2
 
     public init(startedAt: WallTime) {
@@ -28,7 +28,8 @@ public struct RunID: Hashable, Sendable {
     /// again.
     func isRequired(at now: WallTime) -> Bool { now - startedAt <= Self.required }
 
-    /// Whether the text has the form of a name. Another node must not be able to make this node sign any other text.
+    /// Whether the text has the form of a name. This node signs the names that other nodes send, so the check keeps
+    /// them from getting arbitrary text signed.
     static func isName(_ text: String) -> Bool {
         text.utf8.count == nameLength && Base32.decode(text) != nil
     }
@@ -36,8 +37,8 @@ public struct RunID: Hashable, Sendable {
 
 /// Remembers the latest run name of each other node, so that requests to that node can contain the name.
 final class KnownRunIDs: Sendable {
-    /// The most names remembered: as many as there are members in the largest network. When a further node would exceed
-    /// the limit, all names are forgotten and learned again.
+    /// The most names remembered: as many as there are members in the largest network. If one more name would exceed
+    /// the limit, all names are forgotten and learnt again.
     static let limit = 10_000
 
     private let names = Mutex<[NodeID: String]>([:])

@@ -16,7 +16,8 @@ struct DaemonClient: Sendable {
     /// The longest answer that is read: enough for a list of 10,000 members.
     static let answerLimit = ByteCount.mebibytes(64)
     static let timeLimit = Duration.seconds(60)
-    /// The time limit for POST requests. It is longer, because a node that joins a network first asks another node.
+    /// The time limit for POST requests. It is longer than `timeLimit`, because a request to join a network has to wait
+    /// for another node's answer.
     static let joinTimeLimit = Duration.seconds(120)
 
     init(dataDirectory: String, option: String) throws {
@@ -100,7 +101,8 @@ struct DaemonClient: Sendable {
         }
     }
 
-    /// The value in an answer. Throws if the node refused the request or has another version.
+    /// The value in an answer. Throws if the node refused the request, or uses another version of the API than this
+    /// command.
     private func value<Value: Codable & Sendable>(of answer: HTTPClientResponse) throws -> Value {
         let data = Data(answer.body)
         guard let head = try? JSONDecoder().decode(EmptyAnswer.self, from: data) else {

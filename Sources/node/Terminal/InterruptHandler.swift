@@ -15,7 +15,8 @@ final class InterruptHandler: @unchecked Sendable {
         self.standing = Mutex(standing)
         let queue = DispatchQueue(label: "potluck.interrupt")
         let numbers = [SIGINT, SIGTERM].filter { number in
-            // An ignored signal stays ignored, since the command then runs in the background or with nohup.
+            // If a signal is already ignored, the command runs in the background or with nohup, so the signal stays
+            // ignored.
             var current = sigaction()
             sigaction(number, nil, &current)
             let handler = unsafeBitCast(current.__sigaction_handler.sa_handler, to: Int.self)

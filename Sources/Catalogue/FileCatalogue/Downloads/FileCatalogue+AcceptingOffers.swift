@@ -61,8 +61,9 @@ extension FileCatalogue {
     }
 
     /// Handles an offer of a file that this node already fetches under another publisher's posting. If the earlier
-    /// posting proves false, this node uses the new one instead. The first holder in the new offer, usually the new
-    /// posting's publisher, is asked for the manifest at once, in case the holders in the earlier offer do not answer.
+    /// posting proves false, this node uses the new one instead. The holders in the earlier offer might not answer. So
+    /// this node at once requests the manifest from the first holder in the new offer, usually the new posting's
+    /// publisher.
     private mutating func noteAlternative(_ offer: Verified<FileOffer>) {
         let (posting, file) = (offer.value.posting, offer.value.posting.file)
         insert(offer.part(\.posting), into: file)
@@ -176,7 +177,7 @@ extension FileCatalogue {
         turn.actions.append(.persist([.holding(holding)], then: [.prepare(verified.value)]))
     }
 
-    /// Handles a manifest that proves the length in the accepted posting wrong. Returns whether the download can
+    /// Handles a manifest which proves that the accepted posting has the wrong length. Returns whether the download can
     /// continue: another known posting must allow this node to hold the file, and there must be room for the file.
     private mutating func adopt(_ geometry: PieceGeometry, for file: FileID) -> Bool {
         guard let entry = files[file], let download = downloads[file],
@@ -204,7 +205,7 @@ extension FileCatalogue {
     mutating func prepared(_ file: FileID) {
         guard let download = downloads[file], case .preparing = download.stage else { return }
         // If this node had to wait long for the manifest, the other members that fetch the file probably waited too,
-        // and start only now. So the time-out for their first bitfields starts again.
+        // and start only now. So this node restarts the time-out for their first reports of the pieces that they have.
         if now >= download.began + Constants.manifestHedge { downloads[file]?.swarm.restart(at: now) }
         downloads[file]?.stage = .fetching
         announce(file)

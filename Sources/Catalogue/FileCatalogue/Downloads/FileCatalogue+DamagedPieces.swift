@@ -3,7 +3,7 @@ public import Primitives
 /// Repairs damaged pieces on disk by fetching them again from other holders. Only these pieces are fetched, and the old
 /// bytes are kept until they are overwritten, so nothing is lost if no other node has the file.
 extension FileCatalogue {
-    /// Handles the result of a check of pieces on disk. They are sound if they match the manifest.
+    /// Handles the result of a check of pieces on disk. `isSound` says whether they match the manifest.
     mutating func checked(_ file: FileID, _ range: Range<Int>, isSound: Bool) {
         guard var holding = files[file]?.holding else { return }
         let pieces = range.clamped(to: 0..<holding.pieces.count)

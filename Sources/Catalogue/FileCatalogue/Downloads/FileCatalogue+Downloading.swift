@@ -93,7 +93,7 @@ extension FileCatalogue {
         }
     }
 
-    /// Makes durable all pieces that have arrived since the last call.
+    /// Records on disk which pieces have arrived since the last call.
     mutating func save(_ file: FileID) {
         guard let download = downloads[file], let saveAt = download.saveAt, saveAt <= now else { return }
         downloads[file]?.saveAt = nil

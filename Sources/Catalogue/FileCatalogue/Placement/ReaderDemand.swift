@@ -13,8 +13,8 @@ struct ReaderDemand: Sendable {
 
     /// In ascending order of the holders.
     private var reports: [HolderReport] = []
-    /// The bytes of the copies that were recently offered because of demand. Copies that the posting asks for are not
-    /// included.
+    /// The total size of the extra copies that were recently offered to members because of demand. The copies that the
+    /// posting asks for are not included.
     var copied: RecentBytes
     /// When a holder last reported that readers were told to come back later.
     private var readersWaitedAt: Instant?
@@ -39,17 +39,17 @@ struct ReaderDemand: Sendable {
         if report.areReadersWaiting { readersWaitedAt = now }
     }
 
-    /// The bytes of the file that readers took lately.
+    /// How many bytes of the file readers have downloaded lately.
     func taken(at now: Instant) -> Double { reports.reduce(0) { $0 + $1.taken.amount(at: now) } }
 
     func areReadersWaiting(at now: Instant) -> Bool {
         readersWaitedAt.map { now - $0 < Constants.readersPatience } ?? false
     }
 
-    /// How many bytes of the file a holder can still send, rounded down to whole downloads. Gossip contains only the
-    /// holder's allowance for all its files together. So a recent report by the holder about this file takes
-    /// precedence. But the reported value is limited to 1.2 times the value from gossip. The true value cannot be
-    /// higher, because gossip rounds down in steps of 19 % (`QuantisedByteCount`).
+    /// How many bytes of the file a holder can still send, rounded down to whole downloads. Gossip gives only the
+    /// holder's allowance for all its files together, so the holder's recent report about this file takes precedence.
+    /// But the reported value is capped at 1.2 times the value from gossip. Gossip rounds down in steps of 19 %
+    /// (`QuantisedByteCount`), so the true value cannot exceed this cap.
     /// - Parameter known: the holder's remaining allowance according to gossip.
     func remaining(of holder: NodeID, known: ByteCount, length: Double, at now: Instant) -> Double {
         let place = reports.firstPosition { $0.holder >= holder }
@@ -62,7 +62,7 @@ struct ReaderDemand: Sendable {
         return (bytes / length).rounded(.down) * length
     }
 
-    /// The bytes that readers of each region are expected to take.
+    /// Divides the `expected` bytes among the readers' regions, in proportion to their recent downloads.
     func regions(expected: Double, at now: Instant) -> [(region: ReaderRegion, bytes: Double)] {
         var sums: [ReaderRegion: Double] = [:]
         for report in reports {

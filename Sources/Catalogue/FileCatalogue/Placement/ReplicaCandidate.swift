@@ -7,7 +7,7 @@ struct ReplicaCandidate {
     private let region: Int
     private let spare: Int
     private let weight: UInt64
-    /// Kilometres to the nearest holder or chosen candidate, at most the width of a region.
+    /// The distance in kilometres to the nearest holder or chosen candidate, capped at the width of a region.
     private var distance: Int
 
     init(_ member: MemberFacts, for posting: Posting, beside places: [Place], within region: Int) {
@@ -27,7 +27,8 @@ struct ReplicaCandidate {
         distance = min(distance, Int(place.distance(to: other)))
     }
 
-    /// The candidate with the highest preference is chosen. The distance counts first, then the allowance left. Ties
-    /// are broken by an order that differs for each file, so that no member gets every file.
+    /// The candidate with the highest preference is chosen. A greater distance from the other copies counts first, then
+    /// more remaining allowance. Ties are broken by an order that differs for each file, so that no member gets every
+    /// file.
     var preference: (Int, Int, UInt64) { (distance * 8 / region, spare, weight) }
 }

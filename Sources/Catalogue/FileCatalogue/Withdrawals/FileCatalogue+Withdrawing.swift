@@ -9,10 +9,10 @@ extension FileCatalogue {
         turn.actions.append(.signWithdrawal(takingBack(posting, at: wall)))
     }
 
-    /// A withdrawal of the replaced posting, if that posting expires later than the new one, or permits nodes that the
-    /// new one does not permit. A node that was away may have the replaced posting on disk. Without this withdrawal,
-    /// that node could offer the file for too long. A node that is no longer permitted is not told of the new posting,
-    /// so only the withdrawal makes it give the file up.
+    /// Returns a withdrawal of the replaced posting if the new posting expires earlier, or excludes nodes that were
+    /// permitted before. In the first case, a node that was offline may still have the replaced posting, and would
+    /// offer the file for too long. In the second case, the excluded nodes are not told of the new posting, so only the
+    /// withdrawal makes them give the file up.
     func withdrawal(of replaced: Posting, for posting: Posting) -> Withdrawal? {
         guard let wall, replaced.sequence < posting.sequence else { return nil }
         let isShorter = posting.expires.map { end in replaced.expires.map { $0 > end } ?? true } ?? false
@@ -20,8 +20,8 @@ extension FileCatalogue {
         return takingBack(replaced, at: wall)
     }
 
-    /// A draft that withdraws this posting and all earlier ones of the file by this node. Nodes keep the withdrawal
-    /// until the last of these postings would have expired.
+    /// An unsigned withdrawal of this posting and of all this node's earlier postings of the file. Nodes keep the
+    /// withdrawal until the last of these postings would have expired.
     private func takingBack(_ posting: Posting, at wall: WallTime) -> Withdrawal {
         let draft = Withdrawal(of: posting, at: wall)
         var keptUntil = draft.keptUntil
@@ -73,8 +73,8 @@ extension FileCatalogue {
     @discardableResult
     mutating func keep(_ withdrawal: Verified<Withdrawal>) -> Bool {
         let value = withdrawal.value
-        // A duplicate of this node, with the same key, has renewed the identity. Its withdrawal must not delete the
-        // files here.
+        // Such a withdrawal comes from another process that has this node's key and has renewed its identity. The
+        // withdrawal must not delete the files here.
         if value.isForGood, value.publisher == own { return false }
         if let confirmedWall, let until = value.keptUntil, until <= confirmedWall { return false }
         let isEffective = files[value.file]?.isPublisher(value.publisher) ?? false
@@ -92,8 +92,9 @@ extension FileCatalogue {
         return true
     }
 
-    /// The audiences (permitted holders) of the postings that the withdrawal voids. Unknown postings count as postings
-    /// for the whole network if this node published them or could be their tracker. Otherwise the result is empty.
+    /// The audiences (permitted holders) of the postings that the withdrawal voids. If no such posting is known, a node
+    /// that is the publisher or could be a tracker assumes that the audience is the whole network. For any other node,
+    /// the result is then empty.
     private mutating func audiences(of withdrawal: Withdrawal) -> [PermittedHolders] {
         let file = withdrawal.file
         if withdrawal.publisher == own, let audience = withdrawals.audiencesToSign.removeValue(forKey: file) {
@@ -146,9 +147,8 @@ extension FileCatalogue {
 
     // MARK: Trackers
 
-    /// As a tracker of a file that is no longer offered, tells the remaining holders that it was withdrawn, so that
-    /// they give it up. The first tracker does so at once. The other trackers do so later, if some holders still
-    /// remain.
+    /// Tells the remaining holders of a tracked file that the file was withdrawn, so that they give it up. The first
+    /// tracker does so at once. The other trackers do so later, if some holders still remain.
     mutating func recall(_ file: FileID) {
         guard let entry = files[file], var placement = entry.placement else { return }
         if let nextCheckAt = placement.nextCheckAt, nextCheckAt <= now { placement.nextCheckAt = nil }
@@ -187,7 +187,7 @@ extension FileCatalogue {
         }
     }
 
-    /// After a restart, finds the current trackers, which may have changed, and tells them this node's own withdrawals
+    /// After a restart, finds the current trackers, which may have changed, and sends them this node's own withdrawals
     /// again.
     mutating func restoreWithdrawals() {
         for file in withdrawals.files {
