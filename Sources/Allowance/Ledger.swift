@@ -11,7 +11,7 @@ public struct Ledger: Sendable {
     public private(set) var state: LedgerState
     public private(set) var limits: AllowanceLimits
     private var isStopped = false
-    /// Counts the same events as `AllowanceMeter.periodNumber`, so that usage from an earlier period is recognised.
+    /// Increases whenever `AllowanceMeter.periodNumber` does, so that usage from an earlier period is recognised.
     private var periodNumber: UInt32 = 0
     private var throughput = LeaseSizer()
 
@@ -23,9 +23,9 @@ public struct Ledger: Sendable {
     /// The smallest lease near the end of the allowance: without it, the last megabyte would need a disk write for
     /// every packet.
     public static let finalLease = ByteCount.kibibytes(16)
-    /// Bytes added to the lease for answers. The sum is still limited by `leasesInRemainder`. If no more leases can be
-    /// written to disk, these bytes pay for about 1,500 error responses that tell clients about the failure. This
-    /// number assumes that each response needs its own connection.
+    /// The extra bytes in each lease of the class `answers`. The whole lease is still limited by `leasesInRemainder`.
+    /// If no more leases can be written to disk, these bytes pay for about 1,500 error responses that tell clients
+    /// about the failure. This number assumes that each response needs its own connection.
     public static let errorReserve = ByteCount.mebibytes(1)
 
     public enum Event: Equatable, Sendable {
@@ -55,8 +55,8 @@ public struct Ledger: Sendable {
         case remaining(ByteCount)
     }
 
-    /// Continues the stored record. Begins a new one if there is none, or if the stored period has ended. Next, create
-    /// `AllowanceMeter(limits: limits, spent: state.leased, durable: state.leased)`.
+    /// Continues the stored record. Begins a new one if there is none, or if the stored period has ended. The caller
+    /// then creates `AllowanceMeter(limits: limits, spent: state.leased, durable: state.leased)`.
     /// - Parameter day: the calendar's current day, if it is certain.
     public init(limits: AllowanceLimits, period: Period, restored: LedgerState?, day: Period? = nil) {
         self.limits = limits
@@ -109,7 +109,7 @@ public struct Ledger: Sendable {
         limits.day = state.day
         periodNumber &+= 1
         throughput.spent = .zero
-        // The old period ends at once: the hosting provider counts bytes sent from now on towards the next one.
+        // The old period ends at once: from now on, the hosting provider counts all bytes towards the next one.
         actions += [.end, .persist(state, then: [.begin(limits, .zero)])]
     }
 
@@ -155,9 +155,9 @@ public struct Ledger: Sendable {
 
     /// Computes each class's new lease, which covers more bytes than the class has spent. Bytes that the class has
     /// already reserved can always be leased. More bytes are leased only if the allowance has room for them in addition
-    /// to the leases of the other classes. While the allowance is suspended, clients get no files, so serving gets no
-    /// lease. The allowance is suspended if another process spends it too, or while it is uncertain whether the next
-    /// period has begun.
+    /// to the leases of the other classes. While the allowance is suspended, clients get no files, so the class
+    /// `serving` gets no lease. The allowance is suspended if another process spends it too, or while it is uncertain
+    /// whether the next period has begun.
     private func grant(to usage: AllowanceSnapshot) -> ClassTotals {
         var leased = usage.durable
         let claims = usage.spent + usage.reserved

@@ -12,9 +12,9 @@ public struct Period: Hashable, Sendable {
         self.ends = ends
     }
 
-    /// When the next period begins: normally at `ends`. If the operator has changed the periods, the calendar's period
-    /// can overlap this one. The next period then begins when the calendar's period ends. Nil if the calendar's period
-    /// ends before this one. The time is then unknown until the calendar reaches a later period.
+    /// The time at which the next period begins, normally `ends`. If the operator has changed the allowance's calendar,
+    /// `current` can overlap this period. The next period then begins when `current` ends. Returns nil if `current`
+    /// ends before this period does: the result is unknown until the calendar reaches a later period.
     /// - Parameter current: the calendar's current period.
     public func end(beside current: Period) -> WallTime? {
         if current.starts >= ends { return current.starts }

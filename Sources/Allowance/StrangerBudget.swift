@@ -41,7 +41,7 @@ struct StrangerBudget: Sendable {
         return size <= left
     }
 
-    /// Begins a day with a limit.
+    /// Begins a new day. Called only if there is a daily limit.
     mutating func beginDay() {
         spentBeforeRun.today = .zero
         usedBeforeToday = used

@@ -16,7 +16,7 @@ public enum CertificateError: Error, Hashable, Sendable {
     case rateLimited(String, retryAfter: Duration?)
     /// The authority contacted the host, and did not find this machine there. The text says what the authority found.
     case checkFailed(CertificateSubject, ChallengeKind, String)
-    /// The authority offers no check that this machine can answer.
+    /// The authority offers no kind of challenge that this machine can answer.
     case noCommonCheck(CertificateSubject)
     /// The operator has to agree to terms of service, at this URL if the authority named one.
     case termsNotAgreed(String?)
@@ -27,7 +27,7 @@ public enum CertificateError: Error, Hashable, Sendable {
     /// The authority did not finish in time.
     case tooSlow(retryAfter: Duration)
     case cancelled
-    /// No authority could check this host, for example because its name is incomplete.
+    /// Authorities cannot validate this host, for example because its name is incomplete.
     case uncheckable(String)
 
     // MARK: Certificates and keys as text

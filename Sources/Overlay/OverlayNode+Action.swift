@@ -8,7 +8,7 @@ extension OverlayNode {
     /// Something for the runtime to do. The runtime performs the actions in order; only those in `persist(_:then:)`
     /// wait for the disk.
     public enum Action: Equatable, Sendable {
-        /// Records to store in one transaction, and the actions that must wait until it is durable.
+        /// Store the records in one transaction. Once the transaction is durable, perform the actions.
         indirect case persist([StoredChange], then: [Action])
 
         /// Encrypt the envelope and send it as a datagram, which may be lost.
@@ -33,7 +33,7 @@ extension OverlayNode {
         case complete(FileID)
         /// Remove the file's bytes.
         case discard(FileID)
-        /// Make the proof of a block from this node's copy. The event `.blockProved` follows.
+        /// Make the Merkle proof of a block from this node's copy. The event `.blockProved` follows.
         case proveBlock(Int, of: FileID)
         /// Download the block from the holder, and verify it. The event `.audited` follows.
         case audit(AuditRequest)
@@ -52,8 +52,8 @@ extension OverlayNode {
         /// The result of the look-up that began with the event `.file(.wanted)`: a client had asked for a file that
         /// this node did not know.
         case resolved(FileID, LookUpOutcome)
-        /// This node has left the network. Usually, the other members know this, and its files have other holders. If
-        /// telling the members or copying the files takes too long, the node leaves anyway.
+        /// This node has left the network. Usually, the other members know this, and the node's files have other
+        /// holders. If telling the members or copying the files takes too long, the node leaves anyway.
         case left
         /// A message for the log.
         case notice(Notice)

@@ -15,8 +15,8 @@ extension OverlayNode {
         /// clock may be ahead of the true time, so nothing is deleted as expired.
         /// `lead` is how far even a confirmed clock can be ahead of the true time.
         case wallClock(WallTime, isConfirmed: Bool = true, lead: Duration = .zero)
-        /// The current period of the allowance by this node's calendar. The runtime must report it at start, and when a
-        /// period ends.
+        /// The current period of the allowance, according to this node's calendar. The runtime must report it at start,
+        /// and when a period ends.
         case period(Period)
         /// The current day, which may have its own limit, and the usage when the day began. Reported after `.period`.
         case day(Period, AllowanceSnapshot)
@@ -54,10 +54,11 @@ extension OverlayNode {
         case proved(NodeID, DialBackResult.Outcome)
         /// The statement that the action `.sign` asked for, now signed.
         case signed(Verified<UnsignedStatement>)
-        /// This node was admitted to a network: its new card, the members' news, and the certificates of members.
+        /// This node was admitted to a network. The values are the node's new card, the members' news, and the
+        /// certificates of members.
         case admitted(
             Verified<ContactCard>, [Verified<MemberNews>], certificates: [Verified<MembershipCertificate>] = [])
-        /// Statements about the network that this node has signed.
+        /// This node has signed these statements about the network.
         case rules([Verified<NetworkStatement>])
         /// A contact card that came with a request or an answer. It is the card of another member, or one of this
         /// node's own cards.

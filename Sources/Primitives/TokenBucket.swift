@@ -2,7 +2,7 @@
 public struct TokenRate: Equatable, Sendable {
     /// The most tokens that can be spent at once.
     public var burst: Int
-    /// The time after which one token is added.
+    /// The interval at which tokens are added, one at a time.
     public var every: Duration
 
     public init(burst: Int, every: Duration) {
@@ -31,7 +31,7 @@ public struct TokenBucket: Equatable, Sendable {
         return true
     }
 
-    /// Returns tokens that were spent but not needed.
+    /// Puts back tokens that were spent but not needed.
     public mutating func giveBack(_ rate: TokenRate, count: Int = 1) { fullAt = fullAt - rate.every * count }
 
     /// The time until the next token can be spent.

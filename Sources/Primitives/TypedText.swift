@@ -21,7 +21,7 @@ extension Unicode.Scalar {
         }
     }
 
-    /// The character's number and name, for error messages: `"U+200B, a zero-width space"`.
+    /// The character's code point and name, for error messages: `"U+200B, a zero-width space"`.
     public var introduction: String {
         let digits = String(value, radix: 16, uppercase: true)
         let number = "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits

@@ -109,7 +109,7 @@ public struct WireWriter: Sendable {
         if isCounting { self.counted += count } else { bytes += counted }
     }
 
-    /// Writes the length in UTF-8 as a 16-bit integer, then the text.
+    /// Writes the number of UTF-8 bytes as a 16-bit integer, then the text.
     public mutating func write(_ text: String) { write(counted: text.utf8) }
 
     /// Writes a byte that says whether there is a value, then the value.
@@ -198,7 +198,7 @@ public struct WireReader: Sendable {
         Signature(first: try bytes32(), second: try bytes32())
     }
 
-    /// Reads a number of bytes, and throws if it is negative.
+    /// Reads a `ByteCount`, and throws if it is negative.
     public mutating func byteCount() throws(WireError) -> ByteCount {
         let value = try uint64()
         guard value <= UInt64(Int64.max) else { throw .malformed("a negative number of bytes") }

@@ -15,7 +15,7 @@ public enum ClientAction: Equatable, Sendable {
     /// No holder can serve the client now, for another reason.
     case retry(after: Duration, Unavailability)
 
-    /// The response if the chosen node needs no further check.
+    /// Makes the action for a routing choice, provided that the chosen node needs no further check.
     /// - Parameter hasWaited: whether the client has already waited for a check of the holders.
     public init(_ choice: Choice, hasWaited: Bool) {
         self =
@@ -39,7 +39,8 @@ extension Duration {
 }
 
 extension Decision {
-    /// The most holders that are checked before a client is redirected, in case the best ones do not answer.
+    /// The most holders that are checked before a client is redirected. Several are checked, because the best ones
+    /// might not answer.
     private static let checkLimit = 3
 
     /// The response to the client. If the chosen holder has not answered lately, the client first has to wait while
@@ -56,7 +57,7 @@ extension Decision {
         let next = mustCheckHolders(for: query, at: now) ? candidates.prefix(Self.checkLimit) : []
         let known = (avoided + next.filter { !$0.node.isTrusted(at: now) }).map(\.node.id)
         guard case .nobody = choice else { return known }
-        // Holders without a certificate are checked again, since they might have obtained one by now.
+        // Holders without a certificate for HTTPS are checked again, since they might have obtained one by now.
         return known + exclusions.filter { $0.reason == .withoutHTTPS }.prefix(Self.checkLimit).map(\.node)
     }
 

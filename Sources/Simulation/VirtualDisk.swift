@@ -11,7 +11,7 @@ internal import Overlay
 /// durable. Pieces that were written but not reported are found at the next start, unless the power failed. A full disk
 /// refuses all transactions except the allowance record, which has a file of its own.
 struct VirtualDisk {
-    /// Records to write, and the actions that wait until these records are durable.
+    /// The records to write, and the actions that wait until these records are durable.
     struct Entry {
         var records: [StoredChange]
         var then: [OverlayNode.Action]
@@ -196,8 +196,8 @@ struct VirtualDisk {
         }
     }
 
-    /// Runs at every start. Deletes the bytes of files without a record, and records whole pieces that were not
-    /// recorded yet.
+    /// Runs at every start. Deletes the bytes of files that have no record. If a complete piece is missing from its
+    /// file's record, adds it there.
     mutating func reconcile() {
         bytes = bytes.filter { holdings[$0.key] != nil }
         for (file, pieces) in bytes {
@@ -232,7 +232,7 @@ struct VirtualDisk {
     }
 }
 
-/// Identifies a piece of member news. Newer news replaces older news with the same key.
+/// Identifies an item of member news. Newer news replaces older news with the same key.
 private struct NewsKey: Hashable, Comparable {
     let subject: ShortID
     let kind: UInt8

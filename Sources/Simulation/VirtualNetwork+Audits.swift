@@ -30,8 +30,8 @@ extension VirtualNetwork {
         {
             let outcome: AuditOutcome = nodes[holder].honesty == .sendsBadPieces ? .wrongBytes : .passed
             then = .event(.audited(outcome), run)
-            // The audit's result does not wait for the holder's payment, so the result arrives even if the holder
-            // crashes.
+            // The audit's result does not wait until the holder has charged the block to its allowance. So the result
+            // arrives even if the holder crashes.
             let source = currentRun(of: holder)
             note(ReaderTraffic(file: request.posting.file, region: nil, size: size), at: source)
             pay(.init(size: size + head, kind: .serving, then: .tellTraffic(source), delay: .zero), at: source)

@@ -141,7 +141,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// Decodes a message as the receiver does. If that fails, records a violation by the writer and returns nil.
+    /// Decodes a message as the receiver does. If that fails, records that the sender has broken the protocol, and
+    /// returns nil.
     private mutating func read<Message: WireCodable>(_ message: Message, by writer: Int) -> Message? {
         let read = try? Message(wireBytes: message.wireBytes)
         if read == nil { judge(.unsolicitedAnswer, at: writer, "sends a message that cannot be decoded") }

@@ -31,8 +31,9 @@ public struct MisbehaviourCounts: Equatable, Sendable {
     /// The sum over all kinds.
     public var total: Int { Misbehaviour.allCases.reduce(0) { $0 &+ self[$1] } }
 
-    /// Until when no readers are sent to the member; nil if it sent no wrong piece. The exclusion lasts a week for each
-    /// wrong piece, and at most a year. It is not permanent, because the cause can be a failing disk or network link.
+    /// The time until which no readers are sent to the member; nil if it sent no wrong piece. The exclusion lasts a
+    /// week for each wrong piece, and at most a year. It is not permanent, because the cause can be a failing disk or
+    /// network link.
     public var excludedUntil: WallTime? {
         wrongPieces > 0 ? last + .seconds(7 * 86_400) * min(wrongPieces, 52) : nil
     }
@@ -65,14 +66,14 @@ extension PostingKey {
     init(_ posting: Posting) { self.init(file: posting.file, publisher: posting.publisher) }
 }
 
-/// The members that were caught, and the postings that proved false. Only the members that sent wrong pieces are
-/// remembered after a restart.
+/// The members that were caught misbehaving, and the postings that proved false. Only the members that sent wrong
+/// pieces are remembered after a restart.
 struct MisbehaviourLog: Sendable {
     private let limits: FileCatalogue.Limits
     /// The member caught last is at the end.
     private(set) var caught: OrderedDictionary<NodeID, MisbehaviourCounts> = [:]
-    /// For each file and publisher, the highest sequence of a posting that stated a false SHA-256. The oldest entry
-    /// comes first.
+    /// For each file and publisher, the highest sequence number of a posting that stated a false SHA-256. The oldest
+    /// entry comes first.
     private var refused: OrderedDictionary<PostingKey, UInt64> = [:]
 
     init(_ stored: [NodeID: MisbehaviourCounts], limits: FileCatalogue.Limits) {
@@ -90,8 +91,8 @@ struct MisbehaviourLog: Sendable {
         return counts
     }
 
-    /// The member to forget if too many were caught. Members that sent wrong pieces are forgotten last, since false
-    /// postings under many identities could otherwise displace them.
+    /// The member to forget if too many were caught. Members that sent wrong pieces are forgotten last. Otherwise, an
+    /// attacker could push them out of the log by making false postings under many identities.
     var excess: NodeID? {
         guard caught.count > limits.caught else { return nil }
         return caught.first { $0.value.wrongPieces == 0 }?.key ?? caught.keys.first
@@ -156,7 +157,8 @@ extension FileCatalogue {
         !entry.liars.contains(id) && !misbehaviourLog.isDistrusted(id) && members[id]?.isUnproven != true
     }
 
-    /// Checks the tracked files that the member claims to hold, because its copies no longer count, or count again.
+    /// Schedules a new count of the copies of each tracked file that the member claims to hold. Called when the
+    /// member's copies stop counting, or count again.
     mutating func recount(_ member: NodeID) {
         for file in files.ids {
             guard let entry = files[file], entry.placement != nil, let heard = entry.heard(from: member),
@@ -166,7 +168,8 @@ extension FileCatalogue {
         }
     }
 
-    /// The members that were caught, the one caught last at the end. If there are very many, only the latest are kept.
+    /// The members that were caught misbehaving. The one caught last is at the end. If there are very many, only the
+    /// latest are kept.
     public var liars: [(member: NodeID, misdeeds: MisbehaviourCounts)] {
         misbehaviourLog.caught.elements.map { ($0.key, $0.value) }
     }

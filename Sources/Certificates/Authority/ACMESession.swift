@@ -1,11 +1,11 @@
 internal import Foundation
 internal import Primitives
 
-/// The requests that obtain one certificate. Each POST request is signed and contains a nonce: a text that the
-/// authority has sent and accepts only once (RFC 8555, section 6).
+/// Sends the requests that are needed to obtain one certificate. Each POST request is signed and contains a nonce: a
+/// text that the authority has sent and accepts only once (RFC 8555, section 6).
 struct ACMESession {
     private static let nonceLimit = 500
-    /// How often a request is repeated because the authority no longer accepts its nonce.
+    /// The most times that a request is repeated because the authority no longer accepts its nonce.
     private static let nonceRetries = 2
     /// The first and the longest pause between polls while the authority has not finished.
     private static let pauses = (first: Duration.milliseconds(500), longest: Duration.seconds(8))

@@ -12,12 +12,13 @@ struct ProblemDocument: Decodable {
     var status: Int?
     var title: String?
     var detail: String?
-    /// The URL of a page with further information. The operator can agree to terms of service there.
+    /// The URL of a page with further information. If the authority requires agreement to its terms of service, the
+    /// operator can agree there.
     var instance: String?
     /// An explanation for each host, if the request named several hosts.
     var subproblems: [Part]?
 
-    /// The longest explanation that an operator is shown, in characters. Let's Encrypt's have up to 250.
+    /// The longest explanation that an operator is shown, in characters. Those from Let's Encrypt have up to 250.
     private static let explanationLimit = 400
     /// The most subproblems that `explanation` includes.
     private static let partLimit = 3

@@ -31,7 +31,8 @@ public protocol NodeAdministration: Sendable {
     func join(_ peer: String) async throws -> JoinResult
     /// Withdraws a file that was posted here. Returns once the withdrawal is on disk.
     func withdraw(_ file: FileID) async throws
-    /// Denies a file or publisher, or changes the reason for which it is denied. Returns once the change is on disk.
+    /// Makes this node refuse to hold or serve a file, or a publisher's files. If such a denial exists, changes its
+    /// reason. Returns once the change is on disk.
     func deny(_ denial: DenyRule, for reason: DenialReason) async throws
     /// Lifts a denial. Returns once the change is on disk.
     func allow(_ denial: DenyRule) async throws
@@ -58,8 +59,8 @@ public protocol NodeAdministration: Sendable {
     func renewIdentity() async throws -> IdentityRenewalView
     /// Returns the routing decision for a client at this address. Sends nothing.
     func why(_ file: FileID, from: IPAddress) async throws -> Decision
-    /// If the address has reached the limit for one reader, returns when this node will serve the file to it again. Nil
-    /// if this node would serve the file now. Spends no allowance.
+    /// The time at which this node will serve the file again to an address that has reached the limit for one reader.
+    /// Nil if this node would serve the file now. Spends no allowance.
     func refusal(of file: FileID, to address: IPAddress) async -> WallTime?
     /// The place of an address according to this node's location data.
     func place(of address: IPAddress) async -> Place?
@@ -73,10 +74,10 @@ public struct NodeFacts: Equatable, Sendable {
     public var url: String
     /// Where the node answers over HTTPS; nil if it has no certificate.
     public var secureURL: String?
-    /// The beginning of links with the network's name, such as `https://potluck.example.org`. Nil if the network has no
-    /// name, or if no node would answer such links.
+    /// The base URL of links that use the network's domain name, such as `https://potluck.example.org`. Nil if the
+    /// network has no name, or if no node would answer such links.
     public var networkURL: String?
-    /// Nil if the network has no name, or it has not been checked yet.
+    /// The result of the last check of the network's domain name; nil if there is no name, or no result yet.
     public var networkName: NetworkNameView?
     /// The address on which the node listens.
     public var listen: String

@@ -3,8 +3,8 @@ import NIOCore
 
 /// The bytes of a posted file as they arrive on the socket. The socket is read only as fast as the bytes are used.
 ///
-/// If the connection breaks, the framework's sequence ends as if the file were complete. So the bytes are counted here,
-/// and their number must be the announced length.
+/// If the connection breaks, Hummingbird's `RequestBody` ends as if the file were complete. So the bytes are counted
+/// here, and their number must be the announced length.
 struct PostedFileBody: AsyncSequence, Sendable {
     let body: RequestBody
     let length: Int64

@@ -4,7 +4,7 @@ import Hummingbird
 struct QueryParameters {
     private var values: [String: String] = [:]
 
-    /// The most parameters that are accepted. The requests of the commands have fewer.
+    /// The most parameters that are accepted. All `node` commands send fewer.
     private static let limit = 16
 
     init(_ request: Request) throws(AdminError) {

@@ -19,7 +19,7 @@ struct OutgoingFile {
     /// The file's state at the last check; nil if changes do not matter.
     private var state: State?
 
-    /// Length and times of a file, compared to find out whether it was written to.
+    /// A file's length and timestamps. A change in them shows that a program may have written to the file.
     private struct State: Equatable {
         let length: Int
         let modified: Duration

@@ -3,8 +3,8 @@ import Transport
 
 /// The media type and the name under which a file is sent, restricted to what is safe for content posted by strangers.
 ///
-/// All files of a node have the same origin, so a script in an HTML page or an SVG image could act for the whole site.
-/// Only types without scripts are shown in the browser; all others are saved.
+/// All files of a node have the same origin, so a script in an HTML page or an SVG image would have access to the whole
+/// site. The browser shows only types without scripts, and saves all others as downloads.
 struct Presentation: Sendable {
     /// The media type as posted, or `application/octet-stream` if that is not a valid type.
     let mediaType: String

@@ -9,8 +9,8 @@ import Transport
 /// 64 MiB are reserved (`window`), since media players rarely read such a range to its end. The body is sent in slices
 /// of at most 1 MiB (`slice`). Each slice is paid before it is handed to the kernel, the first one together with the
 /// head. Each payment includes a surplus for retransmissions. The unused part of the surplus is given back when the
-/// kernel has sent the slice. So the reservation contains only the surplus for the next slice. The surplus for each
-/// later slice is reserved when that slice is due, if the allowance has room.
+/// kernel has sent the slice. So the reservation includes the surplus for one slice only: the next one. The surplus for
+/// each later slice is reserved when that slice is due, if the allowance has room.
 struct ResponseBudget: Sendable {
     /// The most bytes that are handed to the kernel at once. The size is a guess: large enough to make the cost of a
     /// call negligible, and small enough that an aborted response wastes little.
@@ -33,7 +33,7 @@ struct ResponseBudget: Sendable {
     /// Reserved in the allowance and not yet paid.
     private(set) var reserved: Int64
     private(set) var paid: Int64 = 0
-    /// The period in which the first slice was paid.
+    /// The allowance period in which the first slice was paid.
     private(set) var periodNumber: UInt32 = 0
     /// Bytes of head and body that were paid.
     private(set) var sent: Int64 = 0

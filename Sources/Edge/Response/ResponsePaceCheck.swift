@@ -2,8 +2,8 @@ import NIOCore
 import Primitives
 
 /// Checks how fast a client takes responses that were already handed to the channel. The connection stays open as long
-/// as the client takes some bytes. While a file is sent, `FileResponseSender` checks the pace instead, and may close the
-/// connection even if the client still takes bytes slowly.
+/// as the client takes some bytes. While a file is sent, `FileResponseSender` checks the pace instead, and may close
+/// the connection even if the client still takes bytes slowly.
 struct ResponsePaceCheck {
     /// Succeeds when the socket has taken all bytes of these responses.
     let end: EventLoopFuture<Void>

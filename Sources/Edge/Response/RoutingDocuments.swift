@@ -38,8 +38,8 @@ extension JSONText {
         return json
     }
 
-    /// The node that would serve a client, and why. Members also learn which holders could serve the client, how much
-    /// allowance each has spent, and why the remaining holders are excluded.
+    /// The node that would serve a client, and why. If a member asks, the document also says which holders could serve
+    /// the client, how much allowance each has spent, and why the remaining holders are excluded.
     static func explanation(
         of decision: Decision, _ file: FileID, for client: IPAddress, at place: Place?, toMember isMember: Bool
     ) -> JSONText {

@@ -11,7 +11,7 @@ public struct Member: Equatable, Sendable {
     public internal(set) var isBanned = false
     /// The median of the last round trips of pulses to this member.
     public internal(set) var roundTrip: Duration?
-    /// When a message last arrived from the member directly, or a helper last reached it for this node.
+    /// When a message last arrived from the member directly, or another member last reached it on this node's behalf.
     public internal(set) var heard: Instant?
     /// When this node first heard of the member since its own start, or when the member last restarted. Its uptime is
     /// counted from then.
@@ -41,7 +41,8 @@ public struct Member: Equatable, Sendable {
     /// enough to recognise votes from before the member's last start: their versions are lower than the card's.
     var version: UInt64 { max(status?.value.version ?? 0, card.value.version) }
 
-    /// The highest known version of the member's statements, including the versions that votes against it mention.
+    /// The highest known version of the member's statements. Versions that are named in votes against the member count
+    /// too.
     var newestVersion: UInt64 {
         votes.reduce(max(version, departure?.value.version ?? 0)) { max($0, $1.value.version) }
     }
@@ -77,8 +78,8 @@ public enum Condition: Hashable, Sendable {
     }
 }
 
-/// Whether a member answers. This is tracked for banned members too: nodes that do not follow the ban still vote on
-/// such members, and all nodes need the same news so that their hashes match.
+/// Whether a member answers. This is tracked for banned members too, because nodes that do not follow the ban still
+/// vote on such members. Neighbours compare hashes of their news, so all nodes need the same news.
 enum Liveness: Hashable, Sendable {
     case alive, suspect, dead, left
 
@@ -101,7 +102,7 @@ public enum StoredMemberChange: Equatable, Sendable {
     /// Replaces an older stored statement with the same key.
     case statement(Verified<NetworkStatement>)
     case statementForgotten(NetworkStatement.Key)
-    /// A version of this node's own statements. After a restart, the highest stored one is passed to
-    /// `MembershipProtocol` as `lastVersion`.
+    /// A version number that this node has given to one of its own statements. After a restart, the highest stored one
+    /// is passed to `MembershipProtocol` as `lastVersion`.
     case ownVersion(UInt64)
 }

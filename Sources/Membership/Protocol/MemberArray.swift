@@ -2,9 +2,9 @@ internal import Primitives
 
 /// The other members in order of ID. Rows are small, because in a simulation of ten thousand nodes, each node has a row
 /// for every other node: a hundred million rows in all. Each row takes about thirty bytes. The signed cards and
-/// statuses take more, but all tables in a process share them.
+/// statuses take more, but all simulated nodes in a process share them.
 struct MemberArray: Equatable, Sendable {
-    /// Data that only few members have.
+    /// The data that this node has about only a few of the members.
     private struct RareFacts: Equatable, Sendable {
         var heard: Instant?
         var roundTrip: Duration?

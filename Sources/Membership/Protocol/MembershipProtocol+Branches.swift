@@ -24,9 +24,9 @@ extension MembershipProtocol {
         return branches.count >= min(settings.quorum, voters.count)
     }
 
-    /// The issuer of a stored vote that the new vote can replace, because the stored vote's branch is unknown or has
-    /// voted more than once. Nil unless the new vote is this node's own, or comes from a branch without a vote. This
-    /// keeps one branch from crowding out the others.
+    /// Finds a stored vote that the new vote can replace, and returns the stored vote's issuer. A vote can be replaced
+    /// if its branch is unknown or has voted more than once. Returns nil unless the new vote is this node's own, or
+    /// comes from a branch without a vote. This keeps one branch from crowding out the others.
     func redundantVoter(beside vote: FailureVote, against subject: Member) -> ShortID? {
         func branch(_ voter: ShortID) -> NodeID? {
             table.member(voter).flatMap { invitations.branch(of: $0.id, seenFrom: subject.id) }

@@ -1,8 +1,8 @@
 internal import Primitives
 
 /// Finds news that one of two nodes missed. The nodes first compare one hash over all quiet news, which is old enough
-/// to have reached all members. Then they compare one hash for each bucket of members. Finally, they compare a few
-/// bytes for each member in the buckets that differ.
+/// to have reached all members. Then they compare one hash for each bucket of members. Finally, they compare a digest
+/// of a few bytes for each member in the buckets that differ.
 extension MembershipProtocol {
     mutating func compareQuiet(
         _ pulse: Pulse, on index: Int, isSettled: Bool, at now: Instant, _ effects: inout Effects
@@ -38,8 +38,8 @@ extension MembershipProtocol {
 
     /// Processes a neighbour's digests of the members in some buckets.
     mutating func received(_ rows: MemberDigests, from index: Int, at now: Instant, _ effects: inout Effects) {
-        // These digests make this node send a lot. They are therefore accepted only as a prompt reply to hashes or
-        // digests that this node has sent.
+        // These digests can make this node send a lot of news. They are therefore accepted only as a prompt reply to
+        // hashes or digests that this node has sent.
         let asked = rows.isQuestion ? table[link: index].compared : table[link: index].questioned
         guard let asked, now - asked < interval(of: index) else { return }
         let own = table.rows(in: rows.buckets, at: rows.minute, age: settings.quietAge)
@@ -62,7 +62,7 @@ extension MembershipProtocol {
         var digests = MemberDigests(minute: minute, buckets: BucketSet(), rows: [], isQuestion: isQuestion)
         var sent = 0
         let id = table.members.id(index)
-        // Starts with a random bucket, so that very full buckets do not always displace the same other buckets.
+        // Starts with a random bucket, so that the same buckets are not left out each time the datagrams are full.
         let first = Int.random(in: 0..<BucketSet.count, using: &generator)
         for offset in 0..<BucketSet.count {
             let bucket = UInt8((first + offset) % BucketSet.count)

@@ -23,8 +23,8 @@ struct CoordinateProbeSchedule: Equatable, Sendable {
 extension MembershipProtocol {
     /// Pulses carry this node's coordinate if it is more than this many milliseconds from the one in the last status.
     private static let notable = 4.0
-    /// Pulses also carry the coordinate if its error differs from the error in the last status by more than this, in
-    /// 255ths.
+    /// Pulses also carry the coordinate if its estimated error has changed by more than this since the last status. The
+    /// unit is 1/255.
     private static let notableError = 32
     /// A status is renewed early if this node's coordinate has moved by more than this fraction of the mean round trip,
     /// and by more than `leastFar` milliseconds.
@@ -43,8 +43,8 @@ extension MembershipProtocol {
         return isNotable ? coordinate : nil
     }
 
-    /// Learns from a round trip to a member. If `told` is nil, the member's coordinate is taken from its status, or
-    /// else from its place.
+    /// Adjusts this node's coordinate after a round trip to a member was measured. If `told` is nil, the member's
+    /// coordinate is taken from its status, or else from its place.
     mutating func measured(_ roundTrip: Duration, _ index: Int, saying told: NetworkCoordinate?, at now: Instant) {
         let coordinate =
             told ?? table.members.status(index)?.value.status?.coordinate

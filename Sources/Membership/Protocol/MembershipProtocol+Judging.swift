@@ -73,8 +73,9 @@ extension MembershipProtocol {
     }
 
     /// The number of votes needed: a quorum, or all possible voters if there are fewer. The possible voters are this
-    /// node and all other present members except those that this node itself voted against. Votes by others do not
-    /// exclude a voter. Otherwise, a member could vote against all others, and then decide alone.
+    /// node and all other present members except those that this node itself voted against. A member remains a possible
+    /// voter if only other nodes voted against it. Otherwise, one member could vote against all others, and then decide
+    /// alone.
     private func votesNeeded(against index: Int) -> Int {
         var voters = 1
         for other in table.members.indices where other != index && table.members.isPresent(other) {
@@ -85,9 +86,10 @@ extension MembershipProtocol {
         return voters
     }
 
-    /// Whether this node heard the member so recently that votes do not count. A neighbour must have been heard within
-    /// the last one and a half pulse intervals, and must not have missed several pulses since. Members that are not
-    /// neighbours are only heard by chance, so the time for them is shorter (`nonNeighbourFreshness`).
+    /// Whether this node heard from the member so recently that votes against it do not count. A neighbour must have
+    /// been heard within the last one and a half pulse intervals, and must not have missed several pulses since.
+    /// Members that are not neighbours are only heard by chance, so the time for them is shorter
+    /// (`nonNeighbourFreshness`).
     private func isFresh(_ index: Int, at now: Instant) -> Bool {
         guard let heard = table.members.heard(index) else { return false }
         switch table.phase(index) {
@@ -155,8 +157,9 @@ extension MembershipProtocol {
     /// Called when `source` has sent the last status of a member that this node considers dead. `source` therefore does
     /// not know of the death. This node probes the dead member, because an answer would show that it is alive. If no
     /// answer has come after a pulse interval, this node sends `source` the votes against the member. `source` would
-    /// not get them otherwise, because they are no longer in the change log. If the member signed a newer card before
-    /// it fell silent, these votes are outdated and `source` would ignore them. This node then votes again.
+    /// not get them otherwise, because they are no longer among the recent news that pulses carry. If the member signed
+    /// a newer card before it fell silent, these votes are outdated and `source` would ignore them. This node then
+    /// votes again.
     mutating func probeDisputedMember(_ index: Int, by source: ShortID, at now: Instant, _ effects: inout Effects) {
         guard table.members.condition(index) == .dead, let source = table.index(of: source), source != index,
             table[link: source].probes.spend(settings.probes, at: now)
@@ -206,17 +209,17 @@ extension MembershipProtocol {
         let accused = table.accused.compactMap { table.index(of: $0.member) }.filter { index in
             table.members.isPresent(index) && !table.members.votes(index).contains { $0.value.issuer == own.id.short }
         }
-        // The new neighbour would replace the oldest random one. That neighbour stays if it is still being checked. A
-        // check takes several pulses, so otherwise no check would finish while accused members outnumber the random
-        // slots.
+        // The new neighbour would replace the oldest random one. So no new check begins while that neighbour is still
+        // being checked, which takes several pulses. Otherwise, no check would finish while there are more accused
+        // members than slots for random neighbours.
         let oldest = view.slots.first { $0.role == .random }.flatMap { table.index(of: $0.id) }
         if let oldest, accused.contains(oldest), !isFresh(oldest, at: now) { return }
         if let index = accused.randomElement(using: &generator) { watch(index, at: now) }
     }
 
-    /// Whether the member has been absent for too long, counted from when this node noticed the absence, or from the
-    /// date of the member's last statement. The date is needed because a restart makes this node forget when it noticed
-    /// the absence. Also, this node might never notice the death of a banned member.
+    /// Whether the member has been absent for too long. The time is counted from when this node noticed the absence, or
+    /// from the date of the member's last statement. The date is needed because a restart makes this node forget when
+    /// it noticed the absence. Also, this node might never notice the death of a banned member.
     private func hasBeenGoneForLong(_ index: Int, at now: Instant) -> Bool {
         guard !table.members.isPresent(index) else { return false }
         let member = table.members[index]

@@ -43,9 +43,9 @@ public struct TrustedClock: Sendable {
         }
     }
 
-    /// The interval between readings of the clock. The free disk space is measured at the same interval. This is often
-    /// enough: other nodes are told the space in steps of 19 %, and even the fastest disk does not fill by a whole step
-    /// in ten seconds.
+    /// The interval between readings of the clock. The free disk space is measured at the same interval. The interval
+    /// is short enough for that: this node reports its free space in steps of 19 %, and even the fastest disk does not
+    /// fill by a whole step in ten seconds.
     public static let interval = Duration.seconds(10)
     /// The interval between readings while something is wrong, and after a start.
     public static let troubledInterval = Duration.seconds(2)

@@ -3,7 +3,7 @@ import Membership
 import Overlay
 import Primitives
 
-/// Records that wait to be written, in order, with the closures to call afterwards.
+/// The queue of records that wait to be written, with the closures to call afterwards.
 ///
 /// The queue stays bounded even if the database refuses writes for days. If a newer record replaces an older one, only
 /// the newer one is kept. So the number of records is limited by the number of known members, files and withdrawals.
@@ -34,7 +34,7 @@ struct PendingWrites {
         if entries.count >= tidyAt { compact() }
     }
 
-    /// Returns entries to the front of the queue after a failed write.
+    /// Puts entries back at the front of the queue after a failed write.
     mutating func putBack(_ earlier: PendingWrites) {
         entries = earlier.entries + entries
         compact()

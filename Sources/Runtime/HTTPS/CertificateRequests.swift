@@ -26,8 +26,8 @@ struct CertificateRequests: Sendable {
         do throws(CertificateError) {
             certificate = try await client.obtain(hosts, responder: responder)
         } catch {
-            // If only the check of this node's own host failed, a certificate for the network's name alone is still
-            // useful.
+            // If there are two hosts, the first is the network's name, and the second is this node's own host. If only
+            // the second failed its check, a certificate for the first alone is still useful.
             guard case .checkFailed(let host, _, _) = error, host != hosts[0] else { throw error }
             certificate = try await client.obtain([hosts[0]], responder: responder)
         }

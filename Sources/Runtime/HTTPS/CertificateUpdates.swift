@@ -85,7 +85,7 @@ struct CertificateUpdates: Service {
         switch purpose {
         case .ownHost: publish(secureAddress.url)
         case .networkName:
-            // The last report is out of date, since it predates the new certificate.
+            // The last check of the network's name predates the new certificate, so its result is out of date.
             networkName?.report = nil
             await checkNetworkName()
         }

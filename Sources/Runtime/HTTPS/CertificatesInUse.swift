@@ -7,7 +7,7 @@ final class CertificatesInUse: Sendable {
     enum Purpose: CaseIterable {
         /// For the host in this node's own URL.
         case ownHost
-        /// For the name that several members have in common.
+        /// For the network's domain name, which several members share.
         case networkName
     }
 
@@ -21,7 +21,7 @@ final class CertificatesInUse: Sendable {
     /// The certificate for a purpose, which may have expired; nil if there is none.
     subscript(purpose: Purpose) -> IssuedCertificate? { state.withLock { $0[purpose] } }
 
-    /// Replaces the certificate for this purpose. Throws without a change if the new one cannot be used.
+    /// Replaces the certificate for this purpose. If the new one cannot be used, keeps the old one and throws.
     func use(_ certificate: IssuedCertificate, for purpose: Purpose) throws {
         try state.withLock { state in
             var changed = state

@@ -171,7 +171,8 @@ struct OperatorCommands: NodeAdministration {
         }
     }
 
-    /// Withdraws a file that no member knows of yet. The file is deleted once the disk accepts writes again.
+    /// Withdraws a new posting that could not be saved in time, and that no member knows of yet. The file is deleted
+    /// once the disk accepts writes again.
     /// - Returns: whether the catalogue still holds the file. It does if the node also keeps a copy for another
     ///   publisher. Nil if the node is stopping.
     private func takeBack(_ file: FileID) async -> Bool? {

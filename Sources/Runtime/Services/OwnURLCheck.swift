@@ -2,9 +2,9 @@ import Edge
 import Primitives
 import Transport
 
-/// Requests this node's front page through the proxy in front of the node. Only a proxy on the same machine is used.
-/// The answer does not show whether other machines can reach the node. But when the answer changes, the node should ask
-/// members whether they still reach it.
+/// Requests this node's front page through the proxy in front of the node. The request is made only if the proxy runs
+/// on the same machine. The answer does not show whether other machines can reach the node. But when the answer
+/// changes, the node should ask members whether they still reach it.
 struct OwnURLCheck: Sendable {
     enum Answer: Equatable, Sendable {
         case thisNode, someoneElse, nobody
@@ -48,7 +48,7 @@ extension AdvertisedAddressSnapshot {
     /// The address of this machine at which a proxy should answer requests to the node's URL.
     var proxyHere: IPAddress? {
         guard let authority = NodeURL(url)?.authority else { return nil }
-        // A host name in the URL is not looked up here, since it usually resolves to the addresses of the endpoints.
+        // A host name in the URL is not looked up here, since it usually resolves to the advertised IP addresses.
         let named = authority.address.map { [$0] } ?? endpoints.map(\.address)
         guard let address = named.first(where: { $0.isLoopback || interfaces.contains($0) }) else { return nil }
         let listen = settings.listen
@@ -78,7 +78,7 @@ struct EarlyReachabilityChecks {
     func isNews(_ answer: OwnURLCheck.Answer) -> Bool { last.map { $0 != answer } ?? false }
 
     /// Records an answer.
-    /// - Returns: whether to ask members now.
+    /// - Returns: true if this node should now ask members whether they reach it.
     mutating func note(_ answer: OwnURLCheck.Answer, at now: Instant) -> Bool {
         guard isNews(answer) else {
             last = answer

@@ -5,8 +5,8 @@ import Primitives
 /// Sends requests to several members, without waiting for those that do not answer.
 enum PeerQueries {
     /// Polls `looks()` at this interval, and calls `ask()` whenever the result is true. Polling continues while `ask()`
-    /// runs; if `looks()` returns true in that time, however often, `ask()` runs once more afterwards. Ends when the
-    /// result is nil or the task is cancelled.
+    /// runs. If one or more results are true during that time, `ask()` runs once more afterwards. Ends when the result
+    /// is nil or the task is cancelled.
     static func asked(
         after looks: () async -> Bool?, every interval: Duration, by ask: @escaping @Sendable () async -> Void
     ) async {

@@ -2,18 +2,18 @@ internal import Primitives
 
 /// The latency of everything that is sent: datagrams, requests, answers and files.
 ///
-/// Apart from jitter, the latency between two machines is the same in both directions and at all times, so a round trip
-/// is twice as long. With geographic delays, the latency is the sum of three parts: both access lines, and the cable
-/// between them. The latency of the cable is the time that light takes in glass along the great circle, times a detour
-/// factor. This factor is drawn for each pair.
+/// Apart from jitter, the latency between two machines is the same in both directions and at all times. So a round trip
+/// takes twice the latency. With geographic delays, the latency is the sum of three parts: both access lines, and the
+/// cable between them. The latency of the cable is the time that light takes in glass along the great circle, times a
+/// detour factor. This factor is drawn for each pair.
 struct LatencyModel: Sendable {
     /// Light in glass (refractive index about 1.5) travels 200 kilometres in a millisecond.
     static let nanosecondsPerKilometre = 5_000.0
-    /// Cables, and the routes that providers choose between them, are longer than great circles. The best known cables
-    /// are 1.1 to 1.5 times as long (`Score.pathStretch` lists some). The median measured latency, including the access
-    /// lines, is 3.2 × the time that light takes in a vacuum, or about 2.1 × its time in glass (Bozkurt and others,
-    /// "Why is the Internet so slow?!", PAM 2017). The model's detour factor is 1.2 plus an exponentially distributed
-    /// number with mean 0.6. The factor's median is 1.6, and 10 % of the pairs have a factor above 2.6.
+    /// Cables, and the routes that providers choose between them, are longer than great circles. The most direct cables
+    /// are 1.1 to 1.5 times as long (`RoundTripPrediction.stretch` lists some). The median measured latency, including
+    /// the access lines, is 3.2 × the time that light takes in a vacuum, or about 2.1 × its time in glass (Bozkurt and
+    /// others, "Why is the Internet so slow?!", PAM 2017). The model's detour factor is 1.2 plus an exponentially
+    /// distributed number with mean 0.6. The factor's median is 1.6, and 10 % of the pairs have a factor above 2.6.
     static let leastDetour = 1.2
     static let meanDetour = 0.6
     /// The largest detour factor. With it, light takes 340 ms to the other side of the Earth, one way.
@@ -26,8 +26,8 @@ struct LatencyModel: Sendable {
     static let medianOfTwoJitters = 1.678
 
     private let seed: UInt64
-    /// The median one-way latency in the current matrix of measured round trips, in nanoseconds. It is used for pairs
-    /// that are not in the matrix.
+    /// The median one-way latency in the current matrix of measured round trips, in nanoseconds. It is used for a pair
+    /// that is not in the matrix, if the place of either machine is unknown.
     private var median: (hosts: Int, way: Int64)?
 
     init(seed: UInt64) {

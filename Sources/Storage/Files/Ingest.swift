@@ -8,8 +8,8 @@ import Synchronization
 /// thread. They share a fixed number of memory blocks. When all blocks are in use, `write` waits. If the ingest is
 /// released before the file is committed, nothing is left on the disk.
 public final class Ingest: Sendable {
-    /// The size of a block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at once, so no
-    /// leaves of a full block are left over.
+    /// The size of a memory block: sixteen leaves of the Merkle tree. `SIMDLeafHasher` hashes 2, 8 or 16 leaves at
+    /// once, so no leaves of a full block are left over.
     static let blockByteCount = 256 << 10
     /// The maximum number of blocks that one ingest uses. Together they take 4 MiB of memory.
     static let blockLimit = 16

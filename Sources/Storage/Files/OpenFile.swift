@@ -63,7 +63,7 @@ final class OpenFile: Sendable {
         try bytes.span.withUnsafeBytes { bytes throws(StorageError) in try write(bytes, at: offset) }
     }
 
-    /// Fills the buffer as far as the file reaches. Returns how many bytes were read.
+    /// Reads until the buffer is full or the file ends. Returns how many bytes were read.
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(StorageError) -> Int {
         try readBytes(atLeast: buffer.count, into: buffer, from: descriptor, at: offset, path: path)
     }

@@ -42,7 +42,7 @@ struct PieceChecker: ~Copyable {
         return isWhole && hasher.finish() == manifest.pieces[piece]
     }
 
-    /// The hash of each part of a piece; nil if the piece does not match the manifest.
+    /// The hash of each part of a piece (see `PieceSubdivision`); nil if the piece does not match the manifest.
     func hashes(ofPartsOf piece: Int) throws(StorageError) -> [Bytes32]? {
         let parts = PieceSubdivision(manifest.geometry)
         var whole: PieceHasher? = PieceHasher(manifest.geometry)
@@ -89,8 +89,8 @@ struct PieceChecker: ~Copyable {
         var offset = bytes.lowerBound
         while offset < bytes.upperBound {
             let wanted = Int(min(Int64(Self.blockByteCount), bytes.upperBound - offset))
-            // Always asks for a whole block, even if fewer bytes are wanted, since direct reads require aligned
-            // lengths.
+            // Always asks for a whole block, even if fewer bytes are wanted, since reads with `O_DIRECT` require
+            // aligned lengths.
             let count = try readBytes(atLeast: wanted, into: block, from: descriptor, at: offset, path: path)
             guard count >= wanted else { return false }
             body(UnsafeRawBufferPointer(rebasing: block[..<wanted]))

@@ -49,7 +49,7 @@ extension PieceFolder {
 
 extension OpenFile {
     /// The offset of the next written bytes; space that is only reserved is skipped. Nil if there are no such bytes.
-    /// File systems without this information report everything as written.
+    /// Some file systems cannot tell the difference, and report all space as written.
     fileprivate func nextData(from offset: Int64) -> Int64? {
         let found = lseek(descriptor, Int(offset), Self.seekData)
         return found >= 0 ? Int64(found) : nil

@@ -14,8 +14,8 @@ extension PieceFolder {
             do throws(StorageError) {
                 return try PieceChecker(manifest, on: direct, path: path).isSound(piece)
             } catch .system(_, EINVAL) {
-                // This file system has other rules for direct reads. So the code below reads the piece through the page
-                // cache, and then removes the blocks that it has added to the cache.
+                // This file system has refused the direct read (`O_DIRECT`). So the code below reads the piece through
+                // the page cache, and then removes the blocks that it has added to the cache.
             }
         }
         guard let file = try existing(manifest.file, O_RDONLY) else { throw .noSuchFile(manifest.file) }

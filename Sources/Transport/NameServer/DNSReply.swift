@@ -22,7 +22,8 @@ struct DNSReply {
     }
 
     private static let headerLength = 12
-    /// The bits that mark a pointer to an earlier name in the message, here in the question (RFC 1035, section 4.1.4).
+    /// The bits that mark a pointer to an earlier name in the message (RFC 1035, section 4.1.4). In this reply, all
+    /// pointers lead to the name in the question.
     private static let pointer: UInt16 = 0xC000
     private static let internet: UInt16 = 1
 

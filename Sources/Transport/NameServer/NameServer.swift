@@ -122,8 +122,8 @@ private final class NameServerConnectionHandler: ChannelInboundHandler {
 
     private static let lifetime = TimeAmount.seconds(5)
     private static let queryLimit = 512
-    /// The packets that are paid for with each answer: the handshake, an acknowledgement of the question, the answer,
-    /// and two packets to close the connection.
+    /// The number of packets that are charged to the allowance for each answer: the handshake, an acknowledgement of
+    /// the question, the answer, and two packets to close the connection.
     private static let packets: Int64 = 5
 
     private let zone: NameServerZone

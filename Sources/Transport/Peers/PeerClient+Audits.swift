@@ -7,7 +7,8 @@ internal import Synchronization
 extension PeerClient {
     /// The time limit for an audit. Other audits wait meanwhile.
     private static let auditLimit = Duration.seconds(15)
-    /// The fields with which a browser requests a range. Without them, a holder could recognise an audit at a glance.
+    /// The header fields that a browser sends when it requests a range. Without them, a holder could recognise an audit
+    /// at a glance.
     private static let browserFields = [
         HeaderField(
             name: "User-Agent", value: "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"),

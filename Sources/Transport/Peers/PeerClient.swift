@@ -160,8 +160,9 @@ public struct PeerClient: Sendable {
         }
     }
 
-    /// Calls `send` with the name of the receiver's current run (`RunID`), or with nil if that name is unknown. If the
-    /// receiver was restarted, its answer contains the new name, and the request is signed and sent again.
+    /// Calls `send` with the name of the receiver's current run (`RunID`), or with nil if that name is unknown. The
+    /// name changes at each start. If the receiver was restarted, its answer contains the new name, and the request is
+    /// signed and sent again.
     private func signingAgain<Outcome>(
         for receiver: NodeID?, _ send: (_ run: String?) async -> (outcome: Outcome, answer: AnswerHead?)
     ) async -> Outcome {
@@ -186,7 +187,8 @@ public struct PeerClient: Sendable {
         await tell(report, as: PeerProtocol.fileReportName, to: card, within: Self.callLimit)
     }
 
-    /// Sends a message that is answered only with a status. Older nodes refuse it if they do not know its name.
+    /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know
+    /// its name.
     private func tell(
         _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration
     ) async -> Result<Void, CallFailure> {
@@ -318,7 +320,7 @@ public struct PeerClient: Sendable {
         return try Joined(joinAnswer, for: identity, inviter: invite?.inviter, network: invite?.network)
     }
 
-    /// The sentence in a node's refusal. Nil if it cannot be shown in a terminal, or if the server is not a node.
+    /// The explanation in a node's refusal. Nil if it cannot be shown in a terminal, or if the server is not a node.
     private static func sentence(of answer: HTTPClientResponse) -> String? {
         guard answer.head.fields.value(of: PeerProtocol.refusalField) != nil,
             answer.body.count <= PeerProtocol.refusalLimit,

@@ -42,14 +42,14 @@ struct ShowCommand: AsyncParsableCommand {
         return sheet
     }
 
-    /// Why this node does not know the link of a private file.
+    /// Says why this node does not know the link of a private file.
     private static func missingLink(_ file: FileView) -> String {
         file.isOwn
             ? "lost, because the database was damaged; withdraw the file, and post it again"
             : "private; only \(ListCommand.publisher(file)) knows it"
     }
 
-    /// How many copies there are, and when more follow.
+    /// Says how many copies there are, and when more will be made.
     static func copies(_ detail: FileDetailView, option: String = "") -> String {
         let file = detail.file
         let returning = MissingCopiesForecast.returning(detail).map { "; \($0)" } ?? ""

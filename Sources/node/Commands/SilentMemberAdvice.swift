@@ -17,7 +17,7 @@ struct SilentMemberAdvice {
         let members = status.members
         // Suspect members might just be slow to answer. `absent` contains only members that do not answer at all.
         let isAlone = members.alive == 0 && (members.suspect == 0 || absent.count == members.dead + members.suspect)
-        // If all silent members have announced that they stop, this node is not cut off.
+        // If all silent members have announced that they are shutting down, this node is not cut off.
         let haveStopped = absent.allSatisfy { $0.hasStopped == true } && absent.count >= members.dead + members.suspect
         if haveStopped, let first = absent.first {
             return absent.count == 1

@@ -45,8 +45,9 @@ struct StatusCommand: AsyncParsableCommand {
         return "\(status.name) is running: it has \(files), and \(company)."
     }
 
-    /// Describes the other members if none answers. Says “no other member answers” only if `SilentMemberAdvice` says
-    /// what to do about it. Members that are only slow usually answer again, so there is nothing to do.
+    /// Describes the other members if none answers. Says “no other member answers” only if this node is banned, or if
+    /// `SilentMemberAdvice` has advice for the operator. Members that are only slow usually answer again, so there is
+    /// nothing to do.
     private static func silence(_ status: StatusView) -> String {
         if let count = status.members.withoutHTTP, count > 0 {
             return HumanReadable.count(count, "other member does not", "other members do not") + " answer over HTTP"
@@ -60,7 +61,7 @@ struct StatusCommand: AsyncParsableCommand {
             : HumanReadable.count(slow, "other member is slow to answer", "other members are slow to answer")
     }
 
-    /// The members that answer both datagrams and HTTP.
+    /// The number of members that answer both datagrams and HTTP.
     private static func answering(_ members: MemberCounts) -> Int { members.alive - (members.withoutHTTP ?? 0) }
 
     private static func attention(_ status: StatusView, _ option: String) -> [String] {

@@ -90,8 +90,8 @@ struct UnpostCommand: AsyncParsableCommand {
         return "\(withdrawn)\(view.holders == 0 ? " here" : "; \(drop)"). \(elsewhere(networks))"
     }
 
-    /// After a restart, a node does not know the holders of its files. Members that have not answered since the restart
-    /// might have a copy.
+    /// The message for a file of which this node knows no copies. After a restart, a node does not know the holders of
+    /// its files. So members that have not answered since the restart might have a copy.
     private static func noCopies(_ view: WithdrawnView) -> String {
         guard let unheard = view.unheard, let first = unheard.first else { return "no other member had a copy" }
         return unheard.count == 1

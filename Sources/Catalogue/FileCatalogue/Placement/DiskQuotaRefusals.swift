@@ -1,7 +1,7 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// The publishers that have used up their share of a disk, here or at other members.
+/// The publishers that have used up their quota on this node's disk, or on the disks of other members.
 struct DiskQuotaRefusals: Sendable {
     private struct Pair: Hashable {
         let member: NodeID
@@ -24,7 +24,7 @@ struct DiskQuotaRefusals: Sendable {
         self.limits = limits
     }
 
-    /// Notes that a publisher has used up its share of this node's disk. Returns whether that is new.
+    /// Notes that a publisher has used up its quota on this node's disk. Returns whether that is new.
     mutating func noteExhausted(_ publisher: NodeID) -> Bool {
         guard exhausted.append(publisher).inserted else { return false }
         if exhausted.count > limits.publishersOverShare { exhausted.removeFirst() }
@@ -33,7 +33,7 @@ struct DiskQuotaRefusals: Sendable {
 
     mutating func noteRoom(for publisher: NodeID) { exhausted.remove(publisher) }
 
-    /// Notes that a member declined the posting because the publisher has used up its share of the member's disk.
+    /// Notes that a member declined the posting because the publisher has used up its quota on the member's disk.
     mutating func noteDecline(of posting: Posting, by member: NodeID, at now: Instant) {
         let pair = Pair(member: member, publisher: posting.publisher)
         let known = declines.removeValue(forKey: pair).flatMap { now < $0.until ? $0.length : nil }
@@ -42,7 +42,7 @@ struct DiskQuotaRefusals: Sendable {
         if declines.count > limits.declines { declines.removeFirst() }
     }
 
-    /// Whether the member is known to decline this posting because of its publisher's share.
+    /// Whether the member is known to decline this posting because of the publisher's quota.
     func hasDeclined(_ member: NodeID, _ posting: Posting, at now: Instant) -> Bool {
         guard let known = declines[Pair(member: member, publisher: posting.publisher)] else { return false }
         return now < known.until && posting.length >= known.length
