@@ -23,7 +23,7 @@ public enum Base32 {
     }
 
     /// Returns nil if the text is not base32, has a superfluous character, or has unused bits at the end that are not
-    /// zero. So each value has only one text in lower case, and links can be compared as text. Upper case is accepted
+    /// zero. So each value has only one lower-case encoding, and links can be compared as text. Upper case is accepted
     /// as well, because people type it.
     public static func decode(_ text: some StringProtocol) -> [UInt8]? {
         var bytes: [UInt8] = []

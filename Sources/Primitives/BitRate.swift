@@ -24,8 +24,7 @@ extension BitRate: LosslessStringConvertible {
         var compact = text.asciiFolded.lowercased().filter { $0 != " " }
         for ending in ["/s", "ps"] where compact.hasSuffix("bit" + ending) { compact.removeLast(ending.count) }
         guard compact.hasSuffix("bit") else { return nil }
-        // Uses the parser of `ByteCount`, which accepts the same numbers and prefixes, but the unit "B" instead of
-        // "bit".
+        // Replaces "bit" by "b" and uses the parser of `ByteCount`, which accepts the same numbers and prefixes.
         guard let amount = ByteCount(compact.dropLast(3) + "b"), amount > .zero, !compact.dropLast(3).hasSuffix("i")
         else { return nil }
         self.init(bitsPerSecond: amount.bytes)

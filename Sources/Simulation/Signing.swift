@@ -4,7 +4,8 @@ internal import Overlay
 @_spi(Verification) internal import Primitives
 
 extension Statement {
-    /// A signature without cryptography. It differs for different content, which is enough for a simulation.
+    /// This statement with a fake signature, made without cryptography. Different content gets a different signature,
+    /// which is enough for a simulation.
     var signed: Self {
         var signed = self
         let word = signedBytes.reduce(1) { SeededGenerator.mix($0 ^ UInt64($1)) }

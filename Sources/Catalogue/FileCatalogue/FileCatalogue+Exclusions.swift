@@ -8,8 +8,8 @@ extension FileCatalogue {
     /// excluded. One or two such nodes may just have faulty machines.
     public static let liarsPerInviter = 3
 
-    /// Whether the member gets no readers and no files. This is so if it has sent wrong bytes, or if it belongs to the
-    /// branch of a member that has invited too many such senders.
+    /// Whether the member gets no readers and no files. A member is excluded if it has sent wrong bytes, or if its
+    /// whole branch is excluded (see `liarsPerInviter`).
     public func isExcluded(_ id: NodeID) -> Bool {
         if misbehaviourLog.hasSentWrongBytes(id) { return true }
         guard !invitersOfLiars.isEmpty, let lineage = members.invitations?.lineage(of: id) else { return false }
@@ -32,8 +32,8 @@ extension FileCatalogue {
         findInvitersOfLiars()
     }
 
-    /// Updates `invitersOfLiars`. Must be called when the caught members or the tree of invites have changed. This node
-    /// and its own inviters are never blamed for their invitees.
+    /// Updates `invitersOfLiars`. Call this when the list of members that sent wrong bytes changes, or when the invite
+    /// tree changes. This node and its own inviters are never blamed for their invitees.
     mutating func findInvitersOfLiars() {
         guard let tree = members.invitations, !(misbehaviourLog.caught.isEmpty && invitersOfLiars.isEmpty) else {
             return
@@ -65,7 +65,7 @@ extension FileCatalogue {
 }
 
 extension FileRoute {
-    /// Whether this node can have the other holders of the file audited.
+    /// Whether this node can start audits of the file's other holders.
     public var isAuditable: Bool {
         own == .complete && posting.audience == .network && !posting.file.isPrivate && posting.length > .zero
     }

@@ -5,7 +5,7 @@ internal import Primitives
 extension FileCatalogue {
     /// Whether the computed SHA-256 of a complete file is in doubt. This is so if no posting states this SHA-256, and
     /// this node has not computed the same value before. Every piece matched the manifest, so either all publishers
-    /// stated a false value, or this disk changed a piece after it was verified. So the file is fetched once more
+    /// stated a false value, or this node's disk corrupted a verified piece. The file is therefore fetched once more
     /// before any publisher is blamed.
     mutating func isDoubtful(_ sha256: Bytes32, of file: FileID) -> Bool {
         guard let entry = files[file], !entry.postings.contains(where: { $0.value.sha256 == sha256 }),
@@ -43,8 +43,8 @@ extension FileCatalogue {
         markRouteChanged(file)
     }
 
-    /// If postings of a file state different lengths, asks a holder for the piece hashes, which prove the true one. The
-    /// publishers are asked first: other members may falsely claim to have the file, and asking them would delay the
+    /// If postings of a file state different lengths, asks a holder for the piece hashes, which prove the true length.
+    /// The publishers are asked first, because other members may falsely claim to have the file, and so delay the
     /// proof.
     mutating func settleDispute(_ file: FileID, _ placement: inout PlacementState) {
         guard let entry = files[file], entry.provenLength == nil, let first = entry.postings.first,

@@ -22,8 +22,8 @@ extension FileCatalogue {
         var alone: [FileID]?
     }
 
-    /// A member that holds files of this node. It counts as a holder only once it has answered, because a dead member
-    /// still seems alive for some seconds.
+    /// A member that says it has some of the same files as this node. It counts as their holder only once it has
+    /// answered, because a dead member still seems alive for some seconds.
     struct Successor: Sendable {
         var heard: Instant?
         var asked: Instant
@@ -67,18 +67,18 @@ extension FileCatalogue {
         let handedOver = Set(held.filter { isHandedOver($0) })
         leaving?.stage = .sayingGoodbye(until: now + Constants.goodbyePatience)
         for file in held {
-            // Copies for other publishers are deleted if another member has taken them over. The other copies stay on
-            // this disk, in case the node comes back.
+            // A copy of another publisher's file is deleted if another member has taken it over. The other copies stay
+            // on this disk, in case the node comes back.
             if handedOver.contains(file), files[file]?.holding?.isOwn == false { giveUp(file) } else { announce(file) }
         }
-        // Empty outboxes mean that all announcements were delivered. But the outboxes are also empty until the
-        // announcements are signed, so this node waits before it checks them.
+        // This node leaves when its outboxes are empty. But announcements enter the outboxes only after they are
+        // signed, so the first check is delayed.
         timers.add(.leave, at: held.isEmpty ? now : now + Constants.leavingPause)
     }
 
     /// Lists the files of which no other member has a complete copy. Copies that other members took over are already
-    /// deleted. Files posted here stay on this node's disk. They can lack other holders, because a posting can permit
-    /// no holders or ask for no copies.
+    /// deleted. Files posted here stay on this node's disk. Such a file may have no other holder, because its posting
+    /// may forbid other holders or ask for no copies.
     private mutating func settleAlone() {
         let alone = files.ids.filter { file in
             guard let entry = files[file], entry.holding != nil else { return false }
@@ -93,9 +93,9 @@ extension FileCatalogue {
     /// The number of complete files that do not have enough other holders yet.
     var notHandedOver: Int { leaving?.left.count ?? 0 }
 
-    /// Checks some of the remaining files. It does not check all at once, because the check of a single file may go
-    /// through all members. A file that has been handed over is checked again only at the end, or if a member that
-    /// holds files of this node stops answering.
+    /// Checks some of the remaining files. Checking all at once would take too long, because each check may iterate
+    /// over all members. A file that has been handed over is checked again only when the handover ends, or if a
+    /// successor stops answering.
     private mutating func checkHandover() {
         guard var left = leaving?.left else { return }
         let looked = left.prefix(Constants.leavingLooks)
@@ -107,8 +107,8 @@ extension FileCatalogue {
         leaving?.left = left
     }
 
-    /// Whether enough other members have the complete file: as many as the posting asks for, or all that can take it. A
-    /// file that was not posted here needs at least one other holder.
+    /// Whether enough other members have the complete file: as many as the posting asks for, or all members that are
+    /// able to hold it. A file that was not posted here needs at least one other holder.
     private func isHandedOver(_ file: FileID) -> Bool {
         // Other members cannot copy a blocked file from this node.
         guard let entry = files[file], !rules.isBlocked(file), let posting = mainPosting(entry)?.value else {
@@ -144,7 +144,8 @@ extension FileCatalogue {
         call(.announce([], []), .presence, to: successor)
     }
 
-    /// Whether all answers from successors are recent. Asks the successors with older answers again.
+    /// Whether all answers from successors are recent. If a successor's last answer is old, the successor is asked
+    /// again.
     private mutating func areSuccessorsThere() -> Bool {
         let doubted = (leaving?.successors ?? [:]).filter {
             $0.value.heard.map { now - $0 >= Constants.successorTrust } ?? false
@@ -153,8 +154,7 @@ extension FileCatalogue {
         return doubted.isEmpty
     }
 
-    /// Notes whether a member answered. If a member that holds files of this node has stopped answering, all files are
-    /// checked again.
+    /// Notes whether a member answered. If a successor has stopped answering, all files are checked again.
     mutating func noteSuccessor(_ id: NodeID, isThere: Bool) {
         guard let successor = leaving?.successors[id] else { return }
         leaving?.successors[id]?.heard = isThere ? now : nil

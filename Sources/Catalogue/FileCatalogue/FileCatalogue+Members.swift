@@ -2,7 +2,7 @@ internal import Primitives
 
 /// Reacts to members that appear, disappear or change. Files may then get other trackers, or need more copies.
 extension FileCatalogue {
-    /// Reserves memory for this many members, which are about to be reported.
+    /// Reserves memory for this many members. Call this before the members are added.
     public mutating func expect(members count: Int) { members.reserve(count) }
 
     mutating func learn(_ facts: MemberFacts) {
@@ -21,8 +21,8 @@ extension FileCatalogue {
         if facts.isAlive != (before?.isAlive ?? false) {
             livenessChanged(of: facts.id, isAlive: facts.isAlive)
         } else if facts.isAlive, let before, facts.since > before.since {
-            // The member restarted so quickly that it never counted as dead, but it may have forgotten what it was
-            // told. So this node tells it again.
+            // The member restarted so quickly that it never counted as dead, but it may have forgotten the files that
+            // it tracks. So this node announces them again.
             for file in files.ids where files[file]?.trackers.contains(facts.id) == true {
                 send(file, to: facts.id, everything: false)
             }
@@ -38,7 +38,7 @@ extension FileCatalogue {
         facts.remaining.bytes / 4 > before.remaining.bytes / 3 || facts.freeDisk.bytes / 4 > before.freeDisk.bytes / 3
     }
 
-    /// Schedules another attempt to place copies of files for which there were too few members.
+    /// Schedules another attempt to place the copies that no member could take so far.
     private mutating func lookForRoom() {
         if clock.isRunning { timers.addOnce(.room, at: now + Constants.roomPause) }
     }
@@ -55,7 +55,7 @@ extension FileCatalogue {
     }
 
     /// Called when a member's URL stops answering or answers again. Schedules a check of the files that lack copies,
-    /// because another tracker may have to place them, or another member may have to take one.
+    /// because another tracker may have to place the copies, or another member may have to take a copy.
     private mutating func silenceChanged(of id: NodeID, isSilent: Bool) {
         members.noteSilence(id, since: isSilent ? now : nil)
         guard clock.isRunning else { return }
@@ -80,9 +80,8 @@ extension FileCatalogue {
         handOffTrackedFiles(concerning: id)
         for file in files.ids {
             guard let entry = files[file] else { continue }
-            // First checks whether the file needs other copies, then tells the members that need to know. If the member
-            // has died, its copies are replaced only after a delay. Another tracker takes over its work after the same
-            // delay.
+            // First checks whether the file needs other copies, then informs the affected members. A dead holder's copy
+            // is replaced only after a delay. A dead tracker is replaced after the same delay.
             if entry.placement != nil { reconsider(file, id, isAlive: isAlive) }
             if !isAlive, entry.freshUntil != nil { holderLost(file, id) }
             // This holder is back and can serve the file as before, so the trackers need not be asked for others.
@@ -98,15 +97,15 @@ extension FileCatalogue {
         }
     }
 
-    /// Announces the file to members that have become its trackers because this member appeared or disappeared.
+    /// Called when a member has appeared or disappeared. Announces the file to any new trackers.
     private mutating func followTrackers(of file: FileID, _ id: NodeID, isAlive: Bool) {
         guard let known = files[file]?.trackers, members.mayChange(known, of: file, by: id),
             audience(of: file).permits(id)
         else { return }
         tellTrackers(of: file, onlyNew: true)
-        // Unless the founder has invited all members, each member may have to check by itself that the old tracker is
-        // dead. A new tracker that does not know of the death yet forgets the file again. So the announcement is
-        // repeated.
+        // The announcement is repeated, because a new tracker forgets the file if it still thinks that the old tracker
+        // is alive. In a network where the founder has not invited all members, each member may have to detect the
+        // death by itself.
         guard !isAlive, members.invitations?.isFlat == false, files[file]?.trackers != known else { return }
         files[file]?.repetitionsLeft = Constants.repetitions
         timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
@@ -122,8 +121,8 @@ extension FileCatalogue {
         markRouteChanged(file)
     }
 
-    /// Rechecks a tracked file when a member appears or disappears. Does nothing unless this can change the number of
-    /// copies or the tracker that places them.
+    /// Rechecks a tracked file when a member appears or disappears. Does nothing unless the event can change the number
+    /// of copies, or change which tracker places them.
     private mutating func reconsider(_ file: FileID, _ id: NodeID, isAlive: Bool) {
         guard var placement = files[file]?.placement, let entry = files[file] else { return }
         let isHolder = entry.heard(from: id).map { $0.state != .gone } ?? false

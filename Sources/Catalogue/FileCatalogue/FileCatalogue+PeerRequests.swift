@@ -32,7 +32,7 @@ extension FileCatalogue {
         }
     }
 
-    /// This node's copy, unless a tracker has yet to confirm that the file is still offered.
+    /// This node's copy of the file; nil while this node waits for a tracker to confirm that the file is still offered.
     private func servable(_ file: FileID) -> Holding? {
         files[file].flatMap { $0.revalidation == nil ? $0.holding : nil }
     }
@@ -60,7 +60,8 @@ extension FileCatalogue {
         // again. The withdrawn postings come last, so that the withdrawals already apply to them.
         func isVoided(_ posting: Posting) -> Bool { withdrawals.contains { $0.voids(posting) } }
         // The sender might have chosen this node because the usual trackers run versions that do not support private
-        // files. This node passes the file on to the usual trackers, and tracks it in their place if they refuse it.
+        // files. This node forwards the posting to the usual trackers. If they refuse it, this node tracks the file in
+        // their place.
         let newPrivate = Set(
             postings.map(\.file).filter { file in
                 file.isPrivate && files[file]?.holding == nil && files[file]?.placement == nil
@@ -70,8 +71,9 @@ extension FileCatalogue {
         for withdrawal in withdrawals where isConcerned(with: withdrawal, from: asker) {
             guard keep(request.part { _ in withdrawal }) else { continue }
             isNews = true
-            // The holders need the successor's posting before the old key is revoked. Every tracker sends it to them,
-            // because the first tracker may be the node with the old key.
+            // The publisher has probably moved the file to a new key. The holders need the new key's posting before the
+            // old key is revoked. Every tracker sends them this posting, because the first tracker may be the node with
+            // the old key.
             if withdrawal.isForGood, files[withdrawal.file]?.placement != nil { relayPosting(of: withdrawal.file) }
         }
         if !take(postings.filter { isVoided($0) }, in: request) { isTaken = false }
@@ -90,14 +92,15 @@ extension FileCatalogue {
             send(posting.file, to: asker, everything: false)
         }
         for posting in postings where isCrowdedOut(posting) { learn(request.part { _ in posting }) }
-        // `note` has checked the copies of all files with an announcement. Files that came with a posting only are
-        // checked here.
+        // `note` has called `updateCopies` for each file with an announcement in the request. The files that have only
+        // a posting in the request are handled here.
         let announced = Set(announcements.map(\.file))
         for posting in postings where !announced.contains(posting.file) && files[posting.file]?.placement != nil {
             updateCopies(of: posting.file)
         }
         let reply = Action.answer(id, isTaken ? .noted : .declined(.busy))
-        // The withdrawal must be durable before the reply is sent, because the publisher relies on it from then on.
+        // The withdrawal must be durable before the reply is sent, because the publisher then assumes that this node
+        // will remember the withdrawal.
         turn.actions.append(isNews ? .persist([], then: [reply]) : reply)
     }
 
@@ -107,8 +110,8 @@ extension FileCatalogue {
     {
         guard files[file]?.holding != nil, files[file]?.heard(from: own) != nil else { return false }
         let told = announcements.lazy.filter { $0.file == file }
-        // A missing announcement proves nothing if the sender is a holder, which announces only itself, or if there are
-        // so many holders that the sender names only some.
+        // A missing announcement proves nothing in two cases: the sender is a holder that announces only itself, or the
+        // file has so many holders that the sender names only some.
         return told.contains { $0.holder != asker } && !told.contains { $0.holder == own }
             && told.count < CatalogueRequest.announcementLimit / 4 && trackers(of: file).contains(asker)
     }
@@ -119,8 +122,8 @@ extension FileCatalogue {
         } ?? false
     }
 
-    /// Whether a posting that was ignored because the file had too many postings can be stored now. This is so once its
-    /// publisher is known to hold the file.
+    /// Whether the posting can be stored now, although the file has reached its limit of postings. This is so once the
+    /// posting's publisher is known to hold the file.
     private func isCrowdedOut(_ posting: Posting) -> Bool {
         guard let entry = files[posting.file], entry.postings.count >= limits.postings, isInForce(posting) else {
             return false
@@ -129,9 +132,9 @@ extension FileCatalogue {
             && entry.provenLength.map { $0 == posting.length } ?? true && !misbehaviourLog.isRefused(posting)
     }
 
-    /// Stores postings that a holder or another tracker sent to this node as a tracker. Returns false if the sender
-    /// should send them again later: there was not enough room, or a posting has expired only by this node's
-    /// unconfirmed clock.
+    /// Stores postings that this node receives as a tracker, from a holder or another tracker. Returns false if the
+    /// sender should send them again later: there was not enough room, or a posting seems expired but this node's clock
+    /// is not confirmed.
     private mutating func take(_ postings: [Posting], in request: Verified<CatalogueRequest>) -> Bool {
         var isTaken = true
         for posting in postings {
@@ -151,9 +154,9 @@ extension FileCatalogue {
             let (isHeld, wasTracked) = (files[file]?.holding != nil, files[file]?.placement != nil)
             keepUnsolicited(file, under: posting)
             learn(request.part { _ in posting })
-            // If this node holds the file, the sender may only want to tell it of the other holders. Otherwise the
-            // sender considers this node a tracker. This node then tracks the file, even if its own list of members
-            // yields other trackers.
+            // If this node holds the file, the sender may only be announcing the other holders. Otherwise the sender
+            // considers this node a tracker. This node then tracks the file, even if its own list of members yields
+            // other trackers.
             if !isHeld || trackers(of: file).contains(own) { track(file) }
             if !wasTracked, files[file]?.placement != nil { turn.newlyTracked.append(file) }
             // If this node rejects all the postings, for example because they state a wrong length, it forgets the file
@@ -185,11 +188,11 @@ extension FileCatalogue {
             let known = files[announcement.file]?.heard(from: announcement.holder)?.announcement.value
             guard let known, known.version > announcement.version else { continue }
             if announcement.holder == asker {
-                // The sender's clock used to be ahead, so an earlier announcement has a higher version. When the sender
-                // receives that announcement, it will use an even higher version.
+                // The sender's clock used to be ahead, so an earlier announcement has a higher version. This node sends
+                // that announcement back, so that the sender continues with an even higher version.
                 send(announcement.file, to: asker, everything: true)
             } else if announcement.holder == own, known.state != announcement.state {
-                // The sender was unreachable when this node gave the file up or received it.
+                // The sender was unreachable when this node received or deleted its copy.
                 send(announcement.file, to: asker, everything: false)
             }
         }
@@ -200,14 +203,14 @@ extension FileCatalogue {
         }
     }
 
-    /// Stores a posting, and tells the holders if it replaces an earlier one of its publisher.
+    /// Stores a posting, and tells the holders if the posting replaces an earlier one by the same publisher.
     private mutating func learn(_ posting: Verified<Posting>) {
         let (file, publisher) = (posting.value.file, posting.value.publisher)
         let known = files[file]?.postings.first { $0.value.publisher == publisher }?.value.sequence
         insert(posting, into: file)
         let kept = files[file]?.postings.first { $0.value.publisher == publisher }?.value.sequence
-        // If the publisher itself is the first tracker, the next tracker tells the holders, because the publisher does
-        // not know them after a restart.
+        // If the publisher itself is the first tracker, the next tracker tells the holders. The publisher may have
+        // restarted, and so forgotten the holders.
         if let known, let kept, known < kept, isFirstTracker(of: file, besides: publisher) {
             relayPosting(of: file)
         }

@@ -2,8 +2,8 @@ internal import Primitives
 
 /// Which postings are in force, and whether this node may hold a file under them.
 extension FileCatalogue {
-    /// Whether the posting has not expired, and its publisher is not banned. Withdrawn postings are not kept, so this
-    /// need not check for them.
+    /// Whether the posting has not expired, and its publisher is not banned. Withdrawals need no check here, because
+    /// withdrawn postings are not kept.
     func isInForce(_ posting: Posting) -> Bool {
         guard !rules.banned.contains(posting.publisher) else { return false }
         guard let expires = posting.expires, let wall else { return true }
@@ -20,10 +20,10 @@ extension FileCatalogue {
 
     func inForce(_ entry: FileEntry) -> [Verified<Posting>] { entry.postings.filter { isInForce($0.value) } }
 
-    /// The posting that represents the file where only one is needed. For a file held here, this is the posting under
-    /// which it is held. For other files, it is the valid posting that this node heard of first. That posting is
-    /// probably by the original publisher, because others can post the file only later. Postings that were proved to
-    /// state a wrong length are no longer in the list. `nil` if no posting is valid.
+    /// The posting to use when only one of the file's postings is needed. If this node holds the file, the result is
+    /// the posting under which it holds the file. Otherwise the result is the valid posting that this node heard of
+    /// first. That posting is probably by the original publisher, because others can post the file only later. Postings
+    /// that were proved to state a wrong length are no longer in the list. `nil` if no posting is valid.
     func mainPosting(_ entry: FileEntry) -> Verified<Posting>? {
         if let holding = entry.holding { return holding.manifest.part(\.posting) }
         return inForce(entry).first

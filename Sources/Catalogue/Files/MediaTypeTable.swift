@@ -30,8 +30,8 @@ public struct MediaTypeTable: Sendable {
         return ending.isEmpty ? nil : ending.lowercased()
     }
 
-    /// The built-in table, the same at every node. It follows the IANA registry of media types. For extensions that are
-    /// missing there, it has the type that browsers and the shared MIME database of desktops use.
+    /// The built-in table, the same at every node. It follows the IANA registry of media types. Extensions that the
+    /// registry lacks get the type that is used by browsers and by the shared MIME database of desktops.
     public static let common = MediaTypeTable(
         """
         audio/aac aac adts

@@ -7,7 +7,7 @@ public struct PieceGeometry: Hashable, Sendable {
     public static let blockSize = ByteCount.kibibytes(16)
     public static let smallestPiece = ByteCount.kibibytes(256)
     public static let largestPiece = ByteCount.mebibytes(16)
-    /// The most pieces of a file. It limits the piece hashes of a manifest to 2 MiB.
+    /// The most pieces that a file can have. So the piece hashes in a manifest take at most 2 MiB.
     public static let pieceLimit = 65_536
     /// The longest file: `pieceLimit` pieces of the largest size (1 TiB).
     public static let lengthLimit = ByteCount(largestPiece.bytes * Int64(pieceLimit))

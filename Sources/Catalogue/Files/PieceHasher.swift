@@ -6,7 +6,7 @@ public struct PieceHasher: Sendable {
     private var blocks = BlockHasher()
     private var subtrees = Subtrees()
     /// The height of a piece's Merkle tree. A short last piece has the same height as the others. `nil` if the file has
-    /// only one piece, because its tree is only as high as the number of blocks requires.
+    /// only one piece, because the height then depends on the number of blocks.
     private let height: Int?
 
     public init(_ geometry: PieceGeometry) {

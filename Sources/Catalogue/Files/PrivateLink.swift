@@ -4,8 +4,9 @@ public import Primitives
 /// The parts of the link to a private file.
 ///
 /// The link contains a key and, like other links, the hash of the content. The nodes know the file by another ID, which
-/// they compute from both. So a link with a wrong key, or without one, leads to an ID that no file has. Every node then
-/// answers that the file does not exist. Somebody who has the same content can compute its hash, but not the ID.
+/// they compute from the key and the hash. So a link with a wrong key, or without one, leads to an ID that no file has.
+/// Every node then answers that the file does not exist. Somebody who has the same content can compute its hash, but
+/// not the ID.
 public struct PrivateLink: Hashable, Sendable {
     /// The ID that the file would have if it were not private.
     public let content: FileID

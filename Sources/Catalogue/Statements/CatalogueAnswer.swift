@@ -17,7 +17,8 @@ public enum CatalogueAnswer: Hashable, Sendable {
     case pieces(Bitfield)
     /// Answers `confirm`, which asks whether files are still offered. For each file that a publisher withdrew, the
     /// answer contains the withdrawals and the remaining postings. `unknown` lists the files that this node does not
-    /// know, and withdrawn files of which it knows no valid posting. Another tracker may know a valid one.
+    /// know. It also lists withdrawn files for which this node has no valid posting, because another tracker may have
+    /// one.
     case confirmed([Posting], [Withdrawal], unknown: [FileID])
 
     /// Why a node declines an offer or an announcement, or does not answer a question.
@@ -31,7 +32,7 @@ public enum CatalogueAnswer: Hashable, Sendable {
         case notPermitted = 3
         case noDisk = 4
         case noAllowance = 5
-        /// The node has reached its limit of fetched or tracked files, or does not know the answer yet.
+        /// The node is already fetching or tracking as many files as it may, or does not know the answer yet.
         case busy = 6
         /// The offer names no holders, or does not list this node among the members that should fetch the file.
         case malformed = 7

@@ -27,7 +27,7 @@ extension NodeSnapshot {
 
     // MARK: Banning
 
-    /// The ban that the operator wants, unsigned.
+    /// Drafts the ban that the operator has requested. The draft is not signed yet.
     func ban(_ request: BanRequest) throws(AdminError) -> Ban {
         let node = try node(named: request.node)
         guard node != facts.id else {

@@ -32,10 +32,11 @@ extension NodeSnapshot {
         return view
     }
 
-    /// The most bytes on the wire for a redirect, or for an error without the operator's contact details.
+    /// The largest size on the wire of a redirect, or of an error response without the operator's contact details.
     private static let answerCost = ByteCount(1000 as Int64)
 
-    /// When this node can answer readers again, even if only with an error; nil if it can answer now.
+    /// The time at which this node will again have enough allowance for a redirect or an error response; nil if it has
+    /// enough now.
     private var silentUntil: WallTime? {
         let (limits, used) = (usage.limits, usage.spent + usage.reserved)
         guard limits.room(for: .answers, beside: used) < Self.answerCost else { return nil }

@@ -5,10 +5,12 @@ import Overlay
 import Primitives
 
 extension NodeSnapshot {
-    /// All known files, the newest first. Includes files that were posted or denied here and are no longer offered.
+    /// All known files, the newest first. Includes files that are no longer offered, if they were posted or denied
+    /// here.
     func files() -> [FileView] {
         let present = presentCount
-        // A node with older software may have told this node about a file that only other members may know.
+        // Leaves out files that are restricted to other members. A node with older software may have told this node
+        // about such files.
         let routes = overlay.catalogue.routes.filter { route in
             route.audience.permits(facts.id) || overlay.catalogue.isPosted(here: route.posting.file)
         }
@@ -106,7 +108,7 @@ extension NodeSnapshot {
         return nodes.count { $0 != facts.id }
     }
 
-    /// This node's earlier post of the same content, if there is one.
+    /// This node's earlier posting of the same content, if there is one.
     func earlierPost(followedBy posting: Posting) -> EarlierPostView? {
         overlay.catalogue.posting(here: posting.file).map { earlier in
             EarlierPostView(

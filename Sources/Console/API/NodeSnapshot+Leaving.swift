@@ -9,9 +9,9 @@ extension NodeSnapshot {
     }
 
     /// Throws if this node cannot leave its network, or if no member could take over the copies that it holds for
-    /// others. A founder that never had other members has nothing to leave. A founder that had other members, even
-    /// forgotten ones, must leave before it can join another network. The founder then gets a new identity, because its
-    /// old ID identifies the old network.
+    /// others. A founder that never had other members has nothing to leave. If the network ever had other members, the
+    /// founder must leave before it can join another network. The founder then gets a new identity, because its old ID
+    /// identifies the old network.
     func checkCanLeave(handingOver: Bool = true) throws(AdminError) {
         let others = overlay.membership.members
         guard facts.network == facts.id, !others.contains(where: \.isPresent) else { return }

@@ -1,18 +1,20 @@
 import NIOCore
 import Primitives
 
-/// A token bucket that is shared fairly: if it is empty, senders wait in line, and each gets turns of the same size.
+/// A token bucket that senders share fairly. If the bucket is empty, senders queue, and then take turns. A turn allows
+/// one sender to send some bytes, and all senders get turns of the same size.
 ///
 /// Sizes are bytes on the wire. The caller passes the current time.
 struct SendingTurns<Sender> {
-    /// The size of the bucket, in seconds at the full rate. It is so small that the rate is never exceeded by more than
-    /// 2 % within a second.
+    /// The bucket holds as many bytes as the rate allows in this many seconds. With such a small bucket, the rate is
+    /// never exceeded by more than 2 % within a second.
     static var burst: Double { 0.015 }
     /// The least number of turns in a second.
     static var fewestTurns: Int64 { 250 }
     /// Each sender gets at least this many turns in a second, unless there would be more than `mostTurns` in total.
     static var turnsOfEach: Int64 { 4 }
-    /// The greatest number of turns in a second, so that many senders do not need more processor time than a few.
+    /// The greatest number of turns in a second. This limit keeps the processor time from growing with the number of
+    /// senders.
     static var mostTurns: Int64 { 1000 }
     /// The least number of bytes in a turn: one packet.
     static var smallestTurn: Int64 { 1514 }
@@ -50,8 +52,8 @@ struct SendingTurns<Sender> {
         return grant()
     }
 
-    /// Counts bytes that were sent without a turn, or beyond a turn's size. A negative `size` gives back the unused
-    /// part of a turn.
+    /// Counts bytes that were sent outside a turn, or that exceeded a turn's size. A negative `size` gives back the
+    /// unused part of a turn.
     mutating func charge(_ size: Int64) {
         guard rate != nil else { return }
         level -= Double(size)
@@ -75,7 +77,7 @@ struct SendingTurns<Sender> {
     /// cost.
     private static var shortestPause: Double { 0.0005 }
 
-    /// The part of the rate that was used since the last call; nil without a limit.
+    /// The fraction of the rate that was used since the last call; nil if there is no limit.
     mutating func takeUse(at now: Instant) -> Double? {
         guard let rate else { return nil }
         let seconds = Double((now - countedSince).wholeNanoseconds) / 1e9

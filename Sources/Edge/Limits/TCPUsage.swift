@@ -1,7 +1,7 @@
 import CLinux
 
-/// The bytes that a connection has used on the wire according to the kernel, without the packets that open and close
-/// it.
+/// The bytes that a connection has used on the wire, according to the kernel. The packets that open and close the
+/// connection are not included.
 struct TCPUsage: Equatable {
     /// `TCP_CLOSE`: the other side has reset the connection.
     static let deadState: UInt8 = 7
@@ -15,8 +15,8 @@ struct TCPUsage: Equatable {
     init(_ facts: clinux_tcp_info, cost: PacketOverhead, isReset: Bool) {
         let repeated = cost.isLocal ? Int64(clamping: facts.bytes_retrans) : 0
         let bytes = Int64(clamping: facts.bytes_sent) - repeated
-        // To a proxy on this machine, 64 KiB travel in one packet. From the proxy to the reader, the same bytes need
-        // many packets, and the headers of all these packets are counted.
+        // One packet to a proxy on this machine can carry 64 KiB. The proxy needs many packets to forward these bytes
+        // to the reader, so the headers of all those packets are counted.
         let sent = bytes + max(Int64(facts.segs_out), bytes > 0 ? cost.packets(bytes) : 0) * cost.frame
         let unsent = Int64(facts.notsent_bytes)
         let inFlight = Int64(facts.unacked) * Int64(facts.snd_mss)

@@ -9,8 +9,8 @@ public protocol EdgeBackend: Sendable {
     /// the member then gets a `503`.
     func handle(_ request: Verified<PeerRequest>, from: NodeID) async -> PeerAnswer?
 
-    /// Admits a new node, or says why not. `signedBy` is the new node's own key, with which the request was verified.
-    /// `from` is the address at which others see the new node, or nil if that is unknown.
+    /// Admits a new node, or says why not. `signedBy` is the new node's own key, which has signed the request. `from`
+    /// is the address at which others see the new node, or nil if that is unknown.
     func join(_ body: [UInt8], signedBy: NodeID, from: IPAddress?) async -> (status: Int, body: [UInt8])
 
     /// If the routing table does not have the file, asks the nodes that know its holders (its trackers). Returns when a
@@ -18,15 +18,15 @@ public protocol EdgeBackend: Sendable {
     /// file does not exist only if the look-up is complete (`settled`).
     func resolve(_ file: FileID) async -> LookUpOutcome
 
-    /// Makes the node check whether these holders answer over HTTP. Called when a client is about to be redirected to
-    /// one of them for `size` bytes, or has come back from one of them. Returns at once.
+    /// Makes the node check whether these holders answer over HTTP. Called when a client that wants `size` bytes is
+    /// about to be redirected to one of the holders, or has come back from one. Returns at once.
     func redirecting(to holders: [NodeID], _ size: ByteCount)
 
     /// The piece hashes of a file, if this node has them.
     func manifest(of file: FileID) async -> Manifest?
 
     /// Saves a member's report about a file, so that the operator can read it. Returns false if the member has sent too
-    /// many today.
+    /// many reports today.
     func keep(_ report: FileReport, by member: NodeID) async -> Bool
 }
 

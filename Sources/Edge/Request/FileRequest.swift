@@ -7,7 +7,7 @@ struct FileRequest {
     var file: RoutingFile
     var range: RangeRequest
     var client: IPAddress
-    /// The member that signed the request, to make its own copy; nil for a reader.
+    /// The member that signed the request in order to copy the file; nil if the client is a reader.
     var signer: NodeID?
     var link: RequestedLink
     /// Whether this request has already waited for a look-up of the file or a check of its holders.
@@ -30,7 +30,7 @@ struct FileRequest {
     var traffic: TrafficClass { signer == nil ? .serving : .replication }
 }
 
-/// The resource that the `<name>` after a FileID stands for.
+/// The resource that a URL asks for. It depends on the `<name>` that follows the FileID.
 enum FileResourceKind: Equatable {
     case bytes, mirrorList, manifest
 

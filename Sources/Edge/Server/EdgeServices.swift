@@ -9,7 +9,7 @@ public import Transport
 /// change at a time, so the event loops hardly wait for it.
 public final class RoutingTable: Sendable {
     private let router: Mutex<Router>
-    /// Counts the bytes sent to readers, which decide how many copies a file needs.
+    /// Counts the bytes sent to readers. The count determines how many copies a file needs.
     public let traffic = FileDemandCounter()
 
     public init(_ router: sending Router) {
@@ -29,7 +29,7 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.absence(of: id) }
     }
 
-    /// Chooses a node for the request and counts the bytes as spent there.
+    /// Chooses a node for the request, and counts the requested bytes as spent by that node.
     public func decide(_ query: RoutingQuery, at now: Instant) -> Decision {
         router.withLock { $0.decide(query, at: now) }
     }
@@ -59,8 +59,8 @@ public final class RoutingTable: Sendable {
     }
 }
 
-/// Marks the requests that this node sends to itself, which may arrive through a proxy on this machine. They cost no
-/// allowance.
+/// Marks the requests that this node sends to itself. Such requests cost no allowance, and may arrive through a proxy
+/// on this machine.
 public struct OwnRequestToken: Sendable {
     public static let field = "Potluck-Own"
     public let value: String
@@ -100,8 +100,8 @@ public struct EdgeServices: Sendable {
     public var wallTime: @Sendable () -> WallTime
     /// Time until the allowance's period ends.
     public var untilPeriodEnds: @Sendable () -> Duration
-    /// Time until this node can afford to send this many bytes to clients. It is sent as `Retry-After` when no node has
-    /// any allowance left.
+    /// Time until this node can afford to send this many bytes to clients. The time is sent as `Retry-After` when no
+    /// node has any allowance left.
     public var untilAffordable: @Sendable (ByteCount) -> Duration
     /// The URL at which others reach this node.
     public var url: @Sendable () -> String
@@ -110,7 +110,7 @@ public struct EdgeServices: Sendable {
     public var ownRequestToken = OwnRequestToken()
     /// The certificates for connections with TLS. Without one, the server answers only over HTTP.
     public var certificates = ServerCertificates()
-    /// The challenge responses for certificate authorities that check the network's name; nil if this node's settings
+    /// The responses to ACME challenges for the host name that the network's nodes share; nil if this node's settings
     /// contain no such name.
     public var networkNameAnswers: NetworkNameAnswers?
     /// Whether the web server in front of this node uses HTTPS. Used for requests in which that server does not say
@@ -125,7 +125,8 @@ public struct EdgeServices: Sendable {
     /// Called on the event loop each time that a connection cannot be accepted because file descriptors or memory have
     /// run out. The argument is the system's error number, or nil when the shortage is over.
     public var shortage: @Sendable (Int32?) -> Void
-    /// Called each time that a failed listening socket cannot be reopened; called with nil when it is open again.
+    /// Called with the error after each failed attempt to reopen the listening socket, and with nil when the socket is
+    /// open again.
     public var listenerFailed: @Sendable ((any Error)?) -> Void
     /// Verifies the bytes of a file before they are sent; nil to send them unverified.
     public var verification: (any OutgoingPieceVerifier)?

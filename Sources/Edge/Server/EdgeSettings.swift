@@ -14,35 +14,35 @@ public struct EdgeSettings: Sendable {
     public var memberReserve = 256
     /// The most connections per prefix (/24 or /48). A prefix may belong to a mobile carrier, a university or one
     /// person's script. Beyond this limit, a new connection replaces an idle or slow one of the same prefix. Trusted
-    /// proxies are exempt: the requests of their clients are counted instead.
+    /// proxies are exempt: the server counts their clients' requests instead of their connections.
     public var prefixConnectionLimit = 2048
     /// Connections per member. A member might copy files, send requests and introduce itself at the same time. A
-    /// connection counts as a member's once the member has signed a request on it.
+    /// connection counts towards this limit once it has carried a request that the member signed.
     public var memberConnectionLimit = 64
     /// The number of idle connections to close when file descriptors or memory run out. This makes room for one batch
     /// of accepted connections.
     public var connectionsToShed = 64
-    /// File descriptors that the process needs besides those for connections: for the database, the log, and copying
+    /// File descriptors that the process needs besides those for connections: for the database, the log, and downloads
     /// from members.
     public static let descriptorsElsewhere = 256
 
     // MARK: Time
 
-    /// Closes a connection that is idle, or has sent only a part of a request head, after this time. For comparison:
-    /// nginx's default is 75 s.
+    /// After this time, the server closes a connection that is idle or has sent only a part of a request head. For
+    /// comparison: nginx's default is 75 s.
     public var idleLimit: Duration = .seconds(30)
     /// Another node has to send its request body within this time: enough for 256 KiB at 35 kbit/s.
     public var bodyTimeLimit: Duration = .seconds(60)
-    /// Closes a connection whose response waits longer than this for the node's allowance or for the disk.
+    /// If a response waits longer than this for the node's allowance or for the disk, the server closes the connection.
     public var leaseLimit: Duration = .seconds(60)
-    /// Closes a connection whose client takes nothing of its response for this time. A phone that loses its connection
-    /// in a tunnel is usually back by then.
+    /// If a client reads nothing of its response for this long, the server closes the connection. A phone that loses
+    /// its connection in a tunnel is usually back by then.
     public var stallLimit: Duration = .seconds(300)
-    /// Replaces `stallLimit` while the allowance has no room to send the whole file once more. The stalled client might
+    /// Replaces `stallLimit` while the remaining allowance is smaller than the requested file. The stalled client might
     /// have disappeared, and other clients then need the bytes that are reserved for it.
     public var scarceStallLimit: Duration = .seconds(60)
-    /// Replaces `stallLimit` for a proxy. A proxy may take bytes long before its reader does, and then pause: nginx
-    /// buffers 1 GB, and a reader with 2 Mbit/s needs an hour for that.
+    /// Replaces `stallLimit` for a proxy. A proxy may read far ahead of its reader, and then pause. For example, nginx
+    /// buffers 1 GB, and a reader with 2 Mbit/s needs an hour to download that much.
     public var proxyStallLimit: Duration = .seconds(2 * 3600)
     /// A client that takes fewer bytes per second than this counts as slow. It is still served, but is disconnected
     /// when another client needs its connection slot.
@@ -61,8 +61,8 @@ public struct EdgeSettings: Sendable {
     public var prefixRequestLimit = 2048
     /// Whether the node limits how many bytes one client gets (Sources/README.md, *Fairness*).
     public var limitsClients = true
-    /// The most request bodies of members that the server holds at the same time. Beyond this, members are asked to
-    /// retry later.
+    /// The most request bodies that the server holds for all members together at the same time. Beyond this, members
+    /// are asked to retry later.
     public var bodyLimit = 64
     /// The most request bodies that the server holds for one member at the same time. So a member that never completes
     /// its requests does not block the others.
@@ -74,7 +74,8 @@ public struct EdgeSettings: Sendable {
     public var joinTimeLimit: Duration = .seconds(5)
     /// The most look-ups of unknown files within `lookUpPause`. Beyond this, clients are asked to retry later. Each
     /// look-up sends signed requests to the trackers, at a measured cost of 2 KB. The limit allows 13 look-ups per
-    /// second, so that a flood of them exhausts neither the processor nor the allowance for traffic between nodes.
+    /// second, so that a flood of requests neither overloads the processor nor uses up the allowance for traffic
+    /// between nodes.
     public var lookUpLimit = 64
     /// Look-ups per prefix within `lookUpPause`: enough for a page with a few links, but not for a client that guesses
     /// links.
@@ -85,8 +86,8 @@ public struct EdgeSettings: Sendable {
 
     // MARK: Allowance
 
-    /// The highest rate at which this server sends, measured on the wire. All responses count towards the rate, but
-    /// only the bytes of files are delayed to keep to it. To change the rate later, use `PublicServer.setRate`.
+    /// The highest rate at which this server sends, measured on the wire. All responses count towards the rate, but the
+    /// server delays only the bytes of files. To change the rate later, use `PublicServer.setRate`.
     public var rate: BitRate?
     /// Whether the allowance is charged for all bytes on the wire, including packet headers and retransmissions. If
     /// false, it is charged only for the bytes of the responses themselves.
@@ -97,8 +98,8 @@ public struct EdgeSettings: Sendable {
     /// How often the server checks each response, in order to notice a client that has stopped.
     var paceCheckInterval: Duration { min(progressCheckInterval, stallLimit / 2) }
 
-    /// Lowers `connectionLimit` to what this number of file descriptors allows: a connection can need a second
-    /// descriptor for a file.
+    /// Lowers `connectionLimit` so that this many file descriptors are enough. A connection can need two descriptors:
+    /// one for its socket and one for a file.
     public mutating func fit(descriptors: Int) {
         connectionLimit = max(16, min(connectionLimit, (descriptors - Self.descriptorsElsewhere) / 2))
         // One prefix may use at most half of the connections.

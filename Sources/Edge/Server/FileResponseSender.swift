@@ -9,18 +9,18 @@ import Transport
 
 /// A response in progress whose body comes from a file.
 ///
-/// It pays for the body slice by slice. Each slice is handed to the channel once it is in memory and verified. The
-/// bytes go from the page cache to the socket without being copied into this process. Loading and verifying happen on
-/// other threads, and everything else on the connection's event loop.
+/// The body is charged to the allowance slice by slice. Each slice is handed to the channel once it is in memory and
+/// verified. The bytes go from the page cache to the socket without being copied into this process. Loading and
+/// verifying happen on other threads, and everything else on the connection's event loop.
 final class FileResponseSender {
     /// After this many slices in a row, other connections of the event loop get their turn.
     private static let slicesInARow = 4
-    /// The most bytes of a file that can be in flight. The kernel still reads these from the page cache, so they are
-    /// checked again before the next slice is sent. The number is the sum of the largest send and receive buffers that
-    /// Linux chooses by itself, 4 and 32 MiB.
+    /// The most bytes of a file that can be in flight. The kernel still reads such bytes from the page cache, so they
+    /// can change and are verified again before the next slice is sent. The number is the sum of the largest send and
+    /// receive buffers that Linux chooses by itself, 4 and 32 MiB.
     private static let mostInFlight: Int64 = 36 << 20
-    /// The most bytes that are encrypted at once. Together with the head and the bytes that the encryption adds, they
-    /// fit into the 128 KiB of memory that each slow connection may use.
+    /// The most bytes that are encrypted at once. Together with the response head and the overhead of TLS, they fit
+    /// into the 128 KiB of memory that each slow connection may use.
     private static let mostEncrypted: Int64 = 124 << 10
     /// Bytes sent to a reader are added to the file's demand (`FileDemandCounter`) in steps of at least this size.
     /// Smaller steps would cost more, since each step may have to look up the place of a reader that is behind a proxy.
@@ -43,8 +43,8 @@ final class FileResponseSender {
     /// Nil for an empty body.
     private var file: OutgoingFile?
     private var budget: ResponseBudget
-    /// The bytes that this response has reserved. They count against the reader's limit or, if the client is a member,
-    /// against its branch's limit.
+    /// The bytes that this response has reserved. They count towards the reader's limit. If the client is a member,
+    /// they count towards the limit of the member's branch.
     private var reservation: ClientReservation
     private var bodyEnd: WithheldBodyEnd
     private var turn = Turn.none
@@ -61,7 +61,7 @@ final class FileResponseSender {
     private var unsent: Int64 = 0
     /// Bytes of the file already counted as reader traffic.
     private var counted: Int64 = 0
-    /// False once the client is known not to be a program on this machine.
+    /// Whether the client may be a program on this machine. True until a check shows otherwise.
     private var mayBeHere = true
 
     init(
@@ -137,15 +137,15 @@ final class FileResponseSender {
         guard let file, !slice.isEmpty else { return write(slice, withHead: withHead, context) }
         let isUnchanged = self.file?.hasSameContent() ?? true
         guard withHead || isUnchanged else {
-            // The file has changed, so the client may have received wrong bytes. A client that resumes with a range
-            // request keeps the wrong bytes, and can detect them only by checking the digest header.
+            // The file has changed, so the client may have received wrong bytes. If the client resumes with a range
+            // request, it keeps these bytes, and can detect the error only by checking the digest header.
             isWriting = false
             return connection.close()
         }
-        // While pieces are being fetched, the file changes all the time. The earlier bytes are therefore checked only
-        // once, before the end of the body is sent.
+        // While pieces are being fetched, the file changes all the time. In that case, the bytes in flight are checked
+        // only once, before the end of the body is sent.
         let checksEarlier = request.file.own == .complete || bodyEnd.isGuarded && bodyEnd.isReleased
-        // Encrypted bytes are copies, which no longer change.
+        // Encrypted bytes need no second check: they are copies, so a write to the file cannot change them.
         let earlier =
             checksEarlier && !connection.isEncrypted ? min(Self.mostInFlight, bodySent - Int64(slice.count)) : 0
         guard !file.isReady(slice, after: earlier) else { return write(slice, withHead: withHead, context) }
@@ -160,7 +160,7 @@ final class FileResponseSender {
             guard self.isCurrent, let context = self.connection.context else { self.file?.close(); return }
             if case .failure(let error) = result { return self.breakOff(error, isUnsent: withHead) }
             self.write(slice, withHead: withHead, context)
-            // If the socket took everything at once, no callback continues the download.
+            // If the socket took everything at once, `write` does not call `pump`, so it is called here.
             if !self.isWriting { self.pump() }
         }
     }
@@ -187,8 +187,8 @@ final class FileResponseSender {
         for part in data { context.write(connection.wrapOutboundOut(part), promise: nil) }
         let future = context.writeAndFlush(connection.wrapOutboundOut(last))
         // Often the socket takes everything at once, and `future` has already succeeded. Then the caller's loop
-        // continues the download, not this closure. Otherwise, the stack would grow with each slice that a fast reader
-        // takes.
+        // continues the download, not this closure. If this closure called `pump` in that case, the stack would grow
+        // with each slice that a fast reader takes.
         var isReturned = false
         future.assumeIsolated().whenComplete { result in
             switch result {
@@ -209,8 +209,8 @@ final class FileResponseSender {
 
     // MARK: The withheld end
 
-    /// Sends the last bytes after the client has taken the bytes before them. Bytes that the client has taken can no
-    /// longer change.
+    /// Withholds the last bytes of the body until the client has taken the earlier bytes. Bytes that the client has
+    /// taken can no longer change.
     private func holdBack(_ held: Range<Int64>, since began: NIODeadline = .now()) {
         bodyEnd.hold()
         let pause = TimeAmount.nanoseconds((NIODeadline.now() - began).nanoseconds / 2)
@@ -252,8 +252,8 @@ final class FileResponseSender {
         // A client does not count as slow if the node's rate limit slows it down.
         let leastPace = min(settings.leastPace, (shared.rate.part ?? .max) / 2)
         let isQueued = if case .awaited = turn { true } else { false }
-        // The rest of the response is reserved for this reader. While the allowance is scarce, the reader keeps the
-        // reservation only by taking bytes at a normal pace.
+        // Allowance for the rest of the response is reserved for this reader. While the allowance is scarce, the reader
+        // keeps the reservation only by taking bytes at a normal pace.
         let isScarce = !isHolding && account.remaining < request.file.length
         let (pace, silence) = progress.update(
             taken: written - left, leastPace: leastPace, isQueued: isQueued, mustBeBrisk: isScarce)
@@ -263,8 +263,8 @@ final class FileResponseSender {
             connection.slot?.report(.brisk)
             return silence < settings.leaseLimit
         }
-        // A proxy that buffers takes everything at once, and then nothing until its reader has caught up. A program on
-        // this machine behaves in the same way while the rest of the response is in its receive queue.
+        // A buffering proxy reads everything at once, and then reads nothing until its reader has caught up. A program
+        // on this machine behaves in the same way while the rest of the response is in its receive queue.
         let isBuffering = connection.isFromProxy || isHolding && connection.socket.unacknowledged == 0
         connection.slot?.report(pace == .still && isBuffering ? .slow : pace)
         if isScarce { return silence < min(settings.scarceStallLimit, settings.stallLimit) }
@@ -314,8 +314,8 @@ final class FileResponseSender {
         shared.rate.charge(size == .max ? sent : sent - size)
     }
 
-    /// How many bytes are encrypted at once. They fill whole packets, so that all slices together need no more packets
-    /// than were reserved.
+    /// How many bytes are encrypted at once. The bytes fill whole packets, so that all slices together need no more
+    /// packets than the reservation covers.
     private var encryptedSlice: Int64 {
         let cost = budget.cost
         return cost.frame > 0 ? max(1, Self.mostEncrypted / cost.segment) * cost.segment : Self.mostEncrypted
@@ -331,7 +331,8 @@ final class FileResponseSender {
     }
 
     /// Counts the bytes that have left this machine for a reader since the last count. Only these bytes decide how many
-    /// copies a file needs. So a request causes no copies if its client does not follow the redirect or takes no bytes.
+    /// copies a file needs. So a request does not lead to more copies if its client ignores the redirect or reads no
+    /// bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
         guard budget.traffic == .serving, more >= least else { return }
@@ -343,7 +344,7 @@ final class FileResponseSender {
     /// Updates how much of the response has not left this machine.
     func noteUnsent(_ info: clinux_tcp_info) { unsent = connection.socket.unwritten + Int64(info.notsent_bytes) }
 
-    /// Bytes that are paid and will be sent, but are not yet handed to the kernel.
+    /// Bytes that were charged to the allowance and will be sent, but have not been handed to the kernel yet.
     var unhanded: Int64 { isWriting ? max(0, budget.sent - written) + connection.socket.unwritten : 0 }
 
     // MARK: The end
@@ -358,7 +359,7 @@ final class FileResponseSender {
 
     /// Ends a response whose file is damaged or cannot be read. If something was sent already, the connection closes:
     /// the client sees from the length that the file is incomplete, and can get the rest from another holder. Bytes
-    /// that have not left yet may be damaged, too, and are discarded.
+    /// that have not left this machine yet are discarded, because they may be damaged too.
     private func breakOff(_ error: any Error, isUnsent: Bool) {
         // The channel is not writing a slice.
         isWriting = false
@@ -369,8 +370,9 @@ final class FileResponseSender {
     /// Ends a response of which nothing was sent. The client gets a different response instead.
     private func giveUp(because failure: SendFailure) {
         budget.settle(account)
-        // The first slice may have been paid. If the node counts packets, `settleUsage` sees from the kernel's TCP
-        // statistics that the slice was not sent, and refunds it. Otherwise this function refunds it.
+        // The first slice may already have been charged to the allowance. If the node counts packet overhead,
+        // `settleUsage` sees from the kernel's TCP statistics that the slice was not sent, and refunds it. Otherwise
+        // this function refunds it.
         if connection.usage != nil {
             _ = connection.settleUsage()
         } else {
@@ -381,8 +383,8 @@ final class FileResponseSender {
         connection.answer(request, insteadOfFile: failure)
     }
 
-    /// Settles what the response has used. Bytes that were handed to the channel count as sent, and the rest is given
-    /// back.
+    /// Ends the response and settles its cost. Bytes that were handed to the channel count as sent, and the other
+    /// reserved bytes are given back.
     func end(isComplete: Bool) {
         isOver.set()
         budget.settle(account)

@@ -5,9 +5,9 @@ import Synchronization
 final class ProxyNotices: Sendable {
     /// The operator is told about at most this many proxies. No node is behind more proxies than this.
     private static let limit = 8
-    /// After a proxy begins to send client addresses, notices about missing addresses pause for this long. Another
-    /// program may share the proxy's IP address and send no client addresses. Without the pause, its requests would
-    /// raise the notice, and the proxy's would withdraw it, again and again.
+    /// After a proxy has begun to send client addresses, it gets no new notice about missing addresses for this long.
+    /// Another program may share the proxy's IP address and send no client addresses. Without the pause, that program's
+    /// requests would raise the notice and the proxy's requests would withdraw it, again and again.
     private static let pause = Duration.seconds(60)
 
     private struct State {

@@ -30,9 +30,9 @@ public final class PublicServer: Sendable {
 
     public var counts: EdgeCounts { shared.counts }
 
-    /// How long the limit for one reader keeps this client from downloading the whole file; nil if the client need not
-    /// wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the server
-    /// counts such downloads under the proxy's address.
+    /// How long this client must wait until the per-reader limit lets it download the whole file; nil if the client
+    /// need not wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the
+    /// server counts such downloads under the proxy's address.
     public func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
         shared.refusal(of: file, length, to: client)
     }
@@ -40,7 +40,7 @@ public final class PublicServer: Sendable {
     /// Limits how fast all connections together may send, including those that are sending now; nil removes the limit.
     public func setRate(_ rate: BitRate?) { shared.rate.set(rate) }
 
-    /// The part of the rate limit that was used since the last call; nil if there is no limit.
+    /// The fraction of the rate limit that was used since the last call; nil if there is no limit.
     public func takeRateUse() -> Double? { shared.rate.takeUse() }
 
     /// Starts listening, and spreads connections over the event loops of `group`. Throws the system's error, for
@@ -89,8 +89,8 @@ public final class PublicServer: Sendable {
             .bind(to: address)
     }
 
-    /// Sets the options directly. The bootstrap would set each through a future, which is too slow in a flood of
-    /// connections.
+    /// Sets the options directly. `ServerBootstrap` would create a future for each option, which is too slow in a flood
+    /// of connections.
     private static func setOptions(of channel: any Channel) throws {
         guard let options = channel.syncOptions else { preconditionFailure("a socket's channel has options") }
         try options.setOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -148,8 +148,8 @@ public final class PublicServer: Sendable {
         let channel = channel.withLock { $0 }
         let ended = shared.stop(on: channel.eventLoop)
         try? await channel.close()
-        // The signal to stop was queued on each connection's event loop. So when a later task has run on a loop, the
-        // signal has reached the connections of that loop.
+        // Waits until the signal to stop has reached all connections. The signal was queued on their event loops, so it
+        // has arrived once each loop has run a task that was queued later.
         for loop in group.makeIterator() { try? await loop.submit {}.get() }
         return RemainingResponses(shared: shared, ended: ended)
     }

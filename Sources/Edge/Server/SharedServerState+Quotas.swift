@@ -22,8 +22,8 @@ extension SharedServerState {
                 : nil)
     }
 
-    /// How long the limit for one reader keeps this client from downloading the whole file; nil if the client need not
-    /// wait, or is a proxy. This call reserves nothing.
+    /// How long this client must wait until the per-reader limit lets it download the whole file; nil if the client
+    /// need not wait, or is a proxy. This call reserves nothing.
     func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
         guard settings.limitsClients, !settings.trustedProxies.contains(client) else { return nil }
         let reader = ClientQuotas.Client(address: client.household, prefix: client.sitePrefix)

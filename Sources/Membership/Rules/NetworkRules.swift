@@ -2,21 +2,21 @@ public import Primitives
 
 /// The statements that members have signed about their network: bans, and charters of the founder and its deputies.
 ///
-/// All members keep the same statements, and each applies them by itself. A ban applies on the node that issued it. On
-/// the other members, it applies if its issuer is the founder or a deputy, unless their operator has decided otherwise
-/// (`followsBans`). Only the founder can ban a deputy, and nobody can ban the founder.
+/// All members keep the same statements, and each member applies them independently. A ban applies on the node that
+/// issued it. On the other members, it applies if its issuer is the founder or a deputy, unless their operator has
+/// decided otherwise (`followsBans`). Only the founder can ban a deputy, and nobody can ban the founder.
 public struct NetworkRules: Equatable, Sendable {
-    /// How much is kept. "Beyond" says what happens above each limit.
+    /// The limits on stored bans and on checked inviters. In each comment, "Beyond" says what happens above the limit.
     public struct Limits: Equatable, Sendable {
-        /// Bans by the founder, by each deputy, and by this node. Beyond: lifted bans are forgotten first, then the
-        /// oldest.
+        /// The most bans per issuer, if the issuer is the founder, a deputy or this node. Beyond: lifted bans are
+        /// forgotten first, then the oldest.
         public var bans = 500
-        /// Bans by any other member, which have no effect here. Beyond: as above.
+        /// The most bans per issuer for all other members. Such bans have no effect here. Beyond: as above.
         public var bansWithoutEffect = 16
-        /// Bans by all these other members together. Beyond: as above.
+        /// The most bans by all these other members together. Beyond: as above.
         public var allBansWithoutEffect = 256
-        /// The inviters that are checked for bans, from a node towards the founder. Beyond: the remaining inviters
-        /// count as not banned.
+        /// The most inviters that are checked for bans, on the path from a node to the founder. Beyond: the remaining
+        /// inviters count as not banned.
         public var inviters = 256
 
         public init() {}
@@ -28,9 +28,9 @@ public struct NetworkRules: Equatable, Sendable {
     let limits: Limits
     /// Whether the bans of the founder and the deputies apply here.
     let followsBans: Bool
-    /// In ascending order of their keys.
+    /// Sorted by `NetworkStatement.Key`, in ascending order.
     public private(set) var statements: [Verified<NetworkStatement>] = []
-    /// The keys that have signed a revocation among `statements`.
+    /// The node keys for which `statements` contains a revocation.
     private(set) var revokedKeys: Set<NodeID> = []
 
     public init(own: NodeID, founder: NodeID, followsBans: Bool = true, limits: Limits = Limits()) {
@@ -80,8 +80,8 @@ public struct NetworkRules: Equatable, Sendable {
     /// Whether the ban applies on all members that follow the founder and its deputies.
     public func isForAll(_ ban: Ban) -> Bool { seenByOthers.applies(ban) }
 
-    /// The bans against `node` that apply here, without those against its inviters. This node's own ban comes first,
-    /// then the founder's.
+    /// The bans against `node` that apply here. Bans against its inviters are not included. This node's own ban comes
+    /// first, then the founder's.
     func bansThatApply(to node: NodeID) -> [Ban] {
         let bans = bans(against: node).filter { !$0.isLifted }
         guard !bans.isEmpty else { return [] }
@@ -92,8 +92,9 @@ public struct NetworkRules: Equatable, Sendable {
             + bans.filter { $0.issuer != self.own && deputies.contains($0.issuer) && !isExempt(node, from: $0) }
     }
 
-    /// Whether `node` is exempt from a ban against itself or one of its inviters. It is exempt if the founder or the
-    /// ban's issuer has since pardoned it. A deputy is also exempt, unless the issuer is the founder or this node.
+    /// Whether `node` is exempt from a ban against itself or one of its inviters. The node is exempt if the founder or
+    /// the ban's issuer has pardoned the node after the ban. A deputy is also exempt, unless the issuer is the founder
+    /// or this node.
     func isExempt(_ node: NodeID, from ban: Ban) -> Bool {
         if ban.issuer != own, ban.issuer != founder, deputies.contains(node) { return true }
         return bans(against: node).contains { other in
@@ -145,7 +146,7 @@ public struct NetworkRules: Equatable, Sendable {
         return Change(isKept: !removed.contains(key), forgotten: removed.filter { $0 != key || known != nil })
     }
 
-    /// Whether this statement is not outdated, and its issuer may make it.
+    /// Whether the statement is newer than any kept version, and its issuer has the right to make it.
     func isNews(_ statement: NetworkStatement) -> Bool {
         isWellFounded(statement) && self[statement.key].map { statement.isNewer(than: $0) } ?? true
     }
@@ -182,7 +183,8 @@ public struct NetworkRules: Equatable, Sendable {
         return removed
     }
 
-    /// Forgets the least useful of these bans if there are more than `limit`. All members forget the same bans.
+    /// If more than `limit` bans satisfy `isCounted`, forgets the least useful of them. All members forget the same
+    /// bans.
     private mutating func forgetExcess(
         _ limit: Int, of isCounted: (Ban) -> Bool
     ) -> [NetworkStatement.Key] {

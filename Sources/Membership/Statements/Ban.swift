@@ -19,7 +19,7 @@ public struct Ban: Statement {
     public let includesInvited: Bool
     /// Whether this statement lifts the ban.
     public let isLifted: Bool
-    /// Text for people; may be empty.
+    /// Why the node is banned, in free text; may be empty.
     public let reason: String
     public var signature: Signature
 

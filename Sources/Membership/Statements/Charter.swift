@@ -1,8 +1,8 @@
 public import Primitives
 
-/// The founder's signed decision whether strangers may join the network without an invite, and which members are its
-/// deputies. A deputy may sign a charter too, to open or close the network. The list of deputies in such a charter has
-/// no effect.
+/// The founder's signed statement that names its deputies, and says whether strangers may join the network without an
+/// invite. A deputy may sign a charter too, to open or close the network. The list of deputies in such a charter has no
+/// effect.
 public struct Charter: Statement {
     public static let context = "potluck charter 1"
     public static let deputyLimit = 8

@@ -14,7 +14,7 @@ public struct ContactCard: Statement {
     public var agreementKey: Bytes32
     /// The founder's ID. Members recognise their network by it.
     public var network: NodeID
-    /// Orders the cards of one node: the time of signing, or one more than the last version.
+    /// A node's newer card has a higher version. The version is the time of signing, or one more than the last version.
     public var version: UInt64
     public var name: String
     /// The addresses at which the node receives datagrams: one, or one for each address family.
@@ -78,7 +78,8 @@ public struct ContactCard: Statement {
         guard count <= limit else { throw .tooLong(what: what, count: count, limit: limit) }
     }
 
-    /// Whether the URL is a scheme and an authority of visible ASCII, which is safe in a `Location` header.
+    /// Whether the URL consists of only a scheme and an authority, in visible ASCII. Such a URL is safe in a `Location`
+    /// header.
     public static func isPlain(_ url: String) -> Bool {
         for scheme in ["http://", "https://"] where url.hasPrefix(scheme) {
             let authority = url.utf8.dropFirst(scheme.utf8.count)
@@ -132,7 +133,8 @@ public struct ContactCard: Statement {
 }
 
 extension Endpoint {
-    /// Whether this can be a single host's endpoint: no port 0, and no unspecified, multicast or broadcast address.
+    /// Whether this endpoint can belong to a single host. False for port 0, and for unspecified, multicast and
+    /// broadcast addresses.
     public var isUnicast: Bool {
         guard port != 0 else { return false }
         return switch address {

@@ -1,6 +1,7 @@
 public import Primitives
 
-/// A node's signed statement that it leaves the network. A status with a higher version revokes the departure.
+/// A node's signed statement that it leaves the network. If the node signs a status with a higher version, the
+/// departure no longer counts.
 public struct Departure: Statement {
     public static let context = "potluck departure 1"
 

@@ -3,7 +3,7 @@ import Foundation
 import Primitives
 import Synchronization
 
-/// The owner's limits for what this node sends. They can change while the node runs.
+/// The operator's limits on what this node sends. They can change while the node runs.
 final class SendingLimits: Sendable {
     struct Values: Equatable, Sendable {
         var quota: Settings.Quota
@@ -41,12 +41,12 @@ final class SendingLimits: Sendable {
 
         /// The allowance that this node announces to others: usually the share that the network gets in each period. If
         /// the daily limit is smaller than the share, the node announces the daily limit as its share, for a period of
-        /// one or more days. That period is just long enough that the announced amounts do not exceed the real share.
-        /// Example: for 8 GB a month and 500 MB a day, 500 MB every two days.
+        /// one or more days. That period is the shortest for which the announced amounts add up to no more than the
+        /// real share. For example, a node with 8 GB a month and 500 MB a day announces 500 MB every two days.
         var offer: (share: ByteCount, period: Duration) {
             guard let daily, daily < share else { return (share, quota.period.length) }
             let length = quota.period.length.wholeMilliseconds / PeriodKind.day.length.wholeMilliseconds
-            // A rounding error must not add a day to a whole number of days.
+            // Subtracts 1e-9, so that a floating-point error does not round a whole number up to the next day.
             let days = (Double(length) * daily.fraction(of: share) - 1e-9).rounded(.up)
             // Other nodes would mistake a period of exactly seven days for a weekly allowance, so eight days are
             // announced instead.

@@ -9,7 +9,7 @@ enum SettingValueParser {
     /// A text that readers see, such as the operator's contact.
     static func readerText(_ text: String) -> String? { line(text, limit: Settings.readerTextLimit) }
 
-    /// A visible text on one line.
+    /// Accepts one line of text with at least one visible character.
     private static func line(_ text: String, limit: Int) -> String? {
         let isVisible = text.unicodeScalars.contains { !$0.isInvisible && !$0.isJoining && $0 != " " }
         return (1...limit).contains(text.utf8.count) && isVisible && hidden(in: text) == nil ? text : nil
@@ -25,7 +25,7 @@ enum SettingValueParser {
         }
     }
 
-    /// This machine's name, cut to the length that fits on a card.
+    /// This machine's name, cut to the length that fits on a contact card.
     static func hostName() -> String {
         var buffer = [CChar](repeating: 0, count: 256)
         guard gethostname(&buffer, buffer.count - 1) == 0 else { return "node" }
@@ -98,7 +98,7 @@ enum SettingValueParser {
         Duration(text).flatMap { Settings.pulseBounds.contains($0) ? $0 : nil }
     }
 
-    /// A media type, or the common beginning of several media types, in lower case: `"video/"`, `"application/pdf"`.
+    /// A media type or a prefix of media types, in lower case: `"video/"`, `"application/pdf"`.
     static func mediaType(_ text: String) -> String? {
         let text = text.lowercased()
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
@@ -117,7 +117,7 @@ enum SettingValueParser {
         return URL(filePath: whole).standardizedFileURL.path(percentEncoded: false).droppingTrailingSlash
     }
 
-    /// Normalises an amount, an address or a keyword: replaces characters that only look like ASCII by ASCII.
+    /// Normalises an amount, an address or a keyword: replaces look-alike characters with their ASCII equivalents.
     static func typed(_ text: String) -> String { trimmed(text.withoutOuterQuotes.asciiFolded) }
 
     static func trimmed(_ text: String) -> String {

@@ -12,7 +12,8 @@ extension Settings {
         return Key.allCases.compactMap { key in overrides[key.rawValue].map { "“\(key.line($0))”" } }.inSentence
     }
 
-    /// The overrides that the `node.yaml` of a data directory does not contain; empty if that file is missing.
+    /// The settings from the command line that are not saved in the data directory's `node.yaml`; empty if that file is
+    /// missing.
     public static func unsaved(_ overrides: [String: String], in data: String) -> [String: String] {
         guard let file = try? SettingsFile(directory: data) else { return [:] }
         return inFile(overrides).filter { name, value in
@@ -29,8 +30,8 @@ extension Settings {
 
     /// Chooses where the operator should change a setting. If the node is joining a network, the answer is always a
     /// flag, because joining saves the flags in `node.yaml`. Otherwise, the answer is the flag or variable that the
-    /// node was started with, if any, since these override the file. A flag that only repeats the file's value does not
-    /// count, because the operator can omit it at the next start.
+    /// node was started with, if any, since flags and variables override the file. A flag that only repeats the file's
+    /// value does not count, because the operator can omit it at the next start.
     private func source(of key: Key, joinsAtStart: Bool) -> Source {
         if joinsAtStart || Self.unsaved(launchOptions.overrides, in: data)[key.rawValue] != nil { return .flag }
         return launchOptions.environment[key.environmentVariable, default: ""].isEmpty ? .file : .environment

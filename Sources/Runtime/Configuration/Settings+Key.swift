@@ -55,11 +55,11 @@ extension Settings {
         var isList: Bool { self == .trustedProxies }
 
         /// Whether the value is a text for people or a path, which may contain any characters. In other values,
-        /// characters that look like ASCII are replaced by ASCII.
+        /// look-alike characters are replaced with their ASCII equivalents.
         var isFreeText: Bool { [.name, .contact, .notice].contains(self) || isPath }
 
-        /// Whether the value is the path of a file or folder. A relative path starts from the data directory if it is
-        /// in `node.yaml`, and otherwise from the working directory.
+        /// Whether the value is the path of a file or folder. A relative path in `node.yaml` starts from the data
+        /// directory. Any other relative path starts from the working directory.
         var isPath: Bool { [.geo, .tlsCertificate, .tlsKey, .tlsAuthority, .accessLog].contains(self) }
 
         /// Whether the setting exists only in `node.yaml`, with neither a flag nor a variable.

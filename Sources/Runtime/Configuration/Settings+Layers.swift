@@ -96,8 +96,8 @@ extension Settings {
         return nil
     }
 
-    /// Refuses amounts that are so small that their unit is probably missing. If such an amount is in `node.yaml` and
-    /// is not the allowance, it causes only a warning.
+    /// Refuses amounts that are so small that their unit is probably missing. In `node.yaml`, such an amount causes
+    /// only a warning, except for the setting `allowance`.
     private mutating func judgeAmounts(_ layers: SettingsLayers) throws(SettingsError) {
         guard quota.limit >= Self.quotaMinimum else {
             let period = quota.period.rawValue
@@ -179,8 +179,8 @@ struct SettingsLayers {
     private let home: String?
     /// The settings file. It also has the settings for which there is no flag or variable.
     let file: SettingsFile?
-    /// The settings that `node allowance` changes. Errors in these settings name the flags of `node allowance`, not
-    /// those of `node run`.
+    /// The settings that `node allowance` changes. Error messages about these settings mention the flags of
+    /// `node allowance`, not those of `node run`.
     var changed: Set<Settings.Key> = []
 
     private enum Origin {
@@ -232,8 +232,8 @@ struct SettingsLayers {
         return try texts.map { text throws(SettingsError) in try self.read(text, as: key, from: origin, read) }
     }
 
-    /// The setting as an absolute path; nil for `auto`, or if no layer has it. A relative path starts from the data
-    /// directory if it is in `node.yaml`, and otherwise from the working directory.
+    /// The setting as an absolute path; nil for `auto`, or if no layer has it. A relative path in `node.yaml` starts
+    /// from the data directory. Any other relative path starts from the working directory.
     func path(of key: Settings.Key, relativeTo data: String) throws(SettingsError) -> String? {
         guard let (content, origin) = try find(key), case .string(let text) = content else { return nil }
         let path = try read(text, as: key, from: origin) { $0.isEmpty ? nil : $0 }

@@ -7,8 +7,8 @@ import ServiceLifecycle
 import Transport
 
 /// Sends members a new contact card when the addresses of this machine or of its host name change. Addresses change
-/// when a provider or router assigns new ones. If the node was started without a network or name server, its addresses
-/// become known only while it runs.
+/// when a provider or router assigns new ones. If the node was started without a network connection or a name server,
+/// its addresses become known only while it runs.
 struct AddressWatch: Service {
     let settings: Settings
     let locator: AddressLocator
@@ -20,8 +20,8 @@ struct AddressWatch: Service {
 
     /// The pause between two checks.
     static let pause = Duration.seconds(30)
-    /// The pause while the addresses are unknown or have just changed. New addresses are announced only if they are
-    /// still the same after this pause.
+    /// The pause between checks while the addresses are unknown or have just changed. New addresses are announced only
+    /// if they are still the same after this pause.
     static let shortPause = Duration.seconds(5)
 
     func run() async throws {

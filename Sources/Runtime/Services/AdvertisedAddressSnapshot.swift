@@ -21,8 +21,8 @@ struct AdvertisedAddressSnapshot: Sendable {
     /// The first advertised address that is private; nil if there is none, or if the settings allow private addresses.
     var unusable: IPAddress? { settings.isPrivate ? nil : addresses.lazy.map(\.address).first(where: \.isPrivate) }
 
-    /// The address at which others saw this node, if that suggests that the advertised addresses are wrong. Nil if
-    /// others cannot use this address, if the node advertises it, or if it is one of the machine's own.
+    /// Returns `seenAs`, the address at which others saw this node, if it suggests that the advertised addresses are
+    /// wrong. Returns nil if `seenAs` is unusable for others, is advertised, or is one of the machine's own addresses.
     func elsewhere(_ seenAs: IPAddress?) -> IPAddress? {
         guard let seenAs, seenAs.isOfUse, settings.isPrivate || !seenAs.isPrivate else { return nil }
         let named = addresses.map(\.address)

@@ -19,7 +19,7 @@ struct Auditor: Sendable {
     /// Posts `.blockProved` to the inbox.
     func prove(block: Int, of file: FileID) {
         guard let manifest = fileStore.manifest(of: file) else { return inbox.post(.blockProved(nil)) }
-        // Damage is not reported here, since it is found and repaired before the piece is sent.
+        // A damaged piece is not reported here, since the node finds and repairs the damage before it sends the piece.
         queue.async { inbox.post(.blockProved(try? folder.proof(ofBlock: block, of: manifest))) }
     }
 

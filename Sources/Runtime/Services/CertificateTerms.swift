@@ -48,8 +48,9 @@ struct CertificateTerms: Codable, Equatable, Sendable {
     /// The text to save.
     var text: String? { (try? JSONEncoder().encode(self)).map { String(decoding: $0, as: UTF8.self) } }
 
-    /// Renews the certificates of the present members. Returns the nodes that have used an expired certificate, with
-    /// the times of expiry. These nodes are forgotten, so that a new term begins if they are admitted again.
+    /// Renews the certificates of the present members. Returns the nodes that have used an expired certificate, each
+    /// with the time at which its certificate expired. These nodes are forgotten, so that a new term begins if they are
+    /// admitted again.
     mutating func update(with members: [Sighting], at now: WallTime) -> [NodeID: WallTime] {
         let today = now.milliseconds / Self.millisecondsPerDay
         if today != countedDay, members.contains(where: { $0.isHeard && !$0.hasLeft }) {
@@ -75,8 +76,8 @@ struct CertificateTerms: Codable, Equatable, Sendable {
     }
 
     /// Forgets a node that is banned, or whose key is revoked, unless its certificate had expired before. If a revoked
-    /// key stayed in the record, a thief could use it after its expiry and so cause a ban. The owner's new key would
-    /// inherit that ban.
+    /// key stayed in the record, a thief could use the key after its certificate has expired, and so get the key
+    /// banned. The owner's new key would inherit that ban.
     mutating func noteExclusion(of node: NodeID) {
         if terms["\(node)"]?.hasExpired == false { terms["\(node)"] = nil }
     }

@@ -1,13 +1,13 @@
 import Synchronization
 
-/// Times the pauses between repeated checks. When an operator asks for the node's status, the pause ends early, but no
-/// sooner than `shortest` after the last check.
+/// A timer for the pauses between repeated checks. When an operator asks for the node's status, the pause ends early,
+/// but no sooner than `shortest` after the last check.
 final class CheckTimer: Sendable {
     private struct State {
         /// The current pause.
         var pause: Task<Void, Never>?
         var isHastened = false
-        /// The earliest time at which a check for an operator may begin.
+        /// The earliest time at which a check may begin at an operator's request.
         var earliest = ContinuousClock.now
         /// How many checks have been made.
         var checks = 0

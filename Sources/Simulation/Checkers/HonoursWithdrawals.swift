@@ -2,7 +2,7 @@ internal import Catalogue
 internal import Primitives
 
 /// Checks that a withdrawn file does not come back. A node that knows of the withdrawal neither serves the file nor
-/// tells clients that the file is offered. After a crash, the node has to know only the withdrawals that were durable.
+/// tells clients that the file is offered. In a crash, a node may forget withdrawals that were not durable yet.
 struct HonoursWithdrawals {
     /// A file as one publisher posted it. Other publishers may have posted the same file.
     private struct PublishedFile: Hashable {
@@ -14,7 +14,7 @@ struct HonoursWithdrawals {
         /// The publisher's postings up to this sequence number are withdrawn.
         var sequence: UInt64
         /// Postings up to this sequence number must stay withdrawn even after a crash. The number is set as soon as the
-        /// node's disk has no pending writes. So a node that never writes the withdrawal is caught after a crash.
+        /// node's disk has no pending writes. So if a node never writes the withdrawal, the check fails after a crash.
         var durable: UInt64?
     }
 

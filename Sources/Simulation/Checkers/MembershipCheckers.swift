@@ -4,8 +4,8 @@ internal import Primitives
 /// Checks that each node signs its statuses with increasing versions. Also checks that the version of a member's news
 /// never decreases in a node's table.
 struct MonotonicVersions {
-    /// For each member, the last version of its news that one node has seen in the current run. `versions` is indexed
-    /// by the member's position in the network. 0 means that the node has not seen the member.
+    /// The last version of each member's news that one node has seen since that node started. `versions` is indexed by
+    /// the member's position in the network. 0 means that the node has not seen the member.
     private struct SeenVersions {
         var run: Int
         var versions: [UInt64] = []

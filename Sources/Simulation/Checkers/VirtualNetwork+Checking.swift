@@ -44,7 +44,7 @@ extension VirtualNetwork {
         }
     }
 
-    /// Checks a new lease, which lets the HTTP servers send more bytes. The disk must already record these bytes as
+    /// Checks a new lease, which lets the public server send more bytes. The disk must already record these bytes as
     /// spent.
     private mutating func checkLease(_ totals: ClassTotals, at run: Run) {
         // The lease belongs to the public server's allowance period, not to the newest period on disk. During the
@@ -164,9 +164,9 @@ extension VirtualNetwork {
         nodes.indices.filter { $0 != node && !nodes[$0].isGone && nodes[$0].disk.hasWhole(file) }
     }
 
-    /// Checks a node's deletions of files once they are durable on its disk. Runs after each disk write and each crash.
-    /// It is a violation if all holders deleted their copies at the same time, so that none is left. But if one of the
-    /// other holders was lost for good before the deletion was durable, no node is at fault.
+    /// Checks each deletion of a file once the deletion is durable on the node's disk. Runs after each disk write and
+    /// each crash. It is a violation if all holders deleted their copies at the same time, so that none is left. But if
+    /// one of the other holders was lost for good before the deletion was durable, no node is at fault.
     mutating func checkGivenUp(at index: Int) {
         for (file, pendingDeletion) in checkers.copies.pendingDeletion(index) where !nodes[index].disk.hasWhole(file) {
             checkers.copies.parted(index, from: file)
@@ -191,8 +191,8 @@ extension VirtualNetwork {
 
     // MARK: Members
 
-    /// How many failure votes make a member count as dead. If there are fewer other members, all of them have to vote
-    /// (Sources/README.md, *Liveness*).
+    /// How many failure votes make a member count as dead. If there are fewer other members than this, all of them have
+    /// to vote (Sources/README.md, *Liveness*).
     private static let quorum = 3
 
     /// Checks a node's new view of a member, or of itself.
@@ -210,8 +210,8 @@ extension VirtualNetwork {
             member.condition != .banned
         else { return }
         let own = max(member.card.value.version, member.status?.value.version ?? 0)
-        // The highest version of the member's news that enough failure votes confirm. A single vote is not enough,
-        // because it can claim any version.
+        // Each failure vote names a version of the member's news. A single vote can claim any version, so the version
+        // that counts is the highest one that enough votes confirm.
         let votes = member.votes.map(\.value.version).sorted(by: >).prefix(Self.quorum)
         let told = max(votes.last ?? 0, member.departure?.value.version ?? 0)
         judge(.versions, at: run.node, checkers.versions.saw(subject, own, by: run))
@@ -225,7 +225,7 @@ extension VirtualNetwork {
             return
         }
         let issuers = Set(member.votes.map(\.value.issuer)).count
-        // The number of members that can vote, as far as the observer knows, including the observer.
+        // The number of nodes that can vote according to this node's member table, including this node.
         let voters =
             1
             + membership.members.count { other in
@@ -247,7 +247,7 @@ extension VirtualNetwork {
         checkers.returning.heard(run.node, answering: call)
     }
 
-    /// Returns the event's withdrawals that the node has to remember: those of the files that the node holds or tracks.
+    /// Returns the withdrawals in the event that the node has to remember, because it holds or tracks their files.
     func withdrawalsToKeep(in event: OverlayNode.Event, for run: Run) -> [Withdrawal] {
         let told: [Withdrawal]
         switch event {

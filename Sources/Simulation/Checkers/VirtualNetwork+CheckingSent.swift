@@ -28,8 +28,8 @@ extension VirtualNetwork {
         }
     }
 
-    /// Checks a message that waits for a lease: the node's share must still cover the bytes that are reserved for the
-    /// message.
+    /// Checks a message that cannot be sent until the node has a new lease. The node's share must still cover the bytes
+    /// that are reserved for the message.
     mutating func checkReserved(_ unpaidMessage: VirtualServer.UnpaidMessage, at run: Run) {
         let (size, kind) = (unpaidMessage.size, unpaidMessage.kind)
         guard let usage = nodes[run.node].process?.publicServer.meter.usage,
@@ -61,7 +61,7 @@ extension VirtualNetwork {
         if !nodes[index].troubles.isPaused { checkers.audiences.speaks(nodes[index].id, at: now) }
     }
 
-    /// Marks a publisher's own postings as accepted, because they are on its disk now.
+    /// Tells the checkers that a publisher's own postings count from now on, because they are on its disk.
     mutating func accept(_ holdings: some Sequence<Holding>) {
         for holding in holdings where holding.isOwn {
             checkers.audiences.accepted(holding.manifest.value.posting, at: now)
@@ -87,8 +87,8 @@ extension VirtualNetwork {
         if let period, last.map({ $0.starts < period.starts }) ?? true { nodes[index].lastPeriod = period }
     }
 
-    /// The latest time that a node may take for the current time: the true time, plus the skew if its clock is fast. A
-    /// node cannot notice a constant skew.
+    /// The latest time that a node may regard as the present: the true time, plus the skew if the node's clock is fast.
+    /// A node cannot notice a constant skew.
     func latestTime(at index: Int) -> WallTime { wallTime + max(.zero, nodes[index].machine.clockSkew) }
 
     // MARK: Datagrams and requests
@@ -109,8 +109,8 @@ extension VirtualNetwork {
         judge(.datagramConservation, checkers.conservation.check())
     }
 
-    /// Checks that the observer sends no requests and no clients to a member whose card has another host's URL. A
-    /// member that proved its URL to the observer earlier is exempt, because a proof stays valid for some time.
+    /// Checks that the node `observer` sends no requests and no clients to a member whose card has another host's URL.
+    /// A member that proved its URL to the observer earlier is exempt, because a proof stays valid for some time.
     mutating func checkHonest(_ id: NodeID, by observer: Int) {
         let index = index(of: id)
         guard nodes[index].honesty == .namesForeignURL, nodes[observer].process?.proven.contains(index) != true else {

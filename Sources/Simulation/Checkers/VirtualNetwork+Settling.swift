@@ -12,8 +12,8 @@ extension VirtualNetwork {
     /// - Parameter pulse: the interval between pulses; nil if each node chooses its own, of up to ten minutes.
     static func settlingTime(pulse: Duration?) -> Duration { .seconds(3600) + (pulse ?? .seconds(600)) * 100 }
 
-    /// Returns the first problem on the nodes of the core, or nil. The core consists of the nodes that run after the
-    /// last fault. Once `settlingTime` has passed, there must be no problem.
+    /// Returns the first problem on the nodes in `core`, or nil. `core` lists the nodes that run after the last fault.
+    /// Once `settlingTime` has passed, there must be no problem.
     /// - Parameter isInUse: whether clients still send requests. The remaining allowance of a node may then have just
     ///   changed.
     func unsettled(core: [Int], files: [FileID], isInUse: Bool = false) -> (checker: CheckedPromise, sentence: String)?
@@ -28,7 +28,7 @@ extension VirtualNetwork {
         return nil
     }
 
-    /// The first wrong entry in a member table of the core.
+    /// Describes the first wrong entry in the member tables of the nodes in `core`.
     private func wrongEntry(core: [Int], isInUse: Bool) -> String? {
         for observer in core {
             guard let membership = nodes[observer].process?.overlay.membership else { return "\(observer) is down" }
@@ -63,7 +63,7 @@ extension VirtualNetwork {
             let isOffered = postings.contains { wanted.contains($0) && isAccepted($0) }
             if isOffered { return "\(file.brief) is offered, and nobody has it" }
         }
-        // Files that only dishonest nodes have cannot be copied.
+        // A file cannot be copied if all its holders are dishonest.
         let sources = holders.filter { [.honest, .understatesSpend].contains(nodes[$0].honesty) }
         guard !sources.isEmpty, let length = postings.first?.length else { return nil }
         let wanted = postings.map { Int($0.replicas) }.max() ?? 0
@@ -94,7 +94,7 @@ extension VirtualNetwork {
         return Set(nodes.map(\.id).filter { branches.contains(tree.branch(of: $0, seenFrom: nodes[observer].id)) })
     }
 
-    /// Says which nodes of the core still have data of a file that should be gone; nil if no node has such data.
+    /// Says which nodes in `core` still have data of a file that should be gone; nil if no node has such data.
     func remains(of file: FileID, core: [Int]) -> String? {
         guard expectation(of: file, core: core) == .gone else { return nil }
         let holders = core.filter { hasBytes(of: file, at: $0) }
@@ -103,9 +103,9 @@ extension VirtualNetwork {
 
     // MARK: The end of a run
 
-    /// Returns the promises that are broken now. Every datagram must be accounted for. If there was no fault for long
-    /// enough, all nodes must also agree on the members, every file must have its copies, and withdrawn files must be
-    /// gone.
+    /// Returns the promises that are broken now. Every datagram must be accounted for. If the last fault ended long
+    /// enough ago, all nodes must also agree on the members, every file must have its copies, and withdrawn files must
+    /// be gone.
     func currentViolations(of topology: Topology) -> [Violation] {
         var complaints: [(checker: CheckedPromise, sentence: String)] = []
         if let sentence = checkers.conservation.check(found: inFlight) {

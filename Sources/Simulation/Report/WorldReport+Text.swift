@@ -2,7 +2,8 @@ internal import Allowance
 internal import Primitives
 
 extension WorldReport {
-    /// The report for a terminal: 92 columns, one blank line between subjects, and only figures that were observed.
+    /// The report for a terminal: 92 columns wide, with a blank line between sections. Figures that were not observed
+    /// are left out.
     public var text: String {
         var page = TextPage()
         page.line(

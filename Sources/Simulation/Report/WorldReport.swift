@@ -40,7 +40,7 @@ public struct WorldReport: Sendable {
         /// The nodes that ran at the end.
         var running: Int
         var files: Int
-        /// The bytes that a node may send in one allowance period, as the mean over all nodes.
+        /// The bytes that a node may send in one allowance period, averaged over all nodes.
         var share: ByteCount
         /// The fraction of datagrams that gets lost, 0 to 1.
         var loss: Double
@@ -51,11 +51,11 @@ public struct WorldReport: Sendable {
     struct Gossip {
         var sent: Quantiles<ByteCount>?
         var received: Quantiles<ByteCount>?
-        /// The bytes sent and received for each purpose, as means over all nodes.
+        /// The bytes sent and received for each purpose, averaged over all nodes.
         var sentFor = Uses()
         var receivedFor = Uses()
-        /// The most bytes that a node may send for the overlay in a month, as the median over the nodes. A node's limit
-        /// is `min(max(3 MB, monthly share / 100), monthly share / 10)`.
+        /// The median of the nodes' monthly limits on overlay traffic. A node's limit is
+        /// `min(max(3 MB, monthly share / 100), monthly share / 10)`.
         var bound: ByteCount = .zero
         /// How many nodes exceed their own limit.
         var beyondBound = 0
@@ -118,8 +118,8 @@ public struct WorldReport: Sendable {
         var wrongPasses = 0
         var wrongPassSpell: Quantiles<Duration>?
         /// A node watches the holders to which it redirects many clients, and skips those that do not answer. This
-        /// figure is the time in which running holders were skipped, as a fraction of the time in which holders were
-        /// watched; nil if no holder was watched.
+        /// figure is the time for which holders were skipped although they were running, divided by the time for which
+        /// holders were watched; nil if no holder was watched.
         var wrongPassShare: Double?
     }
 
@@ -157,8 +157,9 @@ public struct WorldReport: Sendable {
         /// The downloads' round trips at the 2nd percentile, the 4th percentile, and so on.
         var roundTripCurve: [Duration] = []
         var nearestCurve: [Duration] = []
-        /// `replicas` is the number of copies made. The next two figures are the bytes sent per copy, by publishers and
-        /// by all nodes. Their unit is the file's length: 1.1 means a tenth more than the file.
+        /// `replicas` is the number of copies made. `originPerReplica` is the bytes that publishers sent per copy, and
+        /// `sentPerReplica` the bytes that all nodes sent per copy. Both are multiples of the file's length: 1.1 means
+        /// a tenth more than the file.
         var replicas = 0
         var originPerReplica: Double?
         var sentPerReplica: Double?

@@ -1,7 +1,7 @@
 import GRDB
 public import Primitives
 
-/// The damaged rows that were set aside. The database can be used without them.
+/// A summary of the damaged rows that were moved out of their tables. The database can be used without these rows.
 public struct Damage: Equatable, Sendable {
     /// Statements about members; gossip delivers them again.
     public var news = 0

@@ -8,7 +8,8 @@ extension Database {
     /// record, the members and the private links are kept. The invites are deleted, since they name the old identity.
     /// - Parameters:
     ///   - membership: the membership of the new identity.
-    ///   - statements: the revocation of the old key, and the old key's bans, signed again with the new key.
+    ///   - statements: the revocation of the old key, and the bans that this node issued. The bans are signed again
+    ///     with the new key.
     ///   - files: the postings signed with the new key, and the withdrawals signed with the old key.
     public func renewIdentity(
         _ membership: NetworkMembership, statements: [Verified<NetworkStatement>], files: [StoredCatalogueChange]

@@ -19,7 +19,7 @@ public struct InviteRecord: Hashable, Sendable {
 
 /// The result of using an invite.
 public enum Redemption: Hashable, Sendable {
-    /// The invite is valid. One use of it is spent, unless the joining node had redeemed it before.
+    /// The invite is valid. Its remaining uses go down by one, unless the joining node had redeemed the invite before.
     case redeemed
     case unknown
     case expired
@@ -79,7 +79,8 @@ extension Database {
         }
     }
 
-    /// Spends one use of an invite if the invite is valid. Simultaneous requests cannot exceed the number of uses.
+    /// Spends one use of an invite if the invite is valid. Even simultaneous requests cannot use an invite more often
+    /// than allowed.
     public func redeem(_ secretHash: Bytes32, by node: NodeID, at now: WallTime) throws(StorageError) -> Redemption {
         try transaction { database in
             let invite = try Row.fetchOne(

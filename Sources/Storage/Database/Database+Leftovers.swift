@@ -2,8 +2,8 @@ import GRDB
 public import Primitives
 
 // A file's bytes are stored before its record is written, and removed after its record is deleted. If the node is
-// killed in between, bytes without a record remain. So the node notes each such file as a leftover beforehand. The next
-// start can then distinguish these files from files whose records were lost.
+// killed in between, bytes without a record remain. So the node lists a file as a leftover before it stores the bytes
+// or deletes the record. At the next start, the node can then distinguish leftovers from files whose records were lost.
 extension Database {
     /// Notes a file as a leftover. Call this before its bytes are stored. If the node is killed before the file's
     /// record is written, the next start removes the bytes.

@@ -58,7 +58,7 @@ final class DatagramSocket: Sendable {
         _ endpoint: Endpoint, onlyIPv6: Bool, on loop: any EventLoop,
         _ receive: @escaping @Sendable ([UInt8], _ source: Endpoint) -> Void
     ) -> EventLoopFuture<any Channel> {
-        // Runs on the loop, so that the same thread makes the socket each time: a socket belongs to the network
+        // Runs on the event loop, so that the same thread makes the socket each time: a socket belongs to the network
         // namespace of the thread that makes it.
         loop.flatSubmit {
             var bootstrap = DatagramBootstrap(group: loop)

@@ -9,8 +9,8 @@ extension DatagramTransport {
     /// datagram with a random number that the member has to return. An answer is no larger than its challenge, so
     /// probes cannot be used to amplify traffic.
     ///
-    /// Sends from a separate port, to find out whether unknown senders can reach the member. The usual port would not
-    /// show this: many firewalls admit packets only from ports to which the member has sent something.
+    /// Sends from a separate port, to find out whether unknown senders can reach the member. A probe from the usual
+    /// port would not show this: many firewalls admit packets only from ports to which the member has sent something.
     public func probe(_ card: ContactCard) async -> [DialBackResult.EndpointResult] {
         await withTaskGroup(of: (Int, DialBackResult.EndpointResult).self) { group in
             for (index, endpoint) in card.endpoints.prefix(DialBackResult.endpointLimit).enumerated() {

@@ -6,7 +6,8 @@ internal import Synchronization
 
 /// The UDP sockets over which this node gossips with its neighbours. Each datagram is encrypted for its receiver and
 /// charged to the allowance as traffic between nodes. Data are sent to an endpoint only after the receiver has answered
-/// a challenge there by returning a random number. Dropped datagrams are counted by reason.
+/// a challenge: it has returned a random number that was sent to that endpoint. Dropped datagrams are counted by
+/// reason.
 public final class DatagramTransport: Sendable {
     private let statementVerifier: StatementVerifier
     private let allowance: LockedAllowance
@@ -89,8 +90,8 @@ public final class DatagramTransport: Sendable {
         for socket in closing { await socket.close() }
     }
 
-    /// Sends an envelope if the receiver has a card with a reachable address and the allowance can pay. Never blocks.
-    /// If the receiver's endpoint has not answered a challenge yet, the envelope waits a few seconds for the answer.
+    /// Sends an envelope if the receiver's card has a reachable address and enough allowance is left. Never blocks. If
+    /// the receiver's endpoint has not answered a challenge yet, the envelope waits a few seconds for the answer.
     public func send(_ envelope: Envelope, to receiver: NodeID) {
         guard let card = statementVerifier.card(of: receiver), let route = route(to: card.endpoints) else {
             return drop(.unroutable)
@@ -176,7 +177,7 @@ public final class DatagramTransport: Sendable {
     func route(to endpoints: [Endpoint]) -> Route? {
         sockets.withLock { sockets in
             // Skips endpoints that cannot belong to a single host, such as multicast addresses. New cards with such
-            // endpoints are refused, but stored cards may be older than this rule.
+            // endpoints are refused, but stored cards may still contain them.
             for endpoint in endpoints where endpoint.isUnicast && !(refusesPrivate && endpoint.address.isPrivate) {
                 for socket in sockets {
                     guard let address = socket.address(of: endpoint) else { continue }

@@ -2,14 +2,14 @@ internal import Crypto
 internal import Membership
 internal import Primitives
 
-/// Decides which datagrams are sent and accepted; it has no sockets itself. Data are sent only to an endpoint that has
+/// Decides which datagrams are sent and accepted, without doing any I/O. Data are sent only to an endpoint that has
 /// returned a nonce, a random number that this node sent there. Received data are accepted only with a token that this
 /// node gave to the sender.
 ///
 /// A node that wants to send and has no token sends a challenge, which contains a nonce. The response returns the
 /// nonce, and contains a token. If the responder needs a token too, its response also contains a challenge. After a
-/// challenge and two responses, both nodes can send. After one side restarts, the exchange is repeated. The trigger is
-/// a challenge, or data with an invalid token.
+/// challenge and two responses, both nodes can send. After one side restarts, the exchange is repeated. The new
+/// exchange begins when a node receives a challenge, or data with an invalid token.
 ///
 /// An endpoint that has not returned a nonce yet gets only challenges, and responses to its own challenges. This
 /// traffic must be small, since the endpoint may be that of an uninvolved host. So the rate of challenges is limited,
@@ -23,8 +23,8 @@ struct EndpointHandshake {
     /// The rate of notices to one member. A notice is a challenge that tells the member that its data had no valid
     /// token. Notices have their own limit, so that replayed data cannot use up the limit for other challenges.
     static let notices = TokenRate(burst: 2, every: .seconds(15))
-    /// The rate of responses to one member. It is higher than the rate of challenges, since responses to replayed
-    /// challenges count too.
+    /// The rate of responses to one member. This limit is higher than the limit for challenges, since responses to
+    /// replayed challenges count towards it too.
     static let responses = TokenRate(burst: 8, every: .seconds(5))
     /// How many envelopes may wait for one member's response. If there is one more, the oldest is dropped.
     static let waitingLimit = 4
@@ -111,7 +111,7 @@ struct EndpointHandshake {
     }
 
     private let secret = SymmetricKey(size: .bits256)
-    /// Contains only members whose cards this node had, so `StatementVerifier` limits their number.
+    /// A member gets an entry only if `StatementVerifier` has its card, so the limit on cards also limits this table.
     private var peers: [NodeID: Peer] = [:]
     private var targets = ChallengeRateLimits()
     var probes = EndpointProbes()
@@ -151,7 +151,7 @@ struct EndpointHandshake {
     }
 
     /// Whether a probe is allowed now. A probe is a challenge that only tests reachability. Probes count towards the
-    /// limit on challenges to the address, whichever member has asked for them.
+    /// limit on challenges to the address, whichever member has requested the probes.
     mutating func mayProbe(_ endpoint: Endpoint, at now: Instant) -> Bool {
         targets.spend(on: endpoint.address, at: now)
     }
@@ -176,8 +176,8 @@ struct EndpointHandshake {
         case .response(let nonce, let token, let challenge):
             return acceptHandshake(by: arrival) { validation, peer in
                 let data = validation.prove(by: nonce, token, &peer, arrival, now)
-                // The response to the peer's challenge is sent before the waiting data. It contains a token, with which
-                // the peer can answer the data at once.
+                // The response to the peer's challenge is sent before the waiting data. The response contains a token,
+                // with which the peer can answer the data at once.
                 return (challenge.map { validation.respond(to: $0, &peer, arrival, isStale: false, now) } ?? []) + data
             }
         }

@@ -9,7 +9,7 @@ public enum DatagramOutage: Sendable {
     case unsendable(Int32, from: Endpoint)
 }
 
-/// Distinguishes an outage of this machine from single members that cannot be reached. This machine has an outage only
+/// Decides whether this machine has an outage, or only single members are unreachable. This machine has an outage only
 /// if no datagram at all could be sent for a while.
 struct OutageDetector {
     /// An outage begins when every attempt to send has failed for this long, with at least `least` failures. The time

@@ -40,7 +40,7 @@ enum CommandAdvice {
         "withdraw": remove,
     ]
 
-    /// The correct option and an example value for it, by command and mistaken option.
+    /// The correct option and an example value, keyed by the command and then by the wrong option that was typed.
     private static let options: [String: [String: (option: String, example: String)]] = {
         let settings = ["set": ("allowance", "100GB/month"), "port": ("listen", "0.0.0.0:9090")]
         return [
@@ -59,8 +59,8 @@ enum CommandAdvice {
         return sentence(forUnknownOptionOf: command, in: arguments)
     }
 
-    /// The parser reports a missing argument before an unknown option. A mistyped option can cause both errors, so this
-    /// looks for the unknown option first.
+    /// The sentence for an unknown option. A mistyped option can also make an argument seem missing. The parser would
+    /// then report only the missing argument, so this function looks for the unknown option itself.
     private static func sentence(forUnknownOptionOf command: String, in arguments: [String]) -> String? {
         let flags = NodeCommand.flags(of: command)
         let given = arguments.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { $0.prefix { $0 != "=" } }
@@ -71,8 +71,8 @@ enum CommandAdvice {
             + (near.map { "did you mean '--\($0)'?" } ?? "`\(program) help \(command)` explains the command.")
     }
 
-    /// Typing errors are matched only against keys of `words` with at least this many letters. Shorter words are too
-    /// similar to each other.
+    /// A mistyped command is compared with a key of `words` only if the key has at least this many letters. Shorter
+    /// words are too similar to each other.
     private static let guessedLength = 4
 
     /// If the user asks for help on a command that does not exist, returns the name that was typed. Without this check,

@@ -105,7 +105,7 @@ struct InviteCommand: AsyncParsableCommand {
         return lines + (hasMembers ? ["Nodes that have joined already stay members."] : [])
     }
 
-    /// The first eight of the 52 letters of each ID, or as many more as are needed to distinguish the invites.
+    /// Shortens each ID of 52 letters to its first eight, or to more letters if eight do not distinguish the invites.
     private static func shortIDs(_ invites: [InviteUsageView]) -> [String] {
         var ids = invites.map { String($0.id.prefix(8)) }
         for count in 9...52 where Set(ids).count < ids.count {

@@ -1,7 +1,7 @@
 import Foundation
 import Synchronization
 
-/// Runs this program in child processes to simulate worlds, as many at a time as there are cores.
+/// Runs this program in child processes to simulate worlds. One process runs on each core.
 final class SimulationProcesses: Sendable {
     private struct State {
         /// The process identifiers.

@@ -6,7 +6,7 @@ import Simulation
 
 /// Reads topologies from disk.
 enum TopologyFile {
-    /// The largest topology, or matrix of delays, that is accepted, in bytes.
+    /// The size limit in bytes for a topology file or a file with a matrix of delays.
     private static let sizeLimit = 64 << 20
 
     /// - Parameter length: how much virtual time to simulate; nil for the time in the file.
@@ -55,7 +55,7 @@ struct SimulationReportFile {
     /// The path with all symbolic links resolved.
     private let file: URL
 
-    /// Checks that the file can be written, before a simulation of several hours starts.
+    /// Checks that the file can be written, so that a simulation of several hours does not end without a report.
     /// - Parameter sources: the files that the topology was read from, which must not be overwritten.
     init(_ path: String, besides sources: [String]) throws(CommandError) {
         file = URL(filePath: path.hasPrefix("~") ? "./" + path : path).resolvingSymlinksInPath()
