@@ -14,8 +14,8 @@ extension RoutingNode {
         let card = member.card.value
         let status = member.status?.value
         let ceiling = AllowanceLimits(share: card.share).ceiling(.serving)
-        // When a node stops, it reports that it has no allowance left, but it is usually back in a moment. Until then,
-        // it counts as having its full allowance.
+        // When a node stops, it reports that it has no allowance left. But a stopped node is usually back in a moment,
+        // so it counts as having its full allowance.
         let hasStopped = member.hasStopped
         self.init(
             id: card.nodeID, url: card.url, place: card.place, coordinate: status?.coordinate,

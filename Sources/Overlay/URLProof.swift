@@ -46,7 +46,7 @@ public struct DialBackResult: Hashable, Sendable {
         case silent = 1
         /// Another node or server answered.
         case someoneElse = 2
-        /// Not tried: the caller cannot reach this kind of address, or has no allowance now.
+        /// Not tried: the node that calls back cannot reach this kind of address, or has no allowance now.
         case untried = 3
         /// A server answered that it is too busy for questions. It is unknown whether that server is the called node.
         case busy = 4
@@ -66,7 +66,7 @@ public struct DialBackResult: Hashable, Sendable {
     public var url: Outcome
     /// The result by datagram, for each endpoint of the card.
     public var endpoints: [EndpointResult]
-    /// Set if the asked node already has a newer card of the asker than the one that the asker sent. Either another
+    /// The asker's card as the asked node knows it, if that card is newer than the one in the request. Either another
     /// node uses the asker's key, or the asker has lost its data. No address was called in this case.
     public var newer: ContactCard?
 

@@ -5,9 +5,9 @@ public import Primitives
 /// block HTTP and let datagrams pass.
 ///
 /// A member is asked in two cases. First, clients are about to be sent to it, and it has not answered recently. Second,
-/// there is a sign of trouble: a failed call, or a client that came back. An idle holder therefore costs nothing. As
-/// soon as a member does not answer, no more clients are sent to it. The member is asked again after growing pauses.
-/// For the first quarter of an hour, they last at most a minute.
+/// there is a sign of trouble: a call to the member has failed, or a client that was redirected there has come back. An
+/// idle holder therefore costs nothing. As soon as a member does not answer, no more clients are sent to it. The member
+/// is asked again after growing pauses. For the first quarter of an hour, these pauses last at most a minute.
 extension URLProofs {
     /// After an answer, clients are sent to a member for this long without asking it again.
     static let trust = Duration.seconds(10)
@@ -21,8 +21,8 @@ extension URLProofs {
     /// The highest rate of checks. At this rate, they cost 26 MB a month. With a share of 8 GB, that is a third of the
     /// allowance for gossip.
     static let highestRate = TokenRate(burst: 30, every: .seconds(300))
-    /// Whenever redirected clients have requested this many bytes, one more check is allowed. It costs less than a
-    /// thousandth of these bytes.
+    /// Whenever redirected clients have requested this many bytes, one more check is allowed. The check costs less than
+    /// a thousandth of these bytes.
     static let bytesPerCheck = ByteCount.mebibytes(8)
     /// If a silent member last answered within this time, it is asked again after at most `shortPause`.
     static let memory = Duration.seconds(900)
@@ -46,19 +46,19 @@ extension URLProofs {
         return entry.trustedUntil
     }
 
-    /// Limits the checks to a third of this monthly allowance for gossip.
+    /// Limits the cost of the checks to a third of `gossip`, the monthly allowance for gossip.
     mutating func budget(for gossip: ByteCount) {
         rate.every = max(Self.highestRate.every, .month / Int(max(1, gossip.bytes / 3 / Self.checkBytes)))
     }
 
-    /// The monthly budget for the extra checks that redirected clients earn: a quarter of the allowance for messages
-    /// between nodes. At most half of it can be spent at once. The budget limits the cost for a small node that
-    /// redirects very many clients.
+    /// The monthly budget for the extra checks that `bytesPerCheck` allows. It is a quarter of the allowance for
+    /// messages between nodes. At most half of the budget can be spent at once. The budget limits the cost for a small
+    /// node that redirects very many clients.
     private static func earnings(of share: ByteCount) -> TokenRate {
         TokenRate(monthly: max(share.bytes / 100, AllowanceLimits.smallestOverlay.bytes) / 4 / checkBytes)
     }
 
-    /// Counts the bytes that redirected clients request. They allow additional checks.
+    /// Counts the bytes that redirected clients request. Every `bytesPerCheck` of these bytes allow one extra check.
     /// - Parameter share: this node's monthly share.
     mutating func countRedirected(_ size: ByteCount, of share: ByteCount, at now: Instant) {
         // Counts no more bytes than would refill an empty budget for checks.
@@ -87,7 +87,7 @@ extension URLProofs {
     }
 
     /// Called when the member has answered a call. If its URL counts as silent, the member is asked at once. The answer
-    /// alone does not show that new connections work, because the call may have used an open connection.
+    /// to the call does not show that new connections work, because the call may have used an open connection.
     mutating func noteAnsweredCall(_ id: NodeID, at now: Instant) {
         guard let entry = entries[id], entry.silentSince != nil, !entry.isUnderWay, !entry.isQueued else { return }
         entries[id]?.notBefore = min(entry.notBefore, entry.earliest(at: now))

@@ -3,15 +3,16 @@ import Primitives
 
 /// Records which members have proven their URLs, and holds the actions that wait for a proof.
 ///
-/// A member is asked for a proof when its URL first matters here: when this node wants to call the member or fetch from
-/// it, or when the member holds a file that is offered here. The member's card could name the URL of a third party that
-/// has nothing to do with Potluck. So this node sends no clients to the URL until the member has proven it. Meanwhile
-/// this node only asks for a proof, and waits longer after each failure. A card with another URL needs a new proof.
+/// A member proves its URL by answering there with a signed `URLProof`. This node asks for the proof when the URL first
+/// matters: when this node wants to call the member or fetch from it, or when the member holds a file that is offered
+/// here. The member's card could name the URL of a third party that has nothing to do with Potluck. So this node sends
+/// no clients to the URL until the member has proven it. Meanwhile this node only asks for a proof, and waits longer
+/// after each failure. A card with another URL needs a new proof.
 ///
 /// A proven URL may stop answering later, while the member's datagrams still arrive: see `check`.
 struct URLProofs: Sendable {
-    /// The most requests for a proof ("questions") under way at once; further ones wait. They rarely wait long, because
-    /// a question usually takes one or two round trips. The limit is a guess.
+    /// The most requests for a proof ("questions") under way at once; further ones wait. The wait is rarely long,
+    /// because a question usually takes one or two round trips. The limit is a guess.
     static let underWayLimit = 16
     /// The pause after a failure. It doubles with each further failure.
     static let firstPause = Duration.seconds(5)
@@ -26,9 +27,11 @@ struct URLProofs: Sendable {
     /// How long a proof is valid while the server at the URL is too busy to give a new one.
     static let longestLifetime = lifetime * 2
     /// The pause after a question that was not sent, or that a busy server declined. It doubles each time, up to
-    /// `longestPause`. The cause can last long: a node that has spent its allowance must wait for its next period.
+    /// `longestPause`. The pauses have to grow long, because a node that has spent its allowance must wait for its next
+    /// period.
     static let patientPause = Duration.seconds(60)
-    /// After this many failures, no client, call or fetch waits any longer for a member with an unproven URL.
+    /// After a member has failed this many times to prove its URL, clients, calls and fetches stop waiting for the
+    /// proof.
     static let patience = 3
     /// After this many failures in a row, a proven URL counts as unproven. That takes 76 seconds. Until then, the
     /// member's copies are not replaced.
@@ -44,7 +47,7 @@ struct URLProofs: Sendable {
         var url: String
         var version: UInt64
         var proven: Instant?
-        /// The last answer at this URL since it was proven.
+        /// When the member last answered at this URL; nil until the URL is first proven.
         var heard: Instant?
         /// When the URL stopped answering, or another server began to answer there.
         var silentSince: Instant?
@@ -90,7 +93,7 @@ struct URLProofs: Sendable {
             return max(asked.at + URLProofs.leastPause, isFull ? end : now)
         }
 
-        /// Takes the answer to a question at the present URL.
+        /// Records the result of a question that was sent to the member's current URL.
         mutating func take(_ answer: DialBackResult.Outcome, at now: Instant) {
             if answer != .untried { isBusy = answer == .busy }
             switch answer {
@@ -118,7 +121,8 @@ struct URLProofs: Sendable {
             }
         }
 
-        /// It is unknown whether the member answers at its URL, so its state does not change.
+        /// Delays the next question without counting a failure, because it is unknown whether the member answers at its
+        /// URL.
         private mutating func postpone(at now: Instant) {
             let pause = min(URLProofs.patientPause * (1 << min(postponements, 4)), URLProofs.longestPause)
             postponements += 1
@@ -221,7 +225,7 @@ struct URLProofs: Sendable {
         if entry.proven == nil { remind(at: max(now, entry.notBefore)) }
     }
 
-    /// Takes the result of `.prove`.
+    /// Records the result of a question (the action `.prove`).
     mutating func ended(_ id: NodeID, _ answer: DialBackResult.Outcome, at now: Instant) -> Outcome {
         guard var entry = entries[id], entry.isUnderWay else { return .same }
         underWay -= 1

@@ -5,8 +5,8 @@ import Glibc
 import Membership
 import Primitives
 
-/// The URL and endpoints at which other nodes reach this node. They follow from its settings and the machine's
-/// addresses.
+/// The URL and endpoints at which other nodes reach this node. They are derived from the node's settings and the
+/// machine's addresses.
 struct AdvertisedAddresses: Equatable {
     let url: String
     /// Where this node receives datagrams: at most one IPv4 and one IPv6 endpoint.

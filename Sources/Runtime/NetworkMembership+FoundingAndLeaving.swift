@@ -10,7 +10,7 @@ extension NetworkMembership {
         self.init(founder: identity.nodeID, networkKey: .random(), certificate: nil, cardVersion: cardVersion)
     }
 
-    /// The network that this node belongs to. A node without one founds its own.
+    /// Reads from the database which network this node belongs to. A node without a network founds its own.
     /// - Throws: a sentence for the operator if the identity and the database belong to different nodes.
     init(of identity: Identity, in database: Database) throws {
         guard let stored = try database.membership() else {
@@ -60,8 +60,8 @@ extension Identity {
         self.init(signingSecret: keys.signingSeed, agreementSecret: keys.agreementSecret)
     }
 
-    /// The identity of the node in a data directory. If a change of identity was interrupted, this initialiser finishes
-    /// or undoes it: the change is finished if the database already belongs to the new identity.
+    /// The identity of the node in a data directory. If a change of identity was interrupted and the database already
+    /// belongs to the new identity, this initialiser finishes the change. Otherwise it undoes the interrupted change.
     init(in directory: DataDirectory, _ database: Database) throws {
         let current = Identity(try directory.identity())
         guard let successor = try directory.successor() else {

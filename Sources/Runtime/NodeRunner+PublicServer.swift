@@ -79,8 +79,9 @@ extension NodeRunner {
         }
     }
 
-    /// Opens a socket. Retries while the machine does not have the address, since some addresses appear only after the
-    /// node has started. A node that is started to join a network fails at once, since its operator is waiting.
+    /// Opens a socket. Retries as long as the machine lacks the address to listen on, since some addresses appear only
+    /// after the node has started. A node that is started to join a network fails at once, since its operator is
+    /// waiting.
     func listening<Socket>(_ open: () async throws -> Socket) async throws -> Socket {
         let alert = SocketErrorAdvice(settings: settings, joinsAtStart: goal != nil, holder: PortOccupant.find)
         var isTold = false

@@ -88,8 +88,8 @@ struct NodeRunner {
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
         // Nodes need no invite to join an open network. The founder's settings decide whether the network is open.
-        // Other members learn this from the charter. Until a member has the charter, it assumes an open network if it
-        // joined without an invite.
+        // Other members learn this from the charter. A member that joined without an invite assumes an open network
+        // until it has the charter.
         let isOpen =
             try membership.certificate == nil ? settings.isOpen : database.setting(Joiner.joinedOpenNetwork) != nil
         currentNetwork = CurrentNetwork(
@@ -272,8 +272,8 @@ struct NodeRunner {
         return nil
     }
 
-    /// The endpoint at which this node receives datagrams. A node behind a web server on the same machine usually
-    /// listens on loopback. Datagrams do not come through the web server, so the node receives them on every address.
+    /// The endpoint at which this node receives datagrams. A node behind a proxy on the same machine usually listens
+    /// for HTTP on loopback. Datagrams do not come through the proxy, so such a node receives them on every address.
     private func datagramEndpoint(beside server: Endpoint) -> Endpoint {
         // If the card has only loopback addresses, datagrams come only from this machine. But while the host name in
         // --url does not resolve, the loopback address on the card may be just a placeholder.

@@ -5,8 +5,8 @@ import Primitives
 import Storage
 
 extension Period {
-    /// Warns if the stored allowance period begins in the future. If it does, the clock is wrong now, or was wrong when
-    /// the record was written.
+    /// Warns if the stored allowance period begins in the future. In that case, the clock is wrong now, or was wrong
+    /// when the record was written.
     func warning(at now: WallTime) -> String? {
         guard starts > now + ClockJumpCheck.tolerance else { return nil }
         return

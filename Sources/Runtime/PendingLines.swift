@@ -10,7 +10,7 @@ struct PendingLines {
     var dropped = 0
     private(set) var isWriting = false
 
-    /// Returns whether the caller has to start writing.
+    /// Adds a line. Returns whether the caller has to start writing the lines to the log.
     mutating func append(_ line: some Collection<UInt8>) -> Bool {
         guard text.count + line.count <= Self.limit else {
             dropped += 1

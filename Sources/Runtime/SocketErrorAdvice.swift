@@ -7,8 +7,8 @@ struct SocketErrorAdvice {
     let settings: Settings
     /// Whether the node is started to join a network.
     var joinsAtStart = false
-    /// Finds the process that uses a port. This is set only while the node starts, since the search goes through all
-    /// processes.
+    /// Finds the process that uses a port. The default finds nothing. A real search goes through all processes, so it
+    /// is used only while the node starts.
     var holder: (UInt16) -> PortOccupant? = { _ in nil }
 
     /// Explains why the node cannot listen at an endpoint. Usually another program uses the port, or the port needs a
@@ -74,7 +74,7 @@ struct SocketErrorAdvice {
     /// Whether listening may succeed a little later: while a machine starts, its addresses appear one by one.
     static func isTemporary(_ error: any Error) -> Bool { SocketError.number(of: error) == EADDRNOTAVAIL }
 
-    /// Says that the machine does not have the address yet.
+    /// Says that the machine does not yet have the address on which the node should listen.
     var absent: String {
         "This machine does not have the address \(settings.listen.address) yet, and the node waits for it; to listen "
             + "on all addresses that it has, \(everywhere)."

@@ -50,7 +50,7 @@ struct VirtualNetwork {
 
     // MARK: Building
 
-    /// Creates nodes all over the world that know each other's cards, and runs them for five seconds.
+    /// Creates nodes all over the world, gives each node the cards of all others, and runs them for five seconds.
     static func settled(
         _ count: Int, seed: UInt64, conditions: VirtualNetworkSettings = VirtualNetworkSettings(),
         share: (Int) -> ByteCount = { _ in .gigabytes(1) }
@@ -149,7 +149,7 @@ struct VirtualNetwork {
         let restored = nodes[index].disk.restored
         let id = nodes[index].id
         let limits = AllowanceLimits(share: nodes[index].share)
-        // A node whose clock is wrong stays in the allowance period that its disk records, until it knows the time for
+        // If a node's clock is wrong, the node stays in its stored allowance period until it knows the time for
         // certain.
         let stored = nodes[index].clockError == .zero ? nil : restored.ledger?.period
         return OverlayNode(
@@ -201,7 +201,7 @@ struct VirtualNetwork {
 
     mutating func deliver(_ event: OverlayNode.Event, to run: Run) {
         guard isRunning(run) else { return }
-        // Events that do not come from the event queue also have to wait while the process is paused.
+        // While the process is paused, all its events have to wait, including those that bypass the event queue.
         if nodes[run.node].troubles.isPaused, hold(.event(event, run)) { return }
         var actions: [OverlayNode.Action] = []
         let withdrawalsToKeep = withdrawalsToKeep(in: event, for: run)

@@ -16,7 +16,8 @@ struct VirtualNetworkSettings {
     var period = Duration.seconds(86_400)
     /// How often a node reads its clock and its free disk space.
     var tick = Self.usualTick
-    /// Whether the nodes that are created from now on exchange their bans and charters, and audit each other.
+    /// Whether nodes exchange their bans and charters, and audit each other. A change affects only nodes that are
+    /// created later.
     var exchangesStatements = false
 
     static let usualTick = TrustedClock.interval

@@ -10,7 +10,8 @@ struct Run: Hashable {
     let number: Int
 }
 
-/// One machine of the virtual network. After a crash, only its disk and the simulation's own records of it remain.
+/// One machine of the virtual network. After a crash, only the machine's disk and the simulation's own records of the
+/// machine remain.
 ///
 /// `VirtualNode` is a class, so that it is never copied: it is large, and the simulation reads it at every event.
 final class VirtualNode {
@@ -26,7 +27,7 @@ final class VirtualNode {
         var banned: Set<NodeID> = []
         var clock: TrustedClock
         var turn = BytesAtPeriodChange()
-        /// When the node last checked whether its leases are too large (see `CrashWaste`).
+        /// When the node last checked whether it has leased more bytes than it needs (see `CrashWaste`).
         var reviewed: Instant
         var wakeAt: Instant?
         var hasLeft = false
@@ -47,8 +48,8 @@ final class VirtualNode {
     /// Disk space for copies of other nodes' files.
     var freeDisk: ByteCount
     var card: Verified<ContactCard>
-    /// The random generator for this node's network, disk and process. It is not shared, so that nodes do not affect
-    /// each other's draws.
+    /// The random generator for this node's network, disk and process. Each node has its own, so that nodes do not
+    /// affect each other's random numbers.
     var chance: SeededGenerator
     /// How far the node's wall clock is ahead of the simulated time.
     var clockError: Duration
@@ -86,7 +87,7 @@ final class VirtualNode {
     var damaged: Set<FileID> = []
     /// The latest allowance period that has begun at this node, including a period that began because of a wrong clock.
     var lastPeriod: Period?
-    /// The node crashes after this many further actions.
+    /// The number of actions that the node still performs before it crashes; nil if no such crash is planned.
     var actionsToCrash: Int?
     /// The node writes this many more pieces, and crashes during the next one. Only pieces written during a
     /// `tornWrites` fault are counted.

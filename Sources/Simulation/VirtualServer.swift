@@ -22,7 +22,7 @@ struct VirtualServer {
     /// Messages that wait for a lease, oldest first. A message is sent only after the node's disk has recorded its
     /// bytes as spent.
     var unpaid: [UnpaidMessage] = []
-    /// Whether a report of redirected clients is scheduled.
+    /// Whether a report to the overlay about redirected clients is scheduled.
     var isTallying = false
     /// The bytes sent to readers since the last report.
     var traffic: [ReaderTraffic] = []

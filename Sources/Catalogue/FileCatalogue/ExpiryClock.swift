@@ -1,7 +1,7 @@
 internal import Primitives
 
-/// The last reading of the wall clock, and the time at which the next posting or withdrawal ends. A posting ends when
-/// it expires. A withdrawal ends when nodes may forget it.
+/// Keeps the last reading of the wall clock, and the time at which the next posting or withdrawal ends. A posting ends
+/// when it expires. A withdrawal ends when nodes may forget it.
 struct ExpiryClock: Sendable {
     private var reading: (wall: WallTime, at: Instant)?
     /// Whether another member confirmed the wall clock. Also true if there is no other member to ask.
@@ -37,8 +37,8 @@ struct ExpiryClock: Sendable {
         return nextEnd <= wall
     }
 
-    /// When to check for postings and withdrawals that have ended. `nil` if none ends soon: the next reading of the
-    /// wall clock is then early enough.
+    /// When to check for postings and withdrawals that have ended. `nil` if none ends soon: the check can then wait
+    /// until the wall clock is read again.
     func nextCheck(at now: Instant) -> Instant? {
         guard let wall = wall(at: now), let nextEnd, nextEnd < wall + FileCatalogue.Constants.expiryTimerReach else {
             return nil

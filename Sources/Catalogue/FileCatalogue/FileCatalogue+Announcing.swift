@@ -23,7 +23,8 @@ extension FileCatalogue {
             withdrawals.audiencesToSign[file] = replaced.audience
         }
         // The new posting and the withdrawal of the replaced one are written in one transaction. Otherwise a crash
-        // could lose the withdrawal alone, and the replaced posting, which ends later, could stay valid at other nodes.
+        // could lose only the withdrawal. The replaced posting, which ends later than the new one, could then stay
+        // valid at other nodes.
         keep([.holding(holding)] + (draft.map { [.withdrawalToSign($0)] } ?? []), of: file)
         insert(manifest.part(\.posting), into: file)
         review(file)
@@ -31,7 +32,7 @@ extension FileCatalogue {
     }
 
     /// Writes the records, then announces the file to other nodes. This node's routing is updated without waiting for
-    /// the disk. Otherwise, later updates that need no disk access could overtake earlier ones.
+    /// the disk. Otherwise, a later routing update that needs no disk access could overtake this one.
     mutating func keep(_ records: [StoredCatalogueChange], of file: FileID) {
         markRouteChanged(file)
         turn.actions.append(.persist(records, then: draft(file).map { [.sign($0)] } ?? []))
@@ -101,15 +102,16 @@ extension FileCatalogue {
         if trackers.contains(own) { updateCopies(of: file) }
     }
 
-    /// Sends each tracker all announcements together, because the fixed cost of a request is higher than the cost of
-    /// one announcement.
+    /// Announces all files. Each tracker gets its announcements together, because the overhead of a request is larger
+    /// than one announcement.
     mutating func announceEverything() {
         timers.add(.refresh, at: now + Constants.refresh)
         for file in files.ids { tellTrackers(of: file, onlyNew: false, isAlone: false) }
         for tracker in outboxes.keys.sorted() { deliver(to: tracker) }
     }
 
-    /// Repeats the announcements of files whose trackers have died lately: after 1, 2, 4, 8 and 16 pauses.
+    /// Announces files again if one of their trackers has died lately. A file is announced after 1, 2, 4, 8 and 16
+    /// times `repetitionPause`.
     mutating func repeatAnnouncements() {
         for file in files.ids {
             guard let left = files[file]?.repetitionsLeft, left > 0 else { continue }
@@ -123,8 +125,8 @@ extension FileCatalogue {
 
     /// Called when a holder has announced its state. If this node is the first tracker of the file, it sends that
     /// holder everything known of the file. If that holder's state has changed, this node also tells the other holders.
-    /// So every holder knows the others and can send clients to them. If this node itself has renewed its announcement,
-    /// it may have posted the file again, so all holders are told everything.
+    /// So every holder knows the others and can send clients to them. If this node has renewed its own announcement, it
+    /// sends all holders everything, because it may have posted the file again.
     mutating func relay(_ file: FileID, from holder: NodeID, _ change: AnnouncementChange) {
         guard change != .stale, let entry = files[file], !inForce(entry).isEmpty,
             isFirstTracker(of: file)
@@ -167,9 +169,9 @@ extension FileCatalogue {
         send(file, to: holder, everything: true)
     }
 
-    /// Sends a holder those of its announcements that it has not renewed since its return. The holder may have given up
-    /// these files just before a crash or during a partition. If so, it corrects the announcements when it receives
-    /// them.
+    /// Sends a holder's old announcements back to the holder, if it has not renewed them since its restart or absence.
+    /// The holder may have given up these files just before a crash or during a partition. If so, it corrects the
+    /// announcements when it receives them.
     mutating func checkAnnouncements(of holder: NodeID, heardBefore moment: Instant) {
         guard members.isAlive(holder) else { return }
         for file in files.ids where files[file]?.placement != nil {
@@ -208,7 +210,7 @@ extension FileCatalogue {
         var postings: [Posting] = []
         var withdrawn: [Withdrawal] = []
         var sent: [Outbox.Item] = []
-        // Older versions refuse any request that contains a private file, so such files are sent separately.
+        // Older versions of Potluck refuse any request that contains a private file, so such files are sent separately.
         while sent.count < limits.announced, let (file, part) = outbox.next(isPrivate: sent.first?.file.isPrivate) {
             let entry = files[file]
             let heard: [FileEntry.ReceivedAnnouncement]
@@ -269,7 +271,8 @@ extension FileCatalogue {
             timers.add(.deliver(receiver), at: outbox.restsUntil)
         }
         outboxes[receiver] = outbox
-        // The refused announcements go to the next tracker less and less often, since that tracker rarely loses them.
+        // If a tracker has no allowance left, the announcements that it refuses go to the next tracker. They are sent
+        // there again only after 2, 4, 8 … failures, since the next tracker rarely loses them.
         if !isTaken, members.exhausted.contains(receiver), outbox.failures.nonzeroBitCount == 1 {
             handOff(outbox.files.map { Outbox.Item(file: $0.key, part: $0.value) }, refusedBy: receiver)
         }

@@ -18,8 +18,9 @@ extension FileCatalogue {
         }
     }
 
-    /// Called when other members accept this node's requests again. Announces its files with new versions, as after a
-    /// start. Members that have given up their copies in the meantime then tell this node so.
+    /// Called when other members accept this node's requests again. This node announces its files again with higher
+    /// version numbers, as it does after a start. Members that have given up their copies in the meantime then tell
+    /// this node so.
     mutating func readmitted() {
         for tracker in outboxes.keys {
             outboxes[tracker]?.restsUntil = now

@@ -11,16 +11,16 @@ extension FileCatalogue {
         case start(WallTime, isConfirmed: Bool = true)
         /// The time `nextDeadline` has been reached.
         case wake
-        /// A reading of the wall clock. A clock that no other member has confirmed may be ahead, so the catalogue does
-        /// not delete files that have expired only by such a clock. `lead` is how far even a confirmed clock can be
-        /// ahead of the true time.
+        /// A reading of the wall clock. The clock may be ahead unless another member has confirmed it. So the catalogue
+        /// deletes no file just because an unconfirmed clock says that the file has expired. `lead` is how far even a
+        /// confirmed clock can be ahead of the true time.
         case wallClock(WallTime, isConfirmed: Bool = true, lead: Duration = .zero)
         /// A member is new, or its facts have changed. Also sent for this node itself.
         case member(MemberFacts)
         /// The membership protocol has forgotten a member.
         case memberGone(NodeID)
         /// All nodes that are banned from the network. Replaces the earlier list. Banned members must also be reported
-        /// as not alive. `revoked` lists those of them that have named a successor.
+        /// as not alive. `revoked` lists the banned nodes that have revoked their key and named a successor.
         case ban([NodeID], revoked: [NodeID] = [])
         /// The tree of members and their inviters. It replaces the earlier tree, and must arrive before the `member`
         /// events for new members.
@@ -43,7 +43,7 @@ extension FileCatalogue {
         case signed(Verified<HolderAnnouncement>)
         /// The result of `signWithdrawal`.
         case withdrawalSigned(Verified<Withdrawal>)
-        /// The traffic that this node sent to readers, and the number of bytes that it can still promise to readers.
+        /// The traffic that this node sent to readers, and the allowance that is left for readers.
         case sent([ReaderTraffic], remaining: ByteCount)
         case fetchEnded(PieceFetchID, PieceFetchOutcome)
         case file(FileEvent)
@@ -59,15 +59,15 @@ extension FileCatalogue {
         /// The operator withdraws a file that was posted here. Has no effect on other files.
         case withdraw(FileID)
         /// The operator does not want to hold or serve this file, or the files of this publisher. Files posted here
-        /// stay. If the file or publisher is denied already, its reason changes.
+        /// stay. If the file or publisher is denied already, `reason` replaces the earlier reason.
         case deny(DenyRule, reason: DenialReason = .unwanted)
         /// The operator lifts a denial.
         case allow(DenyRule)
         /// This node will leave the network for good. By the deadline, other members should hold its files. The
         /// catalogue returns `left` when the node can leave.
         case leave(by: Instant)
-        /// A client asks this node for a file that routing does not know. The catalogue returns `resolved` when it has
-        /// looked for the file.
+        /// A client asks this node for a file that is not in the routing table. The catalogue returns `resolved` when
+        /// it has looked for the file.
         case wanted(FileID)
         /// Disk space for the file has been reserved.
         case prepared(FileID)
@@ -82,15 +82,15 @@ extension FileCatalogue {
         /// Pieces on disk were checked. If `isSound` is false, they are damaged. If it is true, they are intact,
         /// although they counted as damaged or missing.
         case checked(FileID, Range<Int>, isSound: Bool)
-        /// The result of `discard`: disk space can be reserved for the file again.
+        /// The result of `discard`. The file's data is deleted, so a new download of the file can begin.
         case discarded(FileID)
     }
 
     /// An action for the runtime. Actions are executed in the order given.
     public enum Action: Equatable, Sendable {
         case call(CallID, CatalogueRequest, to: NodeID)
-        /// Check whether this member answers over HTTP, unless it has answered since this time. The result is reported
-        /// by the event `member`.
+        /// Check whether this member answers over HTTP. Skip the check if it has answered since the given time. The
+        /// result is reported by the event `member`.
         case check(NodeID, unlessHeardSince: Instant)
         case answer(IncomingRequestID, CatalogueAnswer)
         case sign(HolderAnnouncement)
@@ -114,7 +114,8 @@ extension FileCatalogue {
         /// For the operator: a member was caught misbehaving. `times` is how often the member has been caught at this
         /// kind of misbehaviour.
         case caught(NodeID, Misbehaviour, FileID, times: Int)
-        /// For the operator: this member and its invitees are excluded, since several of them sent wrong bytes.
+        /// For the operator: this member and the nodes that it invited are excluded, since several of them sent wrong
+        /// bytes.
         case invitedLiars(NodeID)
         /// For the operator: a file was declined because its publisher has used up its share of the disk. Includes the
         /// size of that publisher's files. Reported once, and again only after a file of this publisher was accepted.

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The set of pieces that a node has of a file.
+/// Records which pieces of a file a node has.
 public struct Bitfield: Hashable, Sendable {
     /// How many pieces the file has.
     public let count: Int
@@ -80,8 +80,8 @@ public struct Bitfield: Hashable, Sendable {
 }
 
 extension Bitfield: WireCodable {
-    /// The count, then one bit for each piece, the first in the highest bit of the first byte, as in BitTorrent (BEP
-    /// 3).
+    /// Writes the count, then one bit for each piece. The first piece is the highest bit of the first byte, as in
+    /// BitTorrent (BEP 3).
     public func encode(into writer: inout WireWriter) {
         writer.write(UInt32(count))
         for byte in 0..<(count + 7) / 8 {

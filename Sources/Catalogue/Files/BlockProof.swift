@@ -17,7 +17,7 @@ public struct BlockProof: Hashable, Sendable {
         self.path = path
     }
 
-    /// Whether the block and the length of the path are possible in a file with this geometry.
+    /// Whether the block's index and the length of the path are possible in a file with this geometry.
     public func fits(_ geometry: PieceGeometry) -> Bool {
         (0..<geometry.blockCount).contains(block) && path.count == geometry.treeHeight
     }

@@ -15,8 +15,8 @@ public struct FileDigests: Hashable, Sendable {
 
 extension FileID {
     /// SHA-256(length as 8 bytes, big-endian ‖ pieces root). Hashing the length prevents second preimages: other
-    /// content with the same ID. Without the length, a file of 64 bytes that consists of the two hashes below the root
-    /// would have the same ID as the whole file.
+    /// content with the same ID. Without the length, anybody could join the two hashes below a file's root into a file
+    /// of 64 bytes, which would have the same ID.
     public init(length: ByteCount, piecesRoot: Bytes32) {
         var hasher = SHA256()
         var bigEndian = UInt64(bitPattern: length.bytes).bigEndian
@@ -74,7 +74,7 @@ public struct FileHasher: Sendable {
             pieces: pieces)
     }
 
-    /// The pieces root above these piece hashes. For an empty file it is the SHA-256 of no bytes.
+    /// The root of the Merkle tree over these piece hashes. For an empty file it is the SHA-256 of no bytes.
     static func root(of pieces: [Bytes32], _ geometry: PieceGeometry) -> Bytes32 {
         guard !pieces.isEmpty else { return FileMerkleTree.digest(of: SHA256()) }
         return FileMerkleTree.root(of: pieces, height: FileMerkleTree.height(ofPiece: geometry.pieceSize))

@@ -19,8 +19,8 @@ public struct FileView: Codable, Equatable, Sendable {
     /// How many complete copies there are on nodes that answer, besides the publisher's own.
     public var replicas: Int
     public var replicasWanted: Int
-    /// How many of the wanted copies are possible with the members that answer. A small network cannot hold all of
-    /// them. Nil if the file is not offered.
+    /// How many of the wanted copies the members that answer could hold. A small network may have too few members. Nil
+    /// if the file is not offered.
     public var replicasPossible: Int?
     /// When the file was posted. If `withdrawnAt` is set, the time of the post is no longer known, and this is the time
     /// of the withdrawal.
@@ -31,8 +31,8 @@ public struct FileView: Codable, Equatable, Sendable {
     public var otherNames: [String]?
     /// When the file was withdrawn here. Nil if it was not withdrawn, or if its posting is still known.
     public var withdrawnAt: WallTime?
-    /// True if this node's operator denies the file for legal reasons, otherwise nil. If such a file was posted here,
-    /// other nodes still offer it.
+    /// True if this node's operator denies the file for legal reasons, otherwise nil. Other nodes still offer the file,
+    /// even if it was posted here.
     public var isDeniedForLegalReasons: Bool?
     /// True if only people who have the link can open the file, otherwise nil.
     public var isPrivate: Bool?
@@ -76,8 +76,8 @@ public struct FileDetailView: Codable, Equatable, Sendable {
     /// The members that keep the list of the file's holders and arrange for copies.
     public var trackers: [NodeReference]
     /// The members without a complete copy. If there are very many, only the first few. Nil if no copies are missing,
-    /// or if enough members can take the missing ones. Empty if more copies are wanted, but every member that may hold
-    /// the file already has one.
+    /// or if enough members can take the missing copies. Empty if more copies are wanted, but every member that may
+    /// hold the file already has one.
     public var withoutCopy: [MemberWithoutCopyView]?
     /// The reports of other members about the file, the latest first; nil if there are none.
     public var reports: [ReceivedReportView]?
@@ -101,7 +101,7 @@ public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
         case unreached
         /// Its operator does not want such files.
         case declined
-        /// It already holds as much as it accepts from one publisher.
+        /// It has reached its disk limit for files of this publisher.
         case publisherShare
         /// Only this node has the file, and others cannot reach this node at its URL.
         case sourceUnreached
@@ -169,8 +169,8 @@ public struct PostedView: Codable, Equatable, Sendable {
     public var replicasWanted: Int
     /// When the file expires; nil for never.
     public var expires: WallTime?
-    /// The properties kept from an earlier post of the same content, in place of the requested ones. Nil if the file
-    /// has the requested ones.
+    /// The name, type and expiry that the file keeps from an earlier post of the same content. Nil if they are the same
+    /// as those requested.
     public var kept: KeptPropertiesView?
     /// The earlier post, if this node offered the same content already.
     public var earlier: EarlierPostView?

@@ -8,7 +8,7 @@ public struct IdentityRenewalView: Codable, Equatable, Sendable {
     public var previous: NodeID
     /// The number of files that were posted here, and are signed again.
     public var postedFiles: Int
-    /// How many of them are private. Whoever has a copy of the data directory knows their links.
+    /// How many of the posted files are private. Anybody with a copy of the data directory knows their links.
     public var privateFiles: Int
     /// Whether the previous identity was a deputy of the founder. The new one is not.
     public var wasDeputy: Bool

@@ -25,7 +25,7 @@ public struct InviteView: Codable, Equatable, Sendable {
 }
 
 /// An invite that this node made, and its use so far. `GET /v1/invites` returns a list of those that can still be used,
-/// ordered by expiry. `POST /v1/revocations` returns those that it revoked, as they were before.
+/// ordered by expiry. `POST /v1/revocations` returns the invites that it revoked, in their state before the revocation.
 public struct InviteUsageView: Codable, Equatable, Sendable {
     /// The invite's public key in base32. It is not secret: nobody can join with it.
     public var id: String
@@ -33,7 +33,7 @@ public struct InviteUsageView: Codable, Equatable, Sendable {
     public var uses: Int
     public var usesLeft: Int
     public var expires: WallTime
-    /// The nodes that have joined with it, by name.
+    /// The nodes that have joined with the invite, sorted by name.
     public var joined: [NodeReference]
 
     public init(id: String, uses: Int, usesLeft: Int, expires: WallTime, joined: [NodeReference]) {

@@ -3,7 +3,7 @@ public import Primitives
 
 /// The body of `POST /v1/leave`.
 public struct LeaveRequest: Codable, Equatable, Sendable {
-    /// The time limit for handing over copies; 0 to hand over none.
+    /// The time limit for copying this node's files to other members; 0 to copy none.
     public var withinSeconds: Int
 
     public static let longestSeconds = 86_400
@@ -21,9 +21,10 @@ public struct LeavingView: Codable, Equatable, Sendable {
     public var of: Int
     /// The first few of the files that still have to be copied; nil if there are none.
     public var leftFiles: [FileID]?
-    /// At the end: how many files have a complete copy on another member.
+    /// Set when leaving has ended: how many files have a complete copy on another member.
     public var elsewhere: Int?
-    /// At the end: how many of the files posted here have no copy on another member. They stay in the data directory.
+    /// Set when leaving has ended: how many of the files posted here have no copy on another member. They stay in the
+    /// data directory.
     public var onlyHere: Int?
     /// The first few of the files counted by `onlyHere`; nil if there are none.
     public var onlyHereFiles: [FileID]?

@@ -16,7 +16,7 @@ public struct NetworkNameView: Codable, Equatable, Sendable {
         /// The node that answers; if none does, the member with this address. Nil if neither is known.
         public var node: NodeReference?
         public var answer: Answer
-        /// When this node first noticed the present answer, never earlier than its last start.
+        /// When this node first saw the current value of `answer`. This is never before this node's last start.
         public var since: WallTime
 
         public init(address: String, node: NodeReference?, answer: Answer, since: WallTime) {

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The part of a node's past that its operator can see.
+/// Facts about a node's past that are shown to its operator.
 public struct NodeHistory: Equatable, Sendable {
     /// Whether this node's network ever had another member, even a member that is now forgotten. A founder that had
     /// other members has to leave before it can join another network.
@@ -29,8 +29,8 @@ public struct NodeHistory: Equatable, Sendable {
     }
 }
 
-/// A network that this node left while files were posted here. The network's members keep their copies, and learn of a
-/// withdrawal only if this node joins that network again.
+/// A network that this node left while it still offered files of its own. The network's members keep their copies, and
+/// learn of a withdrawal only if this node joins that network again.
 public struct LeftNetwork: Codable, Equatable, Sendable {
     public var founder: NodeID
     /// The founder's name; nil if this node no longer knew it.

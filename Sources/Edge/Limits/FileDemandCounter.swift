@@ -12,7 +12,7 @@ public final class FileDemandCounter: Sendable {
 
     private let counts = Mutex<[Key: Int64]>([:])
     private let waiting = Mutex<Set<FileID>>([])
-    /// The most entries. Bytes of further files are not counted until the next second.
+    /// The maximum number of entries. Bytes of further files are not counted until the next second.
     private static let limit = 4_096
 
     public init() {}

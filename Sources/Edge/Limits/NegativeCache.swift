@@ -6,8 +6,8 @@ final class NegativeCache: Sendable {
     /// The number of files remembered: enough for the look-ups of a few seconds, even at a rate far above any real one.
     /// They use half a megabyte.
     static let size = 8192
-    /// How long a file counts as not found. The catalogue remembers a failed look-up for at least 5 s. With a longer
-    /// lifetime, this node would find a newly posted file later.
+    /// How long a file counts as not found. The catalogue remembers a failed look-up for at least 5 s. If the lifetime
+    /// were longer than that, this node would take longer to find a newly posted file.
     static let lifetime = Duration.seconds(5)
 
     /// The time from which each file may be looked up again.

@@ -11,7 +11,7 @@ struct PacketOverhead: Equatable, Sendable {
     /// Retransmissions to the proxy are not counted.
     var isLocal = false
 
-    /// Counts only payload.
+    /// Adds no overhead: only the payload is counted.
     static let payload = PacketOverhead(segment: .max, frame: 0)
     /// For packets of the usual Ethernet size over IPv4.
     static let usual = PacketOverhead(
@@ -28,8 +28,8 @@ struct PacketOverhead: Equatable, Sendable {
     static let tlsHandshake: Int64 = 4096
 
     /// Retransmissions are expected to add `count / againPart` bytes. Measured with readers that have small buffers:
-    /// the kernel resends 4 of 100 packets, but since these are the longest ones, it resends 8 of 100 bytes. Bytes that
-    /// are sent again to a proxy on this machine cost nothing.
+    /// the kernel resends 4 % of the packets. These are the longest packets, so they contain 8 % of the bytes. Bytes
+    /// that are sent again to a proxy on this machine cost nothing.
     static let againPart: Int64 = 12
 
     /// The cost of `count` bytes in packets of their own, without retransmissions.
@@ -58,7 +58,7 @@ struct PacketOverhead: Equatable, Sendable {
         count / slice * of(slice) + of(count % slice)
     }
 
-    /// The most bytes whose reservation (`ahead`) is at most `price`.
+    /// How many bytes can be sent with a reservation of `price` bytes: the inverse of `ahead`.
     func affordable(_ price: Int64) -> Int64 {
         guard frame > 0 else { return max(0, price) }
         guard price > 2 * frame else { return 0 }

@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// A client is identified by its address, its `User-Agent` and the requested bytes, so that a player or download
 /// manager that opens several ranges does not count as repeating its request. Many readers behind one address may still
-/// look like one client; after a few requests, all of them are redirected to the best holder again.
+/// look like one client. So after a few requests (`crowd`), the client is redirected to the best holder again.
 final class RecentRedirects: Sendable {
     /// The number of clients remembered: enough for 27 redirected clients per second within `memory`. They use 0.2 MB.
     static let size = 4096

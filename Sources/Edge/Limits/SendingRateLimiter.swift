@@ -22,7 +22,7 @@ final class SendingRateLimiter: Sendable {
         isLimited = Atomic(rate != nil)
     }
 
-    /// Waiting downloads continue at the new rate. Turns already given keep their size.
+    /// Changes the rate, also for the downloads that are waiting. Turns that were already given keep their size.
     func set(_ rate: BitRate?) {
         isLimited.store(rate != nil, ordering: .relaxed)
         let ready = state.withLock { state in

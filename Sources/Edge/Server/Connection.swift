@@ -3,7 +3,7 @@ import Primitives
 import Transport
 
 /// One client's connection. It reads request heads and answers one request after the other. It reads nothing while it
-/// answers. So it holds at most one request of the client, and the bytes that arrived together with that request.
+/// answers. So it buffers at most one request, and any bytes that arrived together with that request.
 final class Connection: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = IOData
@@ -24,8 +24,8 @@ final class Connection: ChannelDuplexHandler {
     }
 
     static let readSize = 16 << 10
-    /// Limits for responses that the socket has not taken yet. The connection stops answering above `high` and resumes
-    /// below `low`.
+    /// The limits on response bytes that the socket has not taken yet. The connection stops answering above `high` and
+    /// resumes below `low`.
     static let waterMarks = ChannelOptions.Types.WriteBufferWaterMark(low: 32 << 10, high: 64 << 10)
     /// If more bytes than this are handed to the channel at once, the connection checks how fast the client takes them.
     /// Fewer bytes leave only a small backlog.
@@ -37,29 +37,29 @@ final class Connection: ChannelDuplexHandler {
     private(set) var context: ChannelHandlerContext?
     var phase = Phase.idle
     var head = HTTPRequestHead()
-    /// Bytes of paid responses that are not yet handed to the channel.
+    /// Response bytes that are already charged to the allowance ("paid"), but not yet handed to the channel.
     var outgoing = ByteBuffer()
     var date = HTTPDate()
-    /// The address at the other end of the connection, and its place, which is looked up once.
+    /// The address at the other end of the connection. Its place is looked up once, and kept in `peerPlace`.
     private(set) var peer = IPAddress.v4(0)
     var peerPlace: Place??
     /// Whether the client uses TLS. The first bytes from the client show this.
     var encryption = Encryption.undecided(ByteBuffer())
-    /// Whether bytes have arrived since this flag was last reset. With TLS, `EncryptedSocketAdapter` requests more
-    /// bytes if none have arrived here.
+    /// Whether this handler has received bytes since the flag was last reset. With TLS, a read from the socket may
+    /// yield no decrypted bytes, and `EncryptedSocketAdapter` then requests another read.
     var hasReceived = false
     /// Nil until the connection has been admitted.
     var slot: ConnectionSlot?
     var socket: ClientSocketOptions
     /// The connection's cost on the wire; nil if the settings say that only payload is counted.
     var usage: ConnectionUsage?
-    /// The client sends no other request, and the response is small: the connection can close without waiting for the
-    /// client.
+    /// Whether the connection can close without waiting for the client. It can if the client sends no further request
+    /// and the response is small.
     var skipsLingering = false
 
     private var reader = RequestReader()
     private var timer = DeadlineTimer()
-    /// Large responses that the socket has not taken completely.
+    /// Checks the client's pace while the socket has not taken all bytes of large responses; nil at other times.
     private var unsent: ResponsePaceCheck?
     private var isStopping = false
     private var isAdvancing = false
@@ -77,7 +77,7 @@ final class Connection: ChannelDuplexHandler {
     var services: EdgeServices { shared.services }
     var settings: EdgeSettings { shared.settings }
 
-    /// This connection accepts no request after the current one.
+    /// Whether the current request is the last one that this connection accepts.
     var isLast: Bool { !head.keepsAlive || isStopping }
 
     // MARK: Channel events
@@ -263,9 +263,9 @@ final class Connection: ChannelDuplexHandler {
         if isLarge { followBacklog() }
     }
 
-    /// Starts to check the client's pace if the socket has not taken all bytes yet. The checks stop when the given
-    /// future completes or, without one, when all bytes are written. Until then, the connection does not count as idle
-    /// or lingering.
+    /// Starts to check the client's pace if the socket has not taken all bytes yet. The checks stop when `end`
+    /// completes. If `end` is nil, they stop when all bytes are written. Until then, the connection does not count as
+    /// idle or lingering.
     private func followBacklog(to end: EventLoopFuture<Void>? = nil) {
         guard socket.unwritten > 0, let context else { return }
         // An empty write completes when everything before it is written.
@@ -297,8 +297,8 @@ final class Connection: ChannelDuplexHandler {
 
     // MARK: The end
 
-    /// Ends the output, and waits a moment for the client to close its side. Does not wait if the client has closed it
-    /// already, or has announced that it sends nothing more.
+    /// Ends the output, and waits a moment for the client to close its side. Does not wait if the client has closed its
+    /// side already, or has announced that it sends nothing more.
     func linger() {
         guard let context else { return }
         let isOver = reader.inputEnded || skipsLingering && reader.isEmpty
@@ -328,9 +328,9 @@ final class Connection: ChannelDuplexHandler {
         }
     }
 
-    /// Ends the connection of a stranger that gets no answer. A TCP reset needs the fewest packets. It is not used
-    /// while earlier responses are on their way, because it would discard them, and they may be for other clients of a
-    /// proxy.
+    /// Ends the connection of a stranger that gets no answer. A TCP reset needs the fewest packets. But the connection
+    /// is not reset while earlier responses are on their way. A reset would discard these responses, and they may be
+    /// for other clients of a proxy.
     func leaveUnanswered() {
         guard outgoing.readableBytes == 0, socket.unacknowledged == 0 else { return linger() }
         usage?.resetUnanswered(services.account)
@@ -343,7 +343,7 @@ final class Connection: ChannelDuplexHandler {
         closeChannel()
     }
 
-    /// Settles the costs of the current phase and ends it.
+    /// Ends the current phase, and settles its costs with the allowance.
     private func abandon() {
         var isCut = true
         switch phase {

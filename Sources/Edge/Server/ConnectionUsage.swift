@@ -6,8 +6,9 @@ import Transport
 /// The bytes that one connection has used on the wire, and the bytes that the node has paid for it. To pay means to
 /// charge bytes to the allowance.
 ///
-/// Payments are made in advance. If the kernel sends more (acknowledgements of a request that arrives byte by byte,
-/// retransmissions), the difference is paid as soon as it is known. If it sends less, the difference is given back.
+/// The node pays in advance. The kernel may send more than was paid for: retransmissions, or acknowledgements of a
+/// request that arrives byte by byte. The difference is then paid as soon as it is known. If the kernel sends less, the
+/// difference is given back.
 struct ConnectionUsage {
     /// The packets that every connection needs besides its responses: the SYN-ACK, the acknowledgement of the first
     /// request, and two packets to close the connection (or one to reset it).
@@ -39,7 +40,7 @@ struct ConnectionUsage {
     /// The cost of the TLS handshake between a proxy and its reader.
     private var handshake: Int64 = 0
 
-    /// Charges for opening the connection. That costs bytes even if the client sends no request, or is refused.
+    /// Pays for opening the connection, which costs bytes even if the client sends no request, or is refused.
     init(with peer: IPAddress, _ account: LockedAllowance) {
         cost = if case .v4 = peer { .usual } else { .usual6 }
         periodNumber = account.periodNumber
@@ -99,8 +100,8 @@ struct ConnectionUsage {
         pay(counted.bytes, for: .serving)
     }
 
-    /// Pays the difference between the real cost and what was paid. Bytes that were sent or will certainly be sent
-    /// count even beyond the allowance's limits; likely retransmissions count only if they fit.
+    /// Pays the difference between the real cost and what was paid. Bytes that were sent or will certainly be sent are
+    /// paid even if they exceed the allowance's limits. Likely retransmissions are paid only within these limits.
     /// - Parameters:
     ///   - unhanded: bytes that are paid but not yet handed to the kernel.
     ///   - isReset: the connection is about to be reset, and the kernel discards what it has not sent.

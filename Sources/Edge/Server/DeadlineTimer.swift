@@ -1,8 +1,8 @@
 import NIOCore
 import Primitives
 
-/// The time at which the current phase of a connection has to be over. One timer serves all deadlines: when it fires,
-/// `isOver` checks whether the deadline has moved.
+/// The time at which the current phase of a connection has to be over. The timer is not restarted when the deadline
+/// moves later. Instead, `isOver` checks the deadline when the timer fires.
 struct DeadlineTimer {
     /// Starts a timer that fires at this time.
     typealias Start = (NIODeadline) -> Scheduled<Void>

@@ -24,7 +24,7 @@ public struct EdgeCounts: Equatable, Sendable {
         case late
         /// The client took the response too slowly.
         case slow
-        /// The prefix has reached its limit for simultaneous downloads.
+        /// The client's address prefix has reached its limit for simultaneous downloads.
         case requestsOfPrefix
         /// The client has used or reserved as much of this node's allowance as one reader may get (`ClientQuotas`).
         case reservation = "portion"

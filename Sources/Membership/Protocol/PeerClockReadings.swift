@@ -1,11 +1,11 @@
 public import Primitives
 
-/// The time according to the members. Each pulse contains its sender's calendar minute. No other node can change this
-/// minute, because pulses are encrypted and authenticated.
+/// The time according to the members. Each pulse contains its sender's wall-clock time in whole minutes. No other node
+/// can change this time, because pulses are encrypted and authenticated.
 public struct PeerClockReadings: Equatable, Sendable {
     /// The number of present members that have reported the time since this node started.
     public var count: Int
-    /// The number of present members, all of which could report the time.
+    /// The number of present members, whether or not they have reported the time.
     public var possible: Int
     /// The median of the reported times, extrapolated to now. If two are in the middle, it is the earlier one. Nil if
     /// no member reported the time.

@@ -2,8 +2,8 @@ internal import Primitives
 
 /// The state of this node's exchanges with one member.
 struct PeerLink: Sendable {
-    /// The position up to which the member has acknowledged this node's change log. Initially 0, so that a new
-    /// neighbour gets mentions of all recent changes, which it may have missed.
+    /// The position up to which the member has acknowledged this node's change log. It starts at 0, so that this node
+    /// mentions all recent changes to a new neighbour, which may have missed them.
     var acknowledged: UInt64 = 0
     /// The position up to which this node has received the member's change log.
     var received = Cursor.none
@@ -15,10 +15,12 @@ struct PeerLink: Sendable {
     var phase = Phase.idle
     /// When the last exchange began, whichever of the two nodes started it.
     var exchanged: Instant?
-    /// The members about which this node still has to send all its news, for example after a comparison of the two
-    /// tables. This news is not acknowledged. If some of it is lost, the next comparison finds it.
+    /// The members whose news this node still has to send over this link, for example after the two nodes have compared
+    /// their member tables. The receiver does not acknowledge this news. If some of it is lost, the next comparison
+    /// finds it.
     var catchUp: [CatchUp] = []
-    /// Positions in this node's log that need not be sent to the member, because it has sent or mentioned the changes.
+    /// The positions in this node's log of changes that the member has sent or mentioned itself. These changes need not
+    /// be sent to the member.
     private(set) var known = LogPositionSet()
     /// News that the member mentioned and that this node lacks.
     private(set) var wants: [(digest: UInt32, tries: Int)] = []
@@ -40,16 +42,17 @@ struct PeerLink: Sendable {
     var probedSince: Instant?
     /// The number of the last pulse to the member, until its reply arrives.
     var asked: UInt32?
-    /// These three buckets limit how much the member can make this node send.
+    /// These three token buckets limit how much the member can make this node send.
     var answers = TokenBucket()
     var answersWithNews = TokenBucket()
     var probes = TokenBucket()
     /// Limits the urgent traffic that the member's own news can cause in the network.
     var urgentTraffic = TokenBucket()
-    /// This node has sent its card to the member over HTTP since the member was last heard.
+    /// Whether this node has sent its card to the member over HTTP since it last heard from the member.
     var isIntroduced = false
 
-    /// The member's suspicions against this node since its last pulse; nil if there are none.
+    /// The messages in which the member has suspected this node of being dead, since the member's last pulse. Nil if
+    /// there are none.
     var suspicion: ReceivedSuspicions?
 
     /// A link without any exchange.
@@ -171,7 +174,7 @@ struct PendingReply: Equatable, Sendable {
     enum Stage: Equatable, Sendable {
         /// A pulse was sent, and is repeated.
         case direct
-        /// Helpers were asked to reach the member.
+        /// Other members (helpers) were asked to reach the member.
         case indirect
         /// The member was told that it is suspected.
         case suspected
@@ -184,8 +187,8 @@ struct PendingReply: Equatable, Sendable {
     /// The number of datagrams to the member that were not answered in time.
     var unanswered = 0
     var deadline: Instant
-    /// The pulses and requests of this exchange. A reply to a pulse measures the round trip, and an answer to a request
-    /// shows that the member is alive.
+    /// The pulses and requests of this exchange. A reply to a pulse gives the round-trip time, and an answer to a
+    /// request shows that the member is alive.
     var sentDatagrams = SentDatagrams()
     /// The number of entries of the link's `catchUp` that the pending pulse carries.
     var catchUpCount = 0

@@ -3,7 +3,8 @@ public import Primitives
 extension MembershipProtocol {
     /// The settings of the membership protocol, with the reasons for their defaults.
     public struct Settings: Equatable, Sendable {
-        /// The interval between pulses to each neighbour; nil if the rate control sets it.
+        /// The interval between pulses to each neighbour; nil if the node derives the interval from its allowance for
+        /// gossip.
         public var pulse: Duration?
         /// The number of neighbours that a node chooses (Sources/README.md, *Views*): a third near members, a third
         /// distant ones, a third random ones.
@@ -15,42 +16,43 @@ extension MembershipProtocol {
         public var sampleSize = 16
         /// How often a node looks for nearer neighbours.
         public var reviewSpacing: Duration = .seconds(3_600)
-        /// The distance to a current near neighbour is multiplied by this, so that a slightly nearer member does not
-        /// replace it.
+        /// The distance to a current near neighbour is multiplied by this factor, so that a slightly nearer member does
+        /// not replace that neighbour.
         public var viewHysteresis = 0.8
         /// The most members in the table, without this node (Sources/README.md, *Views*).
         public var memberLimit = 10_000
-        /// The votes that make a member dead (Sources/README.md, *Liveness*). If fewer members can vote, all of them
-        /// must vote.
+        /// The number of failure votes after which a member counts as dead (Sources/README.md, *Liveness*). If fewer
+        /// members can vote, all of them must vote.
         public var quorum = 3
-        /// The most votes kept against one member. Some votes may name a version of the member's statements that no
-        /// other member knows.
+        /// The maximum number of votes kept against one member. It is above `quorum`, because some votes may not count:
+        /// they may name a version of the member's statements that no other member knows.
         public var voteLimit = 8
-        /// If a member that is not a neighbour was heard within this time, it is not considered dead, whatever the
-        /// votes.
+        /// How long a member that is not a neighbour counts as alive after its last message, despite failure votes.
         public var nonNeighbourFreshness: Duration = .seconds(2)
 
-        /// How often a pulse is repeated before helpers are asked. At 20 % loss in each direction, all three pulses
-        /// fail in 5 % of exchanges.
+        /// How often an unanswered pulse is repeated before other members (helpers) are asked to probe the receiver. At
+        /// 20 % loss in each direction, all three pulses fail in 5 % of exchanges.
         public var retries = 2
-        /// The helpers asked to probe a silent member. SWIM (section 4.1) uses 3, but a network of four has only two.
+        /// The number of helpers that are asked to probe a silent member. SWIM (section 4.1) uses 3, but a network of
+        /// four has only two.
         public var helpers = 2
         /// The number of unanswered datagrams to a member before this node votes against it. Datagrams from helpers do
         /// not count.
         public var voteProbes = 6
-        /// The time without an answer before this node votes against a member, in percent of the pulse interval. The
-        /// first unanswered pulse follows a death within one interval plus a short random delay. So a death is known
-        /// within three intervals.
+        /// The time without an answer before this node votes against a member, in percent of the pulse interval. After
+        /// a member dies, the next pulse to it is sent within one interval plus a short random delay. So a death is
+        /// known within three intervals.
         public var votePercent = 175
-        /// For members that were never heard since this node started, the time until the vote is multiplied by this.
-        /// When many members join at once, their cards take that long to reach all members.
+        /// This node waits this many times longer before it votes against a member that it has not heard since it
+        /// started. When many members join at once, their cards take that long to reach all members.
         public var strangerPatience = 4
-        /// A node answers each suspicion. If suspicions continue for `interval / answerDivisor`, the node also signs a
-        /// new status. About four suspicions arrive in this time, and one answer usually gets through. Before a member
-        /// votes against the node, that member sends about a dozen suspicions, or three if the interval is hardly
-        /// longer than a round trip.
+        /// A node answers each message that suspects it of being dead. If such suspicions continue for
+        /// `interval / answerDivisor`, the node also signs a new status. About four suspicions arrive in this time, and
+        /// one answer usually gets through. Before a member votes against the node, that member sends about a dozen
+        /// suspicions, or three if the interval is hardly longer than a round trip.
         public var answerDivisor = 2
-        /// After a pause of this length, suspicions count as new ones. The pause is at least two pulse intervals.
+        /// If a member sends no suspicion for this long, its next suspicion begins a new series. If two pulse intervals
+        /// are longer, they are used instead.
         public var suspicionPause: Duration = .seconds(1_200)
         /// If the round trip is unknown, the wait for a reply is `interval / defaultWaitDivisor`, but at most
         /// `longestDefaultWait`.
@@ -60,7 +62,7 @@ extension MembershipProtocol {
         public var grace: Duration = .milliseconds(50)
         /// The shortest wait for a reply, because schedulers on small machines can stall for this long.
         public var shortestWait: Duration = .milliseconds(100)
-        /// If a deadline is handled this late, this node itself was suspended.
+        /// If this node handles a deadline this late, it assumes that it was suspended itself.
         public var ownPause: Duration = .milliseconds(250)
         /// The shortest time between two broadcasts of urgent news, so that a burst is sent together.
         public var urgentSpacing: Duration = .milliseconds(50)
@@ -69,8 +71,8 @@ extension MembershipProtocol {
         /// item's digest, and can ask for the item. If each node sends an item to two neighbours in full, four of five
         /// members receive it in this way, and the others ask for it.
         public var fullSends = 2
-        /// If the tables of two members differ, digests of single members are sent in at most this many datagrams at a
-        /// time.
+        /// The maximum number of datagrams with digests of single members that a node sends at a time, when its member
+        /// table differs from another node's.
         public var rowDatagramLimit = 8
 
         /// News older than this is quiet: it should have reached all members, and neighbours compare their hashes of it
@@ -86,12 +88,13 @@ extension MembershipProtocol {
         /// A status is renewed at this age, so that an absent member's last status shows roughly when the member was
         /// present.
         public var statusAge: Duration = .seconds(7 * 86_400)
-        /// A status is renewed at this age if the node's coordinate has since moved by more than a fifth of its mean
-        /// round trip. Round trips that others predict from the old status are then wrong by about as much. Without
-        /// this minimum age, renewals would be frequent wherever many datagrams are lost, because coordinates keep
-        /// moving there.
+        /// A status is renewed at this age if the node's coordinate has moved far since the status was signed: by more
+        /// than a fifth of the node's mean round trip. Round trips that others predict from the old status are then
+        /// wrong by about as much. Without this minimum age, renewals would be frequent wherever many datagrams are
+        /// lost, because coordinates keep moving there.
         public var movedAge: Duration = .seconds(3 * 3_600)
-        /// Used instead of `movedAge` just after a start. The age then doubles with each renewal, up to `movedAge`.
+        /// Used instead of `movedAge` just after a start. This minimum age then doubles with each renewal, up to
+        /// `movedAge`.
         public var firstMovedAge: Duration = .seconds(600)
         /// The time between probes of random members that are not neighbours. Their round trips improve the coordinate,
         /// because the neighbours may all be in similar places (Sources/README.md, *Coordinates*).
@@ -106,12 +109,13 @@ extension MembershipProtocol {
         public var deadKept: Duration = .seconds(30 * 86_400)
         /// The number of intervals between two probes of a random dead member.
         public var deadProbeSpacing = 10
-        /// If at least one in this many members is absent, a partition is likely, and the two sides look for each
-        /// other. The time between two probes is then one interval, but at most a minute. A probe costs less than a
-        /// pulse.
+        /// If at least `1 / partitionDivisor` of the members are absent, a partition is likely, and the two sides look
+        /// for each other. The time between two probes of dead members is then one interval, but at most a minute. A
+        /// probe costs less than a pulse.
         public var partitionDivisor = 8
 
-        /// The most pending probes on behalf of others. A new one replaces the oldest.
+        /// The maximum number of pending probes that this node makes as a helper for other members. A new one replaces
+        /// the oldest.
         public var indirectProbeLimit = 64
         /// In a network with up to this many members, all members are told of a new member at once. In a larger
         /// network, this would cost each member as much as sending its statuses for a day, and the news is not urgent.
@@ -126,13 +130,13 @@ extension MembershipProtocol {
         // answered, or not passed on at once. A comparison of quiet news finds their content later. The allowance
         // limits the gossip traffic as a whole.
 
-        /// Limits the answers without news. One burst covers 1,024 pulses in a row, which can bring this node a
-        /// megabyte of news that it missed.
+        /// Limits how often this node answers a member without sending news. The burst allows answers to 1,024 pulses
+        /// in a row. That many pulses can bring this node a megabyte of news that it missed.
         public func answers(_ pulse: Duration) -> TokenRate { TokenRate(burst: 1024, every: pulse / 64) }
         /// Limits the answers to probes. A member that redirects many clients here sends two probes a second, or eight
         /// if many are lost.
         public var probes = TokenRate(burst: 64, every: .milliseconds(125))
-        /// Limits the answers with news.
+        /// Limits how often this node sends a member an answer that contains news.
         public func answersWithNews(_ pulse: Duration) -> TokenRate { TokenRate(burst: 256, every: pulse / 16) }
         /// Limits the costly events that one member causes: urgent news, new cards, restarts and new suspicions. After
         /// a burst, only one of these events is allowed in each pulse interval. News above the limit waits for the

@@ -42,8 +42,9 @@ extension NetworkRules {
         if let ban = bans[node].first { return BannedNode(node: node, ban: ban) }
         // The node, its inviter, and so on. A node's exemption from a ban also covers the nodes it invited.
         var descent = [node]
-        // When the node, or one of its inviters, was last admitted by another operator. The successor of a revoked key
-        // is still the same member. It inherits that key's bans, whatever time the successor's certificate states.
+        // The time at which the last node in `descent` was admitted. The successor of a revoked key is still the same
+        // member, so it must inherit that key's bans. An early time in the successor's certificate therefore has no
+        // effect.
         var admittedAt = WallTime.latest
         while let invited = descent.last, descent.count <= limits.inviters, let admission = certificate(invited) {
             admittedAt = isSuccession(admission) ? max(admittedAt, admission.issuedAt) : admission.issuedAt

@@ -28,7 +28,8 @@ extension NetworkRules {
             deputies: deputies)
     }
 
-    /// The version for a new statement about `subject`: higher than that of every statement that it must override.
+    /// The version for a new statement about `subject`: higher than the versions of all statements that the new one
+    /// must override.
     private func nextVersion(about subject: NodeID, at now: WallTime) -> UInt64 {
         let issuers = [own, founder] + deputies
         let last = statements(about: subject).filter { issuers.contains($0.value.key.issuer) }.map(\.value.version)

@@ -2,13 +2,13 @@ public import Primitives
 
 /// Keys that have revoked themselves, and the nodes that are excluded with them.
 ///
-/// A revocation needs no authority, so it applies on every member, even if its operator follows no bans. A thief who
-/// has stolen a key can sign its revocation too. So if a key names two successors, both are excluded until the founder
-/// or a deputy confirms one of them with a pardon.
+/// A revocation needs no approval by the founder or a deputy. So every member applies it, even a member whose operator
+/// follows no bans. A thief who has stolen a key can sign its revocation too. So if a key names two successors, both
+/// are excluded until the founder or a deputy confirms one of them with a pardon.
 extension NetworkRules {
-    /// The most revocations that are kept for one key. Two prove that the key's successor is disputed. Further ones are
-    /// ignored, and none is ever replaced: otherwise a thief could make all members write to their disks again and
-    /// again.
+    /// The most revocations that are kept for one key. Two revocations are enough to prove that the key's successor is
+    /// disputed. Further ones are ignored, and none is ever replaced: otherwise a thief could make all members write to
+    /// their disks again and again.
     static let revocationsPerKey = 2
 
     public func isRevoked(_ node: NodeID) -> Bool { revokedKeys.contains(node) }
@@ -29,7 +29,7 @@ extension NetworkRules {
     }
 
     /// Whether the revocation is valid, and adds something to the known ones. The founder's key identifies the network,
-    /// so it can neither be revoked nor succeed another.
+    /// so it can neither be revoked nor be the successor of another key.
     func accepts(_ revocation: KeyRevocation) -> Bool {
         guard Set([revocation.node, revocation.successor, founder]).count == 3 else { return false }
         let known = revocations(of: revocation.node)
@@ -54,8 +54,8 @@ extension NetworkRules {
 }
 
 extension Ban {
-    /// Whether this stands for a `KeyRevocation` in the list of banned nodes. Such a ban is not signed, and is never
-    /// passed on. Members accept no signed ban of a node against itself.
+    /// Whether this ban stands for a `KeyRevocation` in the list of banned nodes. Such a ban is not signed, and is
+    /// never passed on. Members accept no signed ban of a node against itself.
     public var isRevocation: Bool { subject == issuer }
 }
 
@@ -64,7 +64,7 @@ private struct RevokedKeys {
     private let revocations: [NodeID: [KeyRevocation]]
     /// The deputies, and the nodes whose bans the founder or a deputy has lifted.
     private let confirmed: Set<NodeID>
-    /// For each revoked key, the time after which its certificates have no effect.
+    /// A time for each revoked key. Certificates that the key issued after this time have no effect.
     private var cutoffs: [NodeID: WallTime]
     private let inviterLimit: Int
 
@@ -77,8 +77,9 @@ private struct RevokedKeys {
         confirmed = Set(deputies + pardons.map(\.subject))
         cutoffs = revocations.compactMapValues { $0.map(\.at).min() }
         inviterLimit = rules.limits.inviters
-        // A thief may backdate a revocation, to exclude the members that the key's owner invited. These members return
-        // when the owner's successor is confirmed, since the successor's certificate is later than theirs.
+        // A thief may backdate a revocation, to exclude the members that the key's owner invited. These members are
+        // accepted again when the owner's successor is confirmed: the cutoff then moves to the time of the successor's
+        // certificate, which is later than their certificates.
         for admission in confirmed.compactMap(certificate) {
             guard let cutoff = cutoffs[admission.issuer] else { continue }
             cutoffs[admission.issuer] = max(cutoff, admission.issuedAt)
@@ -87,7 +88,8 @@ private struct RevokedKeys {
 
     func exclusion(of node: NodeID, _ certificate: (NodeID) -> MembershipCertificate?) -> BannedNode? {
         if revocations[node] != nil { return exclusion(of: node, by: node, "its key was revoked") }
-        // The node, its inviter, and so on. If one of them is confirmed, so are those that it has invited.
+        // The node, its inviter, and so on. If one of these nodes is confirmed, the nodes that it has invited count as
+        // confirmed too.
         var invited = node
         for _ in 0..<inviterLimit {
             guard !confirmed.contains(invited), let admission = certificate(invited) else { return nil }

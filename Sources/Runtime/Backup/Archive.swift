@@ -41,7 +41,8 @@ struct Archive {
         let mask = umask(0o077)
         defer { umask(mask) }
         try run(["--extract", "--file=-", "--directory=\(directory)", "--no-same-owner"], input: file)
-        // Restoring writes to these files, so a link would let a forged backup change any file of the machine.
+        // Links are refused. The extracted files are written to later, so a link in a forged backup could change any
+        // file of the machine.
         for entry in try FileManager.default.subpathsOfDirectory(atPath: directory) {
             var status = stat()
             guard lstat("\(directory)/\(entry)", &status) == 0, [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
@@ -49,7 +50,7 @@ struct Archive {
         }
     }
 
-    /// Returns what the program writes into the pipe, if there is one.
+    /// Runs `tar`. If a pipe is given, returns the bytes that `tar` writes into it.
     @discardableResult
     private func run(
         _ arguments: [String], input: FileHandle = .nullDevice, output: FileHandle = .nullDevice,

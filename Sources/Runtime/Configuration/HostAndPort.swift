@@ -51,7 +51,8 @@ extension HostAndPort: LosslessStringConvertible {
         return port
     }
 
-    /// An address in its canonical text, or a name of letters, digits, hyphens and dots (RFC 1123, section 2.1).
+    /// Returns the canonical form of an IP address or a host name; nil if the text is neither. A name consists of
+    /// letters, digits, hyphens and dots (RFC 1123, section 2.1).
     private static func host(_ text: String) -> String? {
         if let address = IPAddress(text) { return address.description }
         let labels = text.lowercased().split(separator: ".", omittingEmptySubsequences: false)

@@ -46,10 +46,10 @@ enum CheckedPromise: String, CaseIterable {
     case durability
     /// No accepted file is lost: see `NoDataLoss`.
     case dataLoss = "copies"
-    /// If a client does not verify files, it is redirected to and served by only those nodes that a publisher of the
-    /// file accepts.
+    /// Only nodes that a publisher of the file accepts may serve a client that does not verify files. Such a client is
+    /// never redirected to other nodes.
     case permittedServing = "audiences"
-    /// If a file is posted for a list of members, only they and its publishers learn of it.
+    /// If a file is posted for a list of members, only these members and the file's publishers learn of the file.
     case restrictedFiles = "discretion"
     /// A client is redirected at most twice, never to a node that it was redirected to before, and never to the node
     /// that sends the redirect.
@@ -68,7 +68,7 @@ enum CheckedPromise: String, CaseIterable {
     case resurrection = "graves"
     /// A member counts as dead only after enough failure votes.
     case failureVoteQuorum = "quorum"
-    /// Tables that other nodes can fill stay within their limits.
+    /// No table grows beyond its limit, whatever other nodes send.
     case tableBounds = "table-bounds"
 
     // MARK: Once all faults have ended

@@ -82,9 +82,9 @@ extension VirtualNetwork {
         }
     }
 
-    /// The nodes of the core whose clients should get the file. The operators of these nodes do not deny the file, and
-    /// the nodes have allowance left to ask others for its holders. If the file is restricted to a list of members,
-    /// only the file's holders count, because other nodes do not know of it.
+    /// The nodes in `core` whose clients should get the file. The operators of these nodes do not deny the file, and
+    /// the nodes have allowance left to ask other members for the file's holders. If the file is restricted to a list
+    /// of members, only the file's holders count, because other nodes do not know of it.
     func entryNodes(to file: FileID, core: [Int]) -> [Int] {
         let postings = validPostings(of: file, core: core)
         let isRestricted = !postings.isEmpty && postings.allSatisfy { $0.audience != .network }

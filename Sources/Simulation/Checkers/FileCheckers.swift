@@ -53,7 +53,7 @@ struct PermittedServing {
     private(set) var postings: [FileID: [Posting]] = [:]
     /// The postings that are not durable on their publisher's disk yet.
     private var fresh: [Posting] = []
-    /// Postings whose withdrawal the publisher's operator has requested. The withdrawal may take effect at any time.
+    /// Postings that the publisher's operator has asked to withdraw. The withdrawal may take effect at any time.
     private(set) var unwanted: [FileID: [Posting]] = [:]
     /// Postings that were replaced or withdrawn. Each still counts until the news of its replacement or withdrawal has
     /// had time to reach all nodes.
@@ -61,7 +61,7 @@ struct PermittedServing {
     /// The nodes that are allowed to know of a file: its publishers, and all nodes that it was ever posted for. A file
     /// that was ever posted for the whole network has no entry.
     private var informed: [FileID: Set<NodeID>] = [:]
-    /// The number of faults that now partition the network, and the time since which it has been partitioned.
+    /// The number of faults that now partition the network. `partedSince` is the time at which the partition began.
     private var partings = 0
     private var partedSince: Instant?
     /// Publishers that are down or paused, and since when.
@@ -95,7 +95,7 @@ struct PermittedServing {
         retire(posting.file, by: posting.publisher, at: now) { $0.sequence < posting.sequence }
     }
 
-    /// A publisher starts. Its postings that never reached its disk no longer count.
+    /// Records that a publisher starts, and drops those of its postings that never reached its disk.
     mutating func began(_ publisher: NodeID) {
         for posting in fresh where posting.publisher == publisher {
             postings[posting.file]?.removeAll { $0 == posting }

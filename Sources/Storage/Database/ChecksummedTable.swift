@@ -49,7 +49,7 @@ extension GRDB::Database {
     func upsert(_ table: ChecksummedTable, _ values: StatementArguments) throws { try run(table.upsert, values) }
 
     /// Returns the only row of a table, with the values of `columns`; nil if the table is empty. Throws if the row is
-    /// damaged, since the node cannot work without its values and must not guess them.
+    /// damaged, since the node needs these values and must not guess them.
     /// - Parameter name: a description of the row for the error message.
     func onlyRow(of table: ChecksummedTable, _ name: String) throws -> Row? {
         let columns = (table.columns + [table.isDamaged]).joined(separator: ", ")

@@ -6,7 +6,7 @@ internal import Primitives
 struct ChallengeRateLimits {
     static let rate = TokenRate(burst: 60, every: .seconds(1))
     /// The maximum number of addresses to remember. An address can be forgotten once its bucket is full again, at most
-    /// a minute after its last challenge. Further addresses get no challenges until there is room.
+    /// a minute after its last challenge. While the table is full, new addresses get no challenges.
     static let limit = 4_096
 
     private var budgets: [IPAddress: TokenBucket] = [:]

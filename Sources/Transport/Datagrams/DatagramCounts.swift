@@ -14,9 +14,9 @@ public enum DropReason: String, Error, CaseIterable, Hashable, Sendable {
     /// Decryption failed: the datagram was altered or encrypted with other keys.
     case undecryptable
     case replayed
-    /// The datagram is authentic, but has no valid token. This node gives out new tokens after each start. So the
-    /// datagram is usually a replay from before the last start, or its sender does not know yet that this node was
-    /// restarted.
+    /// The datagram is authentic, but has no valid token. This node gives each member a token to send with its data,
+    /// and gives out new tokens after each start. So the datagram is usually a replay from before the last start, or
+    /// its sender does not know yet that this node was restarted.
     case stale
     /// A response whose challenge is unknown, expired or already answered.
     case unasked

@@ -9,8 +9,8 @@ internal import Primitives
 enum DatagramPayload: Hashable {
     /// An encoded `Envelope`, with the token that the receiver gave to the sender.
     case data([UInt8], token: UInt64)
-    /// Asks the peer to return the nonce. `isStale` also tells the peer that its data came with an invalid or expired
-    /// token.
+    /// Asks the peer to return the nonce. If `isStale` is true, the challenge also tells the peer that the peer's data
+    /// came with an invalid or expired token.
     case challenge(nonce: UInt64, isStale: Bool)
     /// Sends the nonce of a challenge back. The response also contains the token that the peer has to send with its
     /// data. If the peer has to be challenged too, `challenge` is a new nonce.

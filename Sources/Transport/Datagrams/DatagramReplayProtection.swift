@@ -2,12 +2,13 @@ internal import Crypto
 internal import Foundation
 internal import Primitives
 
-/// Makes the tokens that one peer's data must carry, and detects replayed data.
+/// Makes the tokens that one peer must send with its data, and detects replayed data.
 ///
 /// A token is an HMAC of the peer's ID and epoch. The epoch is a random number that the peer draws at each start. The
-/// HMAC's key is a secret that this node chooses at each start. Each response to a challenge contains a token. Tokens
-/// are computed and not stored, so replayed challenges cannot push valid tokens out of a table. A replay window
-/// remembers the datagrams of one epoch. Only data with a valid token creates a window.
+/// HMAC's key is a secret that this node chooses at each start. The peer gets its token when it sends this node a
+/// challenge: the response contains the token. Tokens are computed and not stored, so replayed challenges cannot push
+/// valid tokens out of a table. A replay window remembers the datagrams of one epoch. Only data with a valid token
+/// creates a window.
 struct DatagramReplayProtection {
     /// The maximum number of replay windows for a peer, one for each epoch. If data from one more epoch arrive, all the
     /// peer's tokens become invalid.
@@ -34,7 +35,7 @@ struct DatagramReplayProtection {
         return code.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 
-    /// Whether authentic data have a valid token and are not a replay.
+    /// Checks that an authenticated datagram has a valid token and is not a replay.
     mutating func judge(token: UInt64, epoch: UInt64, counter: UInt32) -> Verdict {
         if let index = windows.firstIndex(where: { $0.epoch == epoch }) {
             guard windows[index].token == token else { return .stale }

@@ -36,7 +36,8 @@ final class DatagramSealer: Sendable {
         var epoch = UInt64.random(in: .min ... .max)
         var counter: UInt32 = 0
 
-        /// Never repeats a nonce for a key: starts a new epoch when the counter is used up.
+        /// Returns the next nonce. A new epoch starts when the counter is used up, so that no nonce is used twice with
+        /// one key.
         mutating func nextNonce() -> (epoch: UInt64, counter: UInt32) {
             if counter == .max {
                 epoch = UInt64.random(in: .min ... .max)

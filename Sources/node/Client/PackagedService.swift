@@ -41,7 +41,7 @@ enum PackagedService {
         return try work()
     }
 
-    /// Returns when the service answers.
+    /// Waits until the service answers. Throws if it has not answered within `patience`.
     static func waitUntilItRuns(_ daemon: DaemonClient) async throws {
         let end = ContinuousClock.now + patience
         while try await !daemon.answers() {

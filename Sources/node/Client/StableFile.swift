@@ -32,8 +32,8 @@ final class StableFile: Sendable {
     static let rest = Duration.seconds(1)
     /// How long to wait for a changing file to stay unchanged (a guess: what a person is willing to wait).
     static let patience = Duration.seconds(10)
-    /// A file whose writers cannot be detected is read twice if it changed within this time. The file could be on
-    /// another machine, whose clock can differ by this much.
+    /// If it is unknown whether a program has the file open for writing, the file is read twice if it changed within
+    /// this time. The file could be on another machine, whose clock can differ by this much.
     private static let recently = Duration.seconds(600)
 
     private init(_ source: PostSource, _ handle: FileHandle, _ version: FileVersion, isReadTwice: Bool) {
@@ -43,9 +43,9 @@ final class StableFile: Sendable {
         self.isReadTwice = isReadTwice
     }
 
-    /// Opens the file when it has been unchanged for a moment. Any later write then gets another timestamp. Waits
-    /// longer if a program has the file open for writing, because the program might just be pausing, as in a slow
-    /// download.
+    /// Waits until the file has been unchanged for a moment, and returns it opened. The wait ensures that any later
+    /// write changes the file's timestamp. Waits longer if a program has the file open for writing, because the program
+    /// might just be pausing, as in a slow download.
     /// - Parameters:
     ///   - before: an earlier attempt, during which the file changed. If the path no longer exists, the file that the
     ///     earlier attempt opened is read again.

@@ -102,7 +102,7 @@ struct AllowanceCommand: AsyncParsableCommand {
         }
     }
 
-    /// The advice, or if there is none, how much of the allowance is left for readers.
+    /// Returns `advice` if there is any. Otherwise says how much of the allowance is left for readers.
     static func summary(_ account: AllowanceView, option: String = "") -> String {
         let end = account.today.flatMap { $0.isBinding ? $0.ends : nil } ?? account.periodEnds
         return advice(account, option: option)

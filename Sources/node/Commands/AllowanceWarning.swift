@@ -33,8 +33,8 @@ struct AllowanceWarning {
             + "until \(end), \(consequence); \(remedy)."
     }
 
-    /// Advice if the node may not even send redirects, for example because the operator set a limit below the number of
-    /// bytes already sent.
+    /// Advice for a node that has too little allowance even for redirects, for example because the operator set a limit
+    /// below the number of bytes already sent.
     private var silence: String? {
         let least = outlook.leastToAnswer.map(Self.roundedUp)
         let leastToday = today?.leastToAnswer.map(Self.roundedUp)
@@ -63,7 +63,7 @@ struct AllowanceWarning {
         return ByteCount((size.bytes + step - 1) / step * step)
     }
 
-    /// The size as an argument: `"830MB"`.
+    /// The size as a command-line argument: `"830MB"`.
     private static func typed(_ size: ByteCount) -> String {
         let units: [(Int64, String)] = [
             (1_000_000_000_000, "TB"), (1_000_000_000, "GB"), (1_000_000, "MB"), (1000, "kB"),

@@ -9,7 +9,7 @@ struct Progress: Equatable, Sendable {
     /// Bytes a second over the last few seconds. Nil until the measurements cover half a second.
     var rate: Double?
 
-    /// The figures next to the percentage.
+    /// Chooses which figures are shown next to the percentage.
     enum Unit: Equatable, Sendable {
         /// The bytes done and in total, the rate, and the time left.
         case bytes
@@ -99,7 +99,7 @@ struct RateMeter: Sendable {
 
     /// The time over which the rate is measured: long enough for a steady figure, short enough to show a stall.
     private static let window = Duration.seconds(5)
-    /// Of all samples that come within this time, only the first and the last are kept.
+    /// If several samples arrive within this time, only the first and the last are kept.
     private static let spacing = Duration.milliseconds(100)
 
     mutating func record(_ done: ByteCount, at now: Instant) {

@@ -6,7 +6,7 @@ import Synchronization
 /// Writes to standard output and standard error, and asks the user questions.
 ///
 /// Results go to standard output; progress, remarks and errors go to standard error, so that a pipe gets only results.
-/// Names from other nodes may contain control characters, so these are replaced before a text is written.
+/// Control characters are replaced before a text is written, because names from other nodes may contain them.
 enum Terminal {
     private static let environment = ProcessInfo.processInfo.environment
 

@@ -6,8 +6,8 @@ import Synchronization
 /// Simulates many random worlds, each made from a seed. Two processes simulate each world, and their reports must be
 /// equal.
 ///
-/// A process prints the report of a seed before it begins with the next seed. So if a failed precondition ends the
-/// process, the first seed without a report is the cause.
+/// A process prints the report of a seed before it begins with the next seed. So if a process crashes on a failed
+/// precondition, the first seed without a report caused the crash.
 final class RandomScenarioRuns: Sendable {
     /// A problem that was found with a seed.
     typealias Failure = (seed: UInt64, sentence: String)

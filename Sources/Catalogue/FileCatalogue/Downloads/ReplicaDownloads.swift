@@ -5,7 +5,7 @@ internal import Primitives
 struct ReplicaDownloads: Sendable {
     /// Records that no holder sent a valid manifest of an offered file.
     private struct MissingManifest: Sendable {
-        /// How often this happened in a row.
+        /// How many times in a row no holder sent the manifest.
         var times: Int
         /// Until when the posting is declined.
         var until: Instant
@@ -44,7 +44,7 @@ struct ReplicaDownloads: Sendable {
         order.removeAll { $0 == file }
     }
 
-    /// The bytes still to be fetched for all accepted files, except this file.
+    /// The bytes still to be fetched for all accepted files other than `file`.
     func promised(beside file: FileID? = nil) -> ByteCount {
         order.reduce(.zero) { sum, other in
             guard other != file, let swarm = table[other]?.swarm else { return sum }
@@ -73,7 +73,7 @@ struct ReplicaDownloads: Sendable {
     /// How often in a row no holder sent the manifest of this posting.
     func manifestFailures(of posting: PostingKey) -> Int { missingManifests[posting]?.times ?? 0 }
 
-    /// Notes that no holder sent the manifest of this posting. The posting is declined until this time.
+    /// Notes that no holder sent the manifest of this posting. The posting is declined until `end`.
     mutating func noteMissingManifest(_ posting: PostingKey, until end: Instant) {
         let times = missingManifests.removeValue(forKey: posting)?.times ?? 0
         missingManifests[posting] = MissingManifest(times: times + 1, until: end)
@@ -155,7 +155,7 @@ struct ManifestSearch: Sendable {
         hedgeAt = now
     }
 
-    /// - Parameter limit: the most unanswered questions.
+    /// - Parameter limit: the maximum number of questions that may await an answer at once.
     mutating func next(at now: Instant, limit: Int, isAlive: (NodeID) -> Bool) -> Step {
         guard askAt <= now else { return .wait(until: askAt) }
         if underWay > 0 {

@@ -10,7 +10,7 @@ public struct RememberedWithdrawal: Equatable, Sendable {
     /// learn of the withdrawal.
     public let audiences: [PermittedHolders]
 
-    /// The most audiences that are kept. If there are more, those of the oldest postings are dropped.
+    /// The maximum number of entries in `audiences`. If there are more, those of the oldest postings are dropped.
     public static let audienceLimit = 4
 
     public init(_ statement: Verified<Withdrawal>, isEffective: Bool, audiences: [PermittedHolders] = [.network]) {
@@ -32,7 +32,7 @@ public struct RememberedWithdrawal: Equatable, Sendable {
         audiences.map { $0.union(.named([publisher])) }
     }
 
-    /// This withdrawal, extended to the postings that an earlier one by the same publisher voided.
+    /// Merges an earlier withdrawal by the same publisher into this one. The result covers the postings of both.
     func including(_ earlier: RememberedWithdrawal) -> RememberedWithdrawal {
         let all = audiences + earlier.audiences.filter { !audiences.contains($0) }
         return RememberedWithdrawal(

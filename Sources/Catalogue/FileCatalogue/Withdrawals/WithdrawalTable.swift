@@ -21,8 +21,8 @@ struct WithdrawalTable: Sendable {
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
     var toSign = SortedFileDictionary<Withdrawal>()
-    /// The audiences of the postings that the withdrawals in `toSign` void. After a restart, they are unknown, and all
-    /// members may learn of the withdrawal.
+    /// For each withdrawal in `toSign`, the permitted holders of the withdrawn posting. They are not known after a
+    /// restart, so all members may then learn of the withdrawal.
     var audiencesToSign: [FileID: PermittedHolders] = [:]
     /// This node's withdrawals that might not be on disk yet, by file. The next announcement of the file is signed only
     /// once the withdrawal is on disk. The value is the version of that announcement.
@@ -39,12 +39,12 @@ struct WithdrawalTable: Sendable {
     /// The withdrawals of a file, in ascending order of the publishers.
     subscript(file: FileID) -> [RememberedWithdrawal] { tombstones[file]?.kept ?? [] }
 
-    /// The highest sequence among this publisher's withdrawn postings of the file.
+    /// The highest sequence number among this publisher's withdrawn postings of the file.
     func sequence(of file: FileID, by publisher: NodeID) -> UInt64? {
         tombstones[file]?.kept.first { $0.publisher == publisher }?.statement.value.sequence
     }
 
-    /// The members that may learn of the file's withdrawals; all members if there is none.
+    /// The members that may learn of the file's withdrawals; all members if the file has no withdrawal.
     func audience(of file: FileID) -> PermittedHolders {
         self[file].flatMap(\.informed).reduce(nil) { $0?.union($1) ?? $1 } ?? .network
     }
@@ -53,8 +53,9 @@ struct WithdrawalTable: Sendable {
 
     mutating func setTold(_ trackers: [NodeID], of file: FileID) { tombstones[file]?.told = trackers }
 
-    /// Stores the withdrawal if it has a higher sequence than the known one and there is room.
-    /// - Returns: the withdrawal as it was stored, and the withdrawals that it displaced. The first is `nil` if the
+    /// Stores the withdrawal if there is room. If a withdrawal of the file by the same publisher is stored already, the
+    /// new one must have a higher sequence number.
+    /// - Returns: the withdrawal as it was stored, and the withdrawals that it displaced. `kept` is `nil` if the
     ///   withdrawal was not stored.
     mutating func insert(
         _ new: RememberedWithdrawal

@@ -65,7 +65,7 @@ struct WorldMapDrawing {
         return path
     }
 
-    /// The distance between dots, for the page's style.
+    /// The distance between dots, for the page's style sheet.
     static var dash: String { NumberFormat.short(LandMap.step * scale, 3) }
 
     // MARK: Nodes

@@ -156,7 +156,7 @@ extension WorldReport {
         let most = file.replicas.map(\.replicas).max() ?? 0
         let busiest = file.hours.max() ?? 0
         var plot = Plot(x: .time(end), y: .numbers(upTo: Double(most)) { NumberFormat.short($0, 1) })
-        // The requests have their own scale, whose top is the busiest hour.
+        // The requests have their own scale: the busiest hour reaches the top of the plot.
         let scale = plot.y.range.upperBound / Double(max(1, busiest))
         let requests = file.hours.enumerated().map { (x: Double($0 * 3600), y: Double($1) * scale) }
         plot.steps(requests + [(end.inSeconds, 0)], "orange", isFilled: true)
