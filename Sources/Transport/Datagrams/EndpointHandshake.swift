@@ -111,7 +111,7 @@ struct EndpointHandshake {
     }
 
     private let secret = SymmetricKey(size: .bits256)
-    /// A member gets an entry only if `StatementVerifier` has its card, so the limits of that type also bound this table.
+    /// A member gets an entry only if its card is known, so the limits of `StatementVerifier` bound this table.
     private var peers: [NodeID: Peer] = [:]
     private var targets = ChallengeRateLimits()
     var probes = EndpointProbes()
