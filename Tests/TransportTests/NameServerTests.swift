@@ -53,7 +53,8 @@ struct NameServerTests {
             let bytes = try #require(response(query(name)))
             #expect(bytes[3] == 5 && bytes.count == query(name).count)
         }
-        #expect(try #require(response(query("cdn.friends.example", flags: 0x28)))[3] == 4)
+        let update = try #require(response(query("cdn.friends.example", flags: 0x28)))
+        #expect(update[3] == 4 && update[4..<12] == [0, 1, 0, 0, 0, 0, 0, 0])
         #expect(response(query("cdn.friends.example", flags: 0x81)) == nil)
         let whole = query("cdn.friends.example")
         for count in 0..<whole.count { #expect(response(Array(whole.prefix(count))) == nil) }

@@ -50,8 +50,8 @@ struct DNSReply {
         let zone = name.split(separator: ".").map(String.init)
         let isKnown = kind == Self.internet && labels.suffix(zone.count).map(\.text) == zone
         let isName = isKnown && labels.count == zone.count
-        let answers = isName ? Self.answers(addresses, type) : []
         let isQuery = query[2] & 0x78 == 0
+        let answers = isQuery && isName ? Self.answers(addresses, type) : []
         let code: Code = !isQuery ? .unsupported : !isKnown ? .refused : isName ? .found : .unknownName
         let hasAuthority = isQuery && isKnown && answers.isEmpty
         let isAskedForAuthority = hasAuthority && isName && type == RecordType.authority.rawValue
