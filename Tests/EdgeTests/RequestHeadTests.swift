@@ -108,6 +108,8 @@ struct RequestHeadTests {
             ("GET * HTTP/1.1\r\nHost: a\r\n\r\n", 400),
             ("GET a HTTP/1.1\r\nHost: a\r\n\r\n", 400),
             ("GET http://a HTTP/1.1\r\nHost: a\r\n\r\n", 400),
+            ("GET http://a?x=/f HTTP/1.1\r\nHost: a\r\n\r\n", 400),
+            ("GET / Http/1.1\r\nHost: a\r\n\r\n", 400),
             ("GET /#a HTTP/1.1\r\nHost: a\r\n\r\n", 400),
             ("GET /\u{7F} HTTP/1.1\r\nHost: a\r\n\r\n", 400),
             ("GET / HTTP/1.1\r\nHost: a\r\n\(String(repeating: "a: b\r\n", count: 100))\r\n", 431),

@@ -60,7 +60,7 @@ extension HTTPRequestHead {
 
     private func version(_ range: Range<Int>) throws(HTTPError) -> Version {
         let start = range.lowerBound
-        guard range.count == 8, matches(start..<start + 5, "http/"), bytes[start] == UInt8(ascii: "H"),
+        guard range.count == 8, bytes[start..<start + 5].elementsEqual("HTTP/".utf8),
             bytes[start + 6] == UInt8(ascii: "."), Self.isDigit(bytes[start + 5]), Self.isDigit(bytes[start + 7])
         else { throw HTTPError(.badRequest, "The request line does not end with a version such as HTTP/1.1.") }
         guard bytes[start + 5] == UInt8(ascii: "1") else {
@@ -93,7 +93,8 @@ extension HTTPRequestHead {
         var start = target.lowerBound
         if bytes[start] != UInt8(ascii: "/") {
             guard let authority = authorityStart(target),
-                let slash = bytes[authority..<target.upperBound].firstIndex(of: UInt8(ascii: "/"))
+                let slash = bytes[authority..<target.upperBound].firstIndex(of: UInt8(ascii: "/")),
+                !bytes[authority..<slash].contains(UInt8(ascii: "?"))
             else { throw HTTPError(.badRequest, "The target of the request is not a path.") }
             start = slash
         }
