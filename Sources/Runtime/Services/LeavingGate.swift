@@ -12,7 +12,7 @@ final class LeavingGate: Sendable {
     private let waiting = PendingReplies<Key, Void>()
     private let isDone = Atomic(false)
     /// The node begins to leave only when no post or join is running. While it leaves, no post or join can begin.
-    private let gate = Mutex((isClosed: false, inside: 0, isJoining: false))
+    private let gate = Mutex((leaves: 0, inside: 0, isJoining: false))
     /// This stream ends when the node has left.
     let left: AsyncStream<Void>
     private let end: AsyncStream<Void>.Continuation
@@ -57,7 +57,7 @@ final class LeavingGate: Sendable {
     /// Call this before a post or a join, so that the node does not begin to leave meanwhile. Call `exit` afterwards.
     func enter() throws(AdminError) {
         try gate.withLock { gate throws(AdminError) in
-            guard !gate.isClosed else {
+            guard gate.leaves == 0 else {
                 throw AdminError(
                     .conflict,
                     "This node is leaving its network and then stops; start it with `node run` after that, and try "
@@ -93,17 +93,17 @@ final class LeavingGate: Sendable {
     /// From now on, `enter` fails.
     func close() throws(AdminError) {
         try gate.withLock { gate throws(AdminError) in
-            guard gate.isClosed || gate.inside == 0 else {
+            guard gate.inside == 0 else {
                 throw AdminError(
                     .conflict, "A file is being posted, or this node is joining a network; leave when that is done.")
             }
-            gate.isClosed = true
+            gate.leaves += 1
         }
     }
 
-    /// Allows posts and joins again, because the node stays in its network after all.
+    /// Undoes one call of `close`. Posts and joins are allowed again once every attempt to leave has been given up.
     func open() {
-        gate.withLock { $0.isClosed = false }
+        gate.withLock { $0.leaves -= 1 }
     }
 
     /// Call this once the overlay has told the members that this node leaves.

@@ -234,6 +234,8 @@ import Transport
         let refused = try #require(throws: AdminError.self) { try leaving.enter() }
         #expect(refused.kind == .conflict && refused.sentence.hasPrefix("This node is leaving its network"))
         leaving.open()
+        #expect(throws: AdminError.self) { try leaving.enter() }
+        leaving.open()
         try leaving.enter()
     }
 
