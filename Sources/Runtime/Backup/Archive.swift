@@ -1,7 +1,9 @@
 import Console
+import Dispatch
 import Foundation
 import Glibc
 import Primitives
+import Synchronization
 
 /// The file that `node backup` writes: a tar archive of a data directory. It is made and read with the program `tar`.
 struct Archive {
@@ -66,13 +68,19 @@ struct Archive {
         process.standardError = errors
         try process.run()
         try? pipe?.fileHandleForWriting.close()
-        let text = pipe?.fileHandleForReading.readDataToEndOfFile() ?? Data()
+        // Both pipes are read at the same time, because tar waits as soon as one of them is full.
+        let text = Mutex(Data())
+        let reading = DispatchGroup()
+        DispatchQueue.global().async(group: reading) {
+            text.withLock { $0 = pipe?.fileHandleForReading.readDataToEndOfFile() ?? Data() }
+        }
         let complaint = String(decoding: errors.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+        reading.wait()
         process.waitUntilExit()
         guard process.terminationStatus == 0 else {
             let reason = complaint.split(separator: "\n").first.map(String.init) ?? "it ended early"
             throw AdminError(.failed, "The program tar failed (\(reason.printable)); check the file and the disk.")
         }
-        return text
+        return text.withLock { $0 }
     }
 }
