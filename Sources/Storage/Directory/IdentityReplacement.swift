@@ -34,12 +34,11 @@ extension DataDirectory {
             // An earlier call has completed the replacement: no new identity is waiting, and the old one is retired.
             return
         }
-        if link(identityPath, old) != 0 {
-            guard errno == EEXIST else { throw StorageError(code: errno, path: old) }
-            guard try keys(at: old) == identity() else { throw .identityKept(path: old) }
+        let current = try identity()
+        if try !makeFile(old, Array(current.text.utf8), mode: 0o600) {
+            guard try keys(at: old) == current else { throw .identityKept(path: old) }
         }
-        // The old identity's file is now at both `identityPath` and `old`. The link at `old` must be durable before the
-        // new identity takes over `identityPath`.
+        // The copy at `old` must be durable before the new identity replaces the original.
         try synchronizeDirectory(path)
         guard rename(successorPath, identityPath) == 0 else { throw StorageError(code: errno, path: successorPath) }
         try synchronizeDirectory(path)
