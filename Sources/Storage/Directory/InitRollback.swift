@@ -15,7 +15,7 @@ public struct InitRollback: Sendable {
         directory = path
         var missing: [String] = []
         var part = path
-        while part.count > 1, access(part, F_OK) != 0 {
+        while !part.isEmpty, access(part, F_OK) != 0 {
             missing.insert(part, at: 0)
             part = String(part[..<(part.lastIndex(of: "/") ?? part.startIndex)])
         }
