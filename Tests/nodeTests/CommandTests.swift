@@ -28,7 +28,8 @@ import Testing
 
     @Test(arguments: [
         ("90s", 90), ("30m", 1800), ("12h", 43_200), ("7d", 604_800), ("0s", nil), ("-1d", nil), ("d", nil), ("", nil),
-        ("1w", nil), ("1.5h", nil), ("99999999999999999d", nil),
+        ("1w", nil), ("1.5h", 5400), ("10 Min", 600), ("250ms", nil), ("36500d", 3_153_600_000),
+        ("99999999999999999d", nil),
     ])
     func `lifetimes are a number and a unit`(text: String, seconds: Int?) {
         #expect(InviteCommand.seconds(in: text) == seconds)

@@ -114,8 +114,10 @@ struct InviteCommand: AsyncParsableCommand {
         return ids
     }
 
-    /// Reads a time such as `"90s"`, `"30m"`, `"12h"` or `"7d"`. Returns nil for other texts.
+    /// Reads a time such as `"90s"`, `"10min"`, `"1.5h"` or `"7d"`. Returns nil for other texts, and below a second.
     static func seconds(in text: String) -> Int? {
+        if let seconds = Duration(text)?.components.seconds { return seconds > 0 ? Int(seconds) : nil }
+        // A `Duration` has at most thirty years. Longer times must be a whole number with a one-letter unit.
         let factors: [Character: Int] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
         guard let unit = text.last, let factor = factors[unit], let number = Int(text.dropLast()), number > 0
         else { return nil }
