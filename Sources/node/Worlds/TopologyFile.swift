@@ -18,6 +18,9 @@ enum TopologyFile {
             throw CommandError(
                 "“\(path.printable)” cannot be read; give the path of a topology, such as topology/bloggers.yaml.")
         }
+        guard bytes.count <= sizeLimit else {
+            throw CommandError("“\(path.printable)” is larger than \(sizeLimit >> 20) MiB, the limit for a topology.")
+        }
         let text: String
         do throws(UnknownEncoding) {
             text = try TextFileReader.read(bytes)
@@ -30,7 +33,7 @@ enum TopologyFile {
             let topology = try Topology(yaml: TextFileReader.yaml(text), file: path, seed: seed, length: length) {
                 other in
                 sources.append(other)
-                return Self.bytes(of: other).flatMap { try? TextFileReader.read($0) }
+                return Self.bytes(of: other).flatMap { $0.count <= sizeLimit ? try? TextFileReader.read($0) : nil }
             }
             return (topology, sources)
         } catch {
@@ -39,14 +42,12 @@ enum TopologyFile {
         }
     }
 
+    /// Reads a file, but stops one byte past the size limit.
     private static func bytes(of path: String) -> Data? {
         guard let handle = FileHandle(forReadingAtPath: path) else { return nil }
         defer { try? handle.close() }
         // `read` returns nil at the end of the file, which is no failure.
-        guard let bytes = try? handle.read(upToCount: sizeLimit + 1) ?? Data(), bytes.count <= sizeLimit else {
-            return nil
-        }
-        return bytes
+        return try? handle.read(upToCount: sizeLimit + 1) ?? Data()
     }
 }
 
