@@ -63,7 +63,7 @@ import Transport
             #expect(alerts.current.map(\.kind) == [.strangers])
             #expect(
                 log.lines.last?.hasPrefix(
-                    "Nodes that are not members have used up the 7.50 kB that this node answers them with; they get no "
+                    "Nodes that are not members have used up the 7.50 kB that this node keeps for them; they get no "
                         + "answers until \(end) at 00:00 UTC. ") == true)
             account.begin(limits: limits, durable: .zero)
             check(account)

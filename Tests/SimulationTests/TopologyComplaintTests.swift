@@ -116,7 +116,7 @@ struct TopologyComplaintTests {
         nodes: [{name: home, share: 2..32GB}]
             1: nodes.share: “2..32GB” is not a size; write for example 8GB, or a range such as 2GB..32GB
         nodes: [{name: home, allowance: 1MB/month}]
-            1: nodes.allowance: the share has to be at least 1.00 MB per period; write more
+            1: nodes.allowance: the share has to be at least 1.00 MB per period; raise it
         """
 
     private static let links = """

@@ -26,7 +26,7 @@ extension NodeSnapshot {
         throw AdminError(
             .conflict,
             "“\(shown)” is excluded because of a revoked key; only the operator of the node that founded the network, "
-                + "or of a deputy, can end that.")
+                + "or of a deputy, can admit it again.")
     }
 
     /// Leaves out nodes with revoked keys, unless no node would remain. A successor has the same name as its

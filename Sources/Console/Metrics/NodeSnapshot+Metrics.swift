@@ -30,7 +30,7 @@ extension NodeSnapshot {
             allowance.periodEnds.milliseconds / 1000)
         if let today = allowance.today {
             text.add("daily_limit_bytes", "How much of the share may be sent in a day.", today.limit.bytes)
-            text.add("daily_used_bytes", "How much of it was sent today or is reserved.", today.used.bytes)
+            text.add("daily_used_bytes", "Bytes that count against today's limit.", today.used.bytes)
         }
         if let rate = allowance.rateBitsPerSecond {
             text.add("rate_limit_bytes_per_second", "The limit on the sending rate.", rate / 8)

@@ -157,8 +157,8 @@ extension Settings.Key {
             "Whether others may join the network through this node: with its invites, or without one if the network is "
                 + "open. Default: true."
         case .followBans:
-            "Whether this node excludes the members that the founder of the network or its deputies have banned. What "
-                + "you ban with 'node ban' is excluded in any case. Default: true."
+            "Whether this node excludes the members that the founder of the network or its deputies have banned. Members "
+                + "that you ban with 'node ban' are always excluded. Default: true."
         case .pulse:
             "How often this node tells its neighbours that it is alive: 'auto', or a fixed time from 1s to 600s, for "
                 + "tests. Default: auto."
@@ -170,16 +170,16 @@ extension Settings.Key {
                 + "are trusted. Default: proxies on this machine and in private networks, unless you name any."
         case .accept:
             "Which files this node takes copies of. Each part may be omitted. 'publishers': only files of these nodes, "
-                + "by their 52 letters. 'types': only these media types, such as video/ or application/pdf. 'largest': "
+                + "by their full IDs. 'types': only these media types, such as video/ or application/pdf. 'largest': "
                 + "only files up to this size. 'publisherShare': how much of 'disk' the files of one publisher may "
                 + "fill; a single file may be larger. Default: all files, and \(HoldingPolicy.publisherPercentDefault) % for "
                 + "one publisher."
         case .deny:
-            "Which files this node never takes copies of. 'publishers': files of these nodes, by their 52 letters. "
+            "Which files this node never takes copies of. 'publishers': files of these nodes, by their full IDs. "
                 + "'types': files of these media types. Default: none."
         case .lists:
             "Named lists of nodes: with 'node post --to friends', only the nodes on the list 'friends' get copies. A "
-                + "list has at most \(PermittedHolders.namedLimit) nodes, by their 52 letters, which 'node peers --json' "
+                + "list has at most \(PermittedHolders.namedLimit) nodes, by their full IDs, which 'node peers --json' "
                 + "shows. Default: none."
         case .log:
             "How much to write to the log: trace, debug, info, notice, warning, error or critical. Default: info."
@@ -278,7 +278,7 @@ extension Settings.Key {
         case .accept, .deny, .tls, .acme:
             "is not valid here; write for example “\(line(example))”"
         case .lists:
-            "is not a node; write the 52 letters of one, as `node peers --json` shows them"
+            "is not a node; write its full ID, as `node peers --json` shows it"
         case .log:
             "is not a level; write trace, debug, info, notice, warning, error or critical"
         case .metrics:

@@ -25,7 +25,7 @@ struct SettingsEdit {
         else {
             let settings = wishes.keys.map { "“\($0.rawValue)”" }.sorted().joined(separator: " and ")
             throw SettingsError(
-                path, "a command cannot change \(settings) in the way the file is written; edit the file by hand")
+                path, "the file's layout keeps commands from changing \(settings); edit the file by hand")
         }
         var layers = SettingsLayers(
             overrides: launchOptions.overrides.merging(names) { _, wish in wish },

@@ -79,6 +79,6 @@ struct CertificateRequests: Sendable {
         // explanation also says how to opt out.
         let isUnasked = settings.domain == nil && networkName?.isFor(host) != true
         guard isUnasked else { return reason }
-        return "\(reason.dropLast()); to do without, write “acme: {agree: false}” into \(settings.file)."
+        return "\(reason.dropLast()); to run without a certificate, write “acme: {agree: false}” into \(settings.file)."
     }
 }

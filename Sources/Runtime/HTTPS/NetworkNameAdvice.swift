@@ -38,7 +38,7 @@ struct NetworkNameAdvice {
         let addition = added.map { ", and add \($0)" } ?? ""
         let useless = report.addresses.filter { $0.isUseless(at: now) }
         if let list = Self.list(useless) {
-            return "No node with a valid certificate answers at \(list), to which the DNS leads readers of \(name); if "
+            return "No node with a valid certificate answers at \(list), where the DNS sends readers of \(name); if "
                 + "that lasts, remove it from the DNS\(addition)."
         }
         guard working.count == 1, report.addresses.count == 1 else { return nil }

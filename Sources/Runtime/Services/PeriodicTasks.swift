@@ -185,7 +185,7 @@ struct PeriodicTasks: Service {
         let end = (shortage.endsWithDay ? limits.day(containing: now) : limits.period(containing: now)).ends
         alerts.raise(
             .strangers,
-            "Nodes that are not members have used up the \(shortage.part) that this node answers them with; they get no "
+            "Nodes that are not members have used up the \(shortage.part) that this node keeps for them; they get no "
                 + "answers until \(end.minute). Nothing needs to be done: members, readers and new nodes with an invite "
                 + "are not affected.")
     }

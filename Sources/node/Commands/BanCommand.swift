@@ -35,7 +35,7 @@ struct BanCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Tell the members why, in at most 200 bytes.", valueName: "text"))
     var reason: String?
 
-    @Flag(help: "Ban also the nodes that the member has invited, those that they have invited, and so on.")
+    @Flag(help: "Also ban all nodes that the member has invited, directly or through others.")
     var withInvited = false
 
     @Flag(help: "Lift the ban.")

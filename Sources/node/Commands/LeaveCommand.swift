@@ -19,8 +19,8 @@ struct LeaveCommand: AsyncParsableCommand {
             `\(program) run`, or join another network with `\(program) join`.
 
             Links that begin with this node's URL stop working. Links to files posted here work again when the node runs \
-            again; links to files of other members, when it is in their network again. Links that begin with another \
-            member's URL go on working.
+            again; links to other members' files work again when it rejoins their network. Links that begin with \
+            another member's URL go on working.
 
             Members go on serving their copies of the files posted here until the files expire. To end that, use \
             `\(program) unpost` before you leave. If you use it later, members learn of it when this node joins their network again.

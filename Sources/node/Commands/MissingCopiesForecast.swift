@@ -75,8 +75,8 @@ enum MissingCopiesForecast: Equatable {
                 "declined it because their operators refuse it \(rules), and are asked again within ten minutes"
             ),
             (
-                { $0.obstacle == .publisherShare }, "already holds as much for its publisher as it allows",
-                "already hold as much for its publisher as they allow"
+                { $0.obstacle == .publisherShare }, "has reached its disk limit for this publisher",
+                "have reached their disk limits for this publisher"
             ),
             ({ $0.obstacle == nil && $0.state == .away }, "does not answer", "do not answer"),
             (

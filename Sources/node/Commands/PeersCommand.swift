@@ -14,7 +14,7 @@ struct PeersCommand: AsyncParsableCommand {
             revoked (the old key of a member), or banned. Members that have left or do not answer are forgotten after \
             30 days. `\(program) ban` excludes a member at once.
 
-            PLACE is a latitude and longitude. TO SPARE is how much the member can still send to readers for now, and SHARE \
+            PLACE is a latitude and longitude. TO SPARE is how much the member may still send to readers, and SHARE \
             how much it may send in a whole period. ROOM is how much disk space it has left for copies of other members' \
             files. ROUND TRIP is how long a message to it and back takes. “–” means unknown.
 
@@ -42,7 +42,7 @@ struct PeersCommand: AsyncParsableCommand {
         peers.filter { $0.answersHTTP == false && $0.condition == .alive }.map { peer in
             let name = "\(peer.name.printable) (\(peer.id.short))"
             return peer.leadsElsewhere == true
-                ? "\(peer.url) leads to another server than \(name), so no reader is sent there. Its operator should correct "
+                ? "\(peer.url) leads to a different server, not to \(name), so no reader is sent there. Its operator should correct "
                     + "the router or web server, so that this address leads to the node."
                 : "\(name) does not answer over HTTP at \(peer.url), so no reader is sent there. Its operator should check "
                     + "whether it is running, and whether a firewall blocks it."

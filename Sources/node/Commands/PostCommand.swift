@@ -21,7 +21,7 @@ struct PostCommand: AsyncParsableCommand {
             A changed file gets a new link. The old link goes on serving the old version until you use `\(program) unpost`.
 
             A link keeps the name and type that it was posted with. If you post the same content again under another name, \
-            both links work. Each has its own name, and the type that belongs to the ending of that name. Both then expire \
+            both links work. Each has its own name, and the media type for that name's extension. Both then expire \
             at the later of the two times, and `\(program) unpost` with the first name ends both. To change the name, type \
             or expiry instead, post the file with --replace, or withdraw it first; links that you have given away go on \
             working.

@@ -10,12 +10,12 @@ struct RestoreCommand: AsyncParsableCommand {
         commandName: "restore",
         abstract: "Make a node from a file that `\(program) backup` has written.",
         discussion: """
-            The node has the same identity, links and allowance. Never run it together with the old one: neither would serve \
-            files then. On another machine, correct the addresses in node.yaml before you start it.
+            The restored node has the same identity, links and allowance as the old one. Never run both at once, or neither \
+            serves files. On another machine, correct the addresses in node.yaml before you start it.
 
-            The node may have sent something after the backup. So that it never exceeds its limits, it sends nothing until \
-            the next period begins, unless you say with --used how much it has sent in this one. `\(program) allowance` on the \
-            old machine shows that, and so do your provider's statistics.
+            The old node may have sent data after the backup. To stay within its limits, the restored node sends nothing \
+            until the next period. To avoid the wait, use --used to say how much was sent in this period. \
+            `\(program) allowance` on the old machine shows that, and so do your provider's statistics.
 
             Example:
               \(program) restore --used 3.2GB /media/usb/attic.tar

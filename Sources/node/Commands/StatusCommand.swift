@@ -96,7 +96,7 @@ struct StatusCommand: AsyncParsableCommand {
         let since = "Since \(HumanReadable.time(ban.since)): "
         guard ban.node.id == own else {
             return since + "Other members exclude this node, because \(ban.reason ?? "a key was revoked"); ask the "
-                + "operator of the founder or of a deputy to confirm it with `\(program) ban --undo \(own)`."
+                + "operator of the founder or of a deputy to readmit it with `\(program) ban --undo \(own)`."
         }
         return since + "A copy of this node has revoked its key, so other members exclude it. If that was you, stop "
             + "this node; otherwise use `\(program) renew-identity\(option)` here, which excludes the copy too."

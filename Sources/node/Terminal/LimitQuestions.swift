@@ -41,7 +41,7 @@ enum LimitQuestions {
             answers[key.rawValue] = nil
             return nil
         }
-        let monthly = settle(.allowance, "How much may this machine send in a month? Your provider knows. [10GB]")
+        let monthly = settle(.allowance, "How much may this machine send in a month? Ask your provider. [10GB]")
         guard let monthly else { return answers }
         _ = settle(.share, "How much of that may Potluck send? The rest stays yours. [\(monthly.share)]")
         return answers

@@ -40,7 +40,7 @@ import Testing
         let working = [address(1, .secure), address(2, .secure)]
         #expect(
             alert(working + [address(3, .none)], adding: [address(4, .secure)])
-                == "No node with a valid certificate answers at 192.0.2.3 (clara), to which the DNS leads readers of "
+                == "No node with a valid certificate answers at 192.0.2.3 (clara), where the DNS sends readers of "
                 + "cdn.friends.example; if that lasts, remove it from the DNS, and add 192.0.2.4 (dora).")
         #expect(alert(working + [address(3, .none, since: .seconds(20))]) == nil)
         #expect(alert(working + [address(3, .plain, since: .seconds(300))]) == nil)

@@ -202,7 +202,7 @@ extension WorldReport {
         }
         return PlotFigure(
             title: "The overlay costs \(NumberFormat.size(sent.p50)) a month",
-            take: "How many nodes send how many overlay bytes in 30 days. Orange: what memberlist’s defaults would "
+            take: "Nodes by the overlay bytes that they send in 30 days. Orange: what memberlist’s defaults would "
                 + "send in a network of this size (computed).",
             plot: plot, label: "Overlay bytes of the nodes in a month", unit: "nodes",
             heads: ["per node and month", "median", "90 %", "99 %", "maximum"],

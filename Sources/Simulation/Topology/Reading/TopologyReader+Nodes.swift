@@ -86,7 +86,7 @@ extension TopologyReader {
             }
             guard share.lowerBound >= Self.leastShare else {
                 throw (entries["share"] ?? entries["allowance"] ?? entries.whole).complaint(
-                    "the share has to be at least \(Self.leastShare) per period; write more")
+                    "the share has to be at least \(Self.leastShare) per period; raise it")
             }
             disk = try entries.read("disk", TopologyValueParsers.sizes) ?? disk
             uplink = try entries.read("uplink", TopologyValueParsers.rates) ?? uplink
