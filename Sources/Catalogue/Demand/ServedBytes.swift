@@ -28,7 +28,7 @@ struct ServedBytes: Sendable {
         taken.add(bytes, at: now)
         for index in regions.indices { regions[index].bytes *= fading }
         guard let region = traffic.region else { return }
-        let place = regions.firstPosition { $0.region >= region }
+        let place = regions.partitioningIndex { $0.region >= region }
         if place < regions.count, regions[place].region == region {
             regions[place].bytes += bytes
         } else {

@@ -70,7 +70,7 @@ extension FileCatalogue {
             announce(file)
             return .stale
         }
-        let position = entry.heard.firstPosition { $0.holder >= holder }
+        let position = entry.heard.partitioningIndex { $0.holder >= holder }
         if position < entry.heard.count, entry.heard[position].holder == holder {
             let known = entry.heard[position].announcement.value
             guard known.version < announcement.value.version else { return .stale }
@@ -79,7 +79,7 @@ extension FileCatalogue {
             guard known.state != announcement.value.state else { return .renewed }
         } else {
             guard entry.heard.count < limits.holders || dropUseless(from: &entry) else { return .stale }
-            let place = entry.heard.firstPosition { $0.holder >= holder }
+            let place = entry.heard.partitioningIndex { $0.holder >= holder }
             entry.heard.insert(FileEntry.ReceivedAnnouncement(announcement: announcement, at: now), at: place)
             files[file] = entry
         }

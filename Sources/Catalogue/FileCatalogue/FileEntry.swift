@@ -77,7 +77,7 @@ struct FileEntry: Sendable {
     func isPublisher(_ id: NodeID) -> Bool { postings.contains { $0.value.publisher == id } }
 
     func heard(from holder: NodeID) -> ReceivedAnnouncement? {
-        let position = heard.firstPosition { $0.holder >= holder }
+        let position = heard.partitioningIndex { $0.holder >= holder }
         return position < heard.count && heard[position].holder == holder ? heard[position] : nil
     }
 

@@ -15,7 +15,7 @@ struct SortedFileDictionary<Value: Sendable>: Sendable {
             yield &entries[file]
             let after = entries[file] != nil
             guard before != after else { return }
-            let position = ids.firstPosition { $0 >= file }
+            let position = ids.partitioningIndex { $0 >= file }
             if after { ids.insert(file, at: position) } else { ids.remove(at: position) }
         }
     }

@@ -255,17 +255,3 @@ extension KnownMembers: RandomAccessCollection {
             isUnproven: flags.contains(.isUnproven), isSilent: flags.contains(.isSilent))
     }
 }
-
-extension Array {
-    /// The first position at which `predicate` is true, found by bisection. The predicate must also be true for all
-    /// elements after that position.
-    func firstPosition(where predicate: (Element) -> Bool) -> Int {
-        var low = 0
-        var high = count
-        while low < high {
-            let middle = (low + high) / 2
-            if predicate(self[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
-    }
-}

@@ -44,7 +44,7 @@ enum Rendezvous {
         for member in members {
             let rank = Rank(of: member, for: file)
             guard best.count < count || rank > best[count - 1], isEligible(member) else { continue }
-            best.insert(rank, at: best.firstPosition { $0 < rank })
+            best.insert(rank, at: best.partitioningIndex { $0 < rank })
             if best.count > count { best.removeLast() }
         }
         return best.map(\.id)

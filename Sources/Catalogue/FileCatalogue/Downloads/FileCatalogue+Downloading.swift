@@ -121,7 +121,7 @@ extension FileCatalogue {
     mutating func exclude(_ source: NodeID, from file: FileID) {
         note(.wrongPiece, by: source, of: file)
         guard var liars = files[file]?.liars, !liars.contains(source) else { return }
-        liars.insert(source, at: liars.firstPosition { $0 > source })
+        liars.insert(source, at: liars.partitioningIndex { $0 > source })
         files[file]?.liars = Array(liars.prefix(limits.holders))
         markRouteChanged(file)
         if files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }

@@ -30,7 +30,7 @@ struct ReaderDemand: Sendable {
         let new = HolderReport(
             holder: holder, taken: RecentBytes(Double(report.taken.bytes), at: now), remaining: report.remaining,
             parts: report.parts)
-        let place = reports.firstPosition { $0.holder >= holder }
+        let place = reports.partitioningIndex { $0.holder >= holder }
         if place < reports.count, reports[place].holder == holder {
             reports[place] = new
         } else if reports.count < limit {
@@ -52,7 +52,7 @@ struct ReaderDemand: Sendable {
     /// (`QuantisedByteCount`), so the true value cannot exceed this cap.
     /// - Parameter known: the holder's remaining allowance according to gossip.
     func remaining(of holder: NodeID, known: ByteCount, length: Double, at now: Instant) -> Double {
-        let place = reports.firstPosition { $0.holder >= holder }
+        let place = reports.partitioningIndex { $0.holder >= holder }
         var bytes = Double(known.bytes)
         if place < reports.count, reports[place].holder == holder,
             now - reports[place].taken.at < Constants.demandFreshness

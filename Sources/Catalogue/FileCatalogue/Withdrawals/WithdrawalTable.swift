@@ -81,7 +81,7 @@ struct WithdrawalTable: Sendable {
         }
         if count >= limits.withdrawals { forgotten += removeLeast(of: mostNumerous) }
         tombstone = tombstones[file] ?? Tombstone()
-        let position = tombstone.kept.firstPosition { $0.publisher >= publisher }
+        let position = tombstone.kept.partitioningIndex { $0.publisher >= publisher }
         tombstone.kept.insert(new, at: position)
         tombstones[file] = tombstone
         counts[publisher, default: 0] += 1
