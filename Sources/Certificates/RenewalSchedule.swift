@@ -61,7 +61,7 @@ public struct RenewalSchedule: Equatable, Sendable {
         }
         lastFailure = WallTime(milliseconds: numbers[0])
         failures = Int(min(max(1, numbers[1]), 1_000))
-        retryAfter = min(.seconds(numbers[2]), AuthorityAnswer.longestWait)
+        retryAfter = min(.seconds(numbers[2]), ACMEResponse.longestWait)
         if lines.count > 1 { explanation = String(lines[1]) }
         failedChecks = numbers.dropFirst(3).suffix(Self.checkLimit.count).map { WallTime(milliseconds: $0) }
     }

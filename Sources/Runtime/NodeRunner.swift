@@ -210,7 +210,7 @@ struct NodeRunner {
             inbox: inbox, client: client, statementVerifier: statementVerifier, node: identity.nodeID,
             currentNetwork: currentNetwork,
             advertised: advertised, alerts: alerts, timer: timer,
-            selfRequest: OwnURLCheck(
+            selfRequest: LocalProxyCheck(
                 httpClient: httpClient, node: identity.nodeID, advertised: advertised, mark: ownRequestToken),
             clock: clock)
         let identityDetector = DuplicateIdentityDetector(
@@ -245,10 +245,10 @@ struct NodeRunner {
         }
         let proxySetupCheck = ProxySetupCheck(
             httpClient: httpClient, advertised: advertised, mark: ownRequestToken, alerts: alerts, timer: proxyTimer)
-        let certificateExpiry = MembershipExpiry(
+        let certificateExpiry = ExpiredMemberBans(
             inbox: inbox, identity: identity, currentNetwork: currentNetwork, writeQueue: writeQueue,
             saved: CertificateTerms(try database.setting(CertificateTerms.key)),
-            interval: settings.pulse ?? MembershipExpiry.usualInterval, logger: logger)
+            interval: settings.pulse ?? ExpiredMemberBans.usualInterval, logger: logger)
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
             certificateExpiry,

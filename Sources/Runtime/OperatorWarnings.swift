@@ -61,7 +61,7 @@ extension TrustedClock.Doubt {
     }
 }
 
-extension Damage {
+extension DamageReport {
     /// Says which records were lost and what to do; nil if no records were lost.
     func sentence(path: String) -> String? {
         guard !isNone else { return nil }

@@ -25,7 +25,7 @@ indirect enum SimulationEvent {
     /// A transfer has sent a slice of a file over the given node's uplink. The event is ignored if the rates of the
     /// uplink's transfers have changed since the event was scheduled.
     case uplink(Int, version: Int)
-    case arrived(ReceivedSlice)
+    case arrived(DatagramOrigin)
     /// Fetched pieces are durable on the node's disk.
     case synchronised(PieceFetchID, FileID, Range<Int>, Run)
     /// A transfer has sent no bytes for so long that its receiver gives up.

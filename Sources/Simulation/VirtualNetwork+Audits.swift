@@ -17,7 +17,7 @@ extension VirtualNetwork {
     mutating func audit(_ request: AuditRequest, by run: Run) {
         let holder = index(of: request.holder)
         let roundTrip = delay(from: run.node, to: holder) + delay(from: holder, to: run.node)
-        let head = ByteCount(WireCost.fileHead)
+        let head = ByteCount(MessageOverhead.fileHead)
         let inconclusive = SimulationEvent.event(.audited(.inconclusive), run)
         // A node that sends bad pieces itself does not expose other nodes that do so.
         guard nodes[run.node].honesty != .sendsBadPieces, reserve(head, for: .replication, at: run) else {

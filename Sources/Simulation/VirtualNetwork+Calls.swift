@@ -32,7 +32,7 @@ extension VirtualNetwork {
 
     /// Returns false if the node has no allowance left for requests.
     private mutating func ask(_ request: PeerRequest, _ id: CallID, from run: Run, to index: Int) -> Bool {
-        let size = ByteCount(request.wireCount + WireCost.callHead)
+        let size = ByteCount(request.wireCount + MessageOverhead.callHead)
         guard mayCall(request, by: run), reserve(size, for: .overlay, at: run) else {
             note("\(run.node) has nothing left to ask with: \(id)")
             return false
@@ -104,7 +104,7 @@ extension VirtualNetwork {
     }
 
     private mutating func send(_ answer: PeerAnswer, to caller: Run, _ call: CallID, from run: Run) {
-        let size = ByteCount(answer.wireCount + WireCost.callHead)
+        let size = ByteCount(answer.wireCount + MessageOverhead.callHead)
         guard let answer = read(answer, by: run.node) else { return schedule(.callFailed(call, .malformed, caller)) }
         guard !isLost(from: run.node, to: caller.node), reserve(size, for: .overlay, at: run) else {
             return schedule(.callFailed(call, .timedOut, caller), after: VirtualNetworkSettings.callTimeout)

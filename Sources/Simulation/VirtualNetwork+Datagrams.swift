@@ -8,7 +8,7 @@ extension VirtualNetwork {
     mutating func send(_ envelope: Envelope, from run: Run, to receiver: NodeID) {
         guard knows(receiver.short, at: run.node) else { return }
         let payload = envelope.wireCount
-        let size = WireCost.datagram(payload)
+        let size = MessageOverhead.datagram(payload)
         guard spendOnDatagram(size + ByteCount(PacketHeaders.ethernet), at: run) else { return }
         noteSent(size, payload: payload, at: run.node)
         let index = index(of: receiver)

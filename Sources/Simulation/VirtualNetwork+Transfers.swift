@@ -44,7 +44,7 @@ struct VirtualTransfer {
 }
 
 /// Bytes of a file that have reached their receiver.
-struct ReceivedSlice {
+struct DatagramOrigin {
     let transfer: TransferID
     let sink: VirtualTransfer.Sink
     let file: FileID
@@ -57,7 +57,7 @@ struct ReceivedSlice {
 
 /// Transfers of file bytes to other nodes and to clients.
 extension VirtualNetwork {
-    private static let headCost = ByteCount(WireCost.fileHead)
+    private static let headCost = ByteCount(MessageOverhead.fileHead)
     /// How long a fetching node waits for more bytes before it gives up (`PeerClient`).
     static let stallTimeout = Duration.seconds(15)
     /// The approximate number of slices in a response to a client. In a response to a node, each piece of the file is a
@@ -204,7 +204,7 @@ extension VirtualNetwork {
         }
         let isLast = transfer.pieces.isEmpty
         if case .client(let client) = transfer.sink { noteSent(transfer, to: client) }
-        let arrival = ReceivedSlice(
+        let arrival = DatagramOrigin(
             transfer: id, sink: transfer.sink, file: transfer.file, pieces: transfer.inFlight,
             source: transfer.source.node, isLast: isLast,
             isBad: nodes[transfer.source.node].honesty == .sendsBadPieces)
@@ -245,14 +245,14 @@ extension VirtualNetwork {
 
     // MARK: Arriving
 
-    mutating func arrived(_ arrival: ReceivedSlice) {
+    mutating func arrived(_ arrival: DatagramOrigin) {
         switch arrival.sink {
         case .client(let client): arrived(arrival, at: client)
         case .node(let run, let fetch): arrived(arrival, at: run, fetch)
         }
     }
 
-    private mutating func arrived(_ arrival: ReceivedSlice, at client: ClientID) {
+    private mutating func arrived(_ arrival: DatagramOrigin, at client: ClientID) {
         if arrival.isBad { clients[client]?.isSpoilt = true }
         clients[client]?.received = arrival.pieces.upperBound
         guard arrival.isLast, let isSpoilt = clients[client]?.isSpoilt else { return }
@@ -260,7 +260,7 @@ extension VirtualNetwork {
         conclude(client, isSpoilt ? .spoilt(by: source) : .served(by: source))
     }
 
-    private mutating func arrived(_ arrival: ReceivedSlice, at run: Run, _ fetch: PieceFetchID) {
+    private mutating func arrived(_ arrival: DatagramOrigin, at run: Run, _ fetch: PieceFetchID) {
         guard isRunning(run), nodes[run.node].process?.publicServer.fetches.contains(fetch) == true else { return }
         if arrival.isBad, let piece = arrival.pieces.first {
             return failed(fetch, .corrupt(piece: piece), of: run)

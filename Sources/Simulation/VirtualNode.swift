@@ -20,9 +20,9 @@ final class VirtualNode {
         var overlay: OverlayNode
         var publicServer: VirtualServer
         /// The members whose signatures this node can check, by their index in the network.
-        var keys = BitRow(count: 0)
+        var keys = BitSet(count: 0)
         /// The members that have proved to this node, since it started, that they answer at the URL on their card.
-        var proven = BitRow(count: 0)
+        var proven = BitSet(count: 0)
         /// The nodes whose requests this node refuses.
         var banned: Set<NodeID> = []
         var clock: TrustedClock

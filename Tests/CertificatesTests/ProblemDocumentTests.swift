@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ProblemDocumentTests {
     private func error(_ status: Int, _ body: String, retryAfter: Duration? = nil) -> CertificateError {
-        ProblemDocument(AuthorityAnswer(status: status, fields: [], body: Array(body.utf8))).error(
+        ProblemDocument(ACMEResponse(status: status, fields: [], body: Array(body.utf8))).error(
             retryAfter: retryAfter)
     }
 

@@ -47,7 +47,7 @@ struct ResponsePartTests {
     @Test
     func `scripts are saved, films are shown, and what is no media type is bytes`() {
         func shown(_ name: String, _ type: String) -> [String] {
-            let presentation = Presentation(name: name, mediaType: type)
+            let presentation = ContentHeaders(name: name, mediaType: type)
             return [presentation.mediaType, presentation.disposition]
         }
         #expect(shown("a.mp4", "video/mp4") == ["video/mp4", "inline; filename=\"a.mp4\""])
@@ -67,7 +67,7 @@ struct ResponsePartTests {
     @Test
     func `each link has its own name, and where that ends otherwise, its own type`() {
         func shown(_ asked: String, _ name: String = "a.mp4", _ type: String = "video/mp4") -> [String] {
-            let presentation = Presentation(name: name, mediaType: type, asked: Array(asked.utf8))
+            let presentation = ContentHeaders(name: name, mediaType: type, asked: Array(asked.utf8))
             return [presentation.mediaType, presentation.disposition]
         }
         #expect(shown("a.mp4") == ["video/mp4", "inline; filename=\"a.mp4\""])
@@ -89,10 +89,10 @@ struct ResponsePartTests {
     func `what browsers read as XML may hold scripts, whatever it is called`() {
         for type in ["video/x+xml", "audio/a+XML; b=c", "image/svg+xml", "text/xml", "text/html ;a", "application/xml"]
         {
-            #expect(Presentation(name: "a", mediaType: type).disposition.hasPrefix("attachment"), "\(type)")
+            #expect(ContentHeaders(name: "a", mediaType: type).disposition.hasPrefix("attachment"), "\(type)")
         }
         for type in ["audio/mp4", "image/heic", "application/vnd.apple.mpegurl", "text/plain ; charset=utf-8"] {
-            #expect(Presentation(name: "a", mediaType: type).disposition.hasPrefix("inline"), "\(type)")
+            #expect(ContentHeaders(name: "a", mediaType: type).disposition.hasPrefix("inline"), "\(type)")
         }
     }
 

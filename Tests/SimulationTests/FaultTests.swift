@@ -97,7 +97,7 @@ import Testing
     func `nothing is proven where one of the two has nothing left to speak with`(poor: Int) {
         var network = VirtualNetwork.settled(2, seed: 1)
         let run = network.currentRun(of: poor)
-        network.nodes[1].process?.proven = BitRow(count: 0)
+        network.nodes[1].process?.proven = BitSet(count: 0)
         var size = network.nodes[poor].share
         while size > .zero { if !network.reserve(size, for: .overlay, at: run) { size = size / 2 } }
         network.force(.prove(network.nodes[0].id), at: 1)

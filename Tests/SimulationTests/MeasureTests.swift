@@ -26,7 +26,7 @@ struct MeasureTests {
     }
 
     @Test func `the highest fraction of a share that was spent survives when samples are merged`() {
-        var history = History()
+        var history = TimeSeries()
         for second in 0..<4000 {
             history.add(agreement: 1, entries: 1, spent: [second == 10 ? 0.9 : 0.1], at: .zero + .seconds(second))
         }
@@ -146,7 +146,7 @@ struct MeasureTests {
     @Test(arguments: 1...4)
     func `agreement counts every wrong entry of every table, whoever comes and goes`(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
-        var agreement = Agreement()
+        var agreement = AgreementMeasure()
         var isUp = Array(repeating: true, count: 12)
         var tables = Array(repeating: Array(repeating: false, count: 12), count: 12)
         for node in 0..<12 { agreement.began(node, at: .zero) }

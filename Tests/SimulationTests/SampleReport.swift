@@ -65,9 +65,9 @@ enum SampleReport {
             }
             let isFault = hour % 120 == 60
             report.history.append(
-                History.Sample(
+                TimeSeries.Sample(
                     at: .seconds(hour * 3600), agreement: isFault ? 0.02 : 1, entries: isFault ? 0.983 : 1,
-                    spent: History.Spent(spent),
+                    spent: TimeSeries.Spent(spent),
                     each: spent.enumerated().map { $0 == 17 && hour > 500 ? nil : Float($1) }))
         }
         for hour in 0..<720 {
@@ -77,8 +77,8 @@ enum SampleReport {
             report.service.hours.append(RequestResults.Hour(served: served, refused: crowd > 0 ? 6 : 0))
         }
         report.recoveries = [
-            Agreement.Recovery(at: .zero, took: .milliseconds(2_400)),
-            Agreement.Recovery(at: .seconds(216_000), took: .seconds(74)),
+            AgreementMeasure.Recovery(at: .zero, took: .milliseconds(2_400)),
+            AgreementMeasure.Recovery(at: .seconds(216_000), took: .seconds(74)),
         ]
     }
 

@@ -65,7 +65,7 @@ private typealias Database = Storage::Database
         try make([.member(.news(card(1))), .member(.news(card(2))), .ledger(account(5)), .member(.ownVersion(4))])
         try flip(Array("http://192.0.2.1".utf8), at: 9)
         let database = try Database(at: path)
-        var damage = Damage()
+        var damage = DamageReport()
         damage.news = 2
         #expect(try database.setDamagedAside() == damage)
         #expect(try database.load().news == [])
@@ -122,7 +122,7 @@ private typealias Database = Storage::Database
         try flip([0x12, 0x34, 0x56, 0x78, 0x9A, 0xBC], at: 3)
         try flip([0x23, 0x45, 0x67, 0x89, 0xAB, 0xCD], at: 3)
         let database = try Database(at: path)
-        var damage = Damage()
+        var damage = DamageReport()
         (damage.certificates, damage.invites, damage.others) = (1, 1, 1)
         #expect(try database.setDamagedAside() == damage)
         #expect(try database.certificates() == [])

@@ -71,7 +71,7 @@ import Testing
             try database.transaction { try $0.run(sql, [node(5).bytes.data]) }
         }
         let database = try Storage::Database(at: path)
-        var damage = Damage()
+        var damage = DamageReport()
         damage.others = 1
         #expect(try database.setDamagedAside() == damage)
         #expect(try database.load().statements == [charter()])

@@ -65,7 +65,7 @@ struct PrivateLinkTests {
             }
         }
         let database = try Database(at: path)
-        var damage = Damage()
+        var damage = DamageReport()
         damage.privateLinks = 1
         #expect(try database.setDamagedAside() == damage)
         #expect(try database.keptPrivateLinks() == [])

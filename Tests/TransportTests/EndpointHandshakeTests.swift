@@ -49,7 +49,7 @@ import Testing
         mutating func receive(_ index: Int, at side: Int) {
             let (content, epoch, counter) = carried[side][index]
             let home = homes[1 - side]
-            let arrival = EndpointHandshake.ReceivedSlice(
+            let arrival = EndpointHandshake.DatagramOrigin(
                 sender: names[1 - side], epoch: epoch, counter: counter, source: home, reply: home, endpoint: home)
             perform(validation[side].receive(content, arrival, now: now), of: side)
         }

@@ -394,15 +394,15 @@ import Testing
         func trouble(_ kind: Alert.Kind) -> Alert {
             Alert(kind: kind, sentence: "", since: WallTime(milliseconds: 0))
         }
-        #expect(ReplicationMonitor.warning([trouble(.datagramsBlocked), trouble(.diskFull)]) == nil)
+        #expect(ReplicationWaiter.warning([trouble(.datagramsBlocked), trouble(.diskFull)]) == nil)
         #expect(
-            ReplicationMonitor.warning([trouble(.diskFull), trouble(.portBlocked)], option: " --data /srv")
+            ReplicationWaiter.warning([trouble(.diskFull), trouble(.portBlocked)], option: " --data /srv")
                 == "Links to this node do not work for others yet; `node status --data /srv` says why.")
         let posted = PostedView(
             id: FileID(.zero), link: "http://x/f/y/a.mp4", name: "a.mp4", length: .megabytes(1), sha256: "",
             replicasWanted: 3)
         func sentence(_ linkWorks: Bool) -> String {
-            ReplicationMonitor.sentence(posted, copies: 1, reason: "why", linkWorks: linkWorks)
+            ReplicationWaiter.sentence(posted, copies: 1, reason: "why", linkWorks: linkWorks)
         }
         let end = "only 1 of 3 copies, because why. `node show http://x/f/y/a.mp4` shows the progress."
         #expect(sentence(true) == "“a.mp4” is posted and its link works, but it has " + end)
@@ -414,12 +414,12 @@ import Testing
 
     @Test func `copies on their way move the bar before the first is complete`() {
         let length = ByteCount.megabytes(100)
-        #expect(ReplicationMonitor.done(copies: 0, wanted: 3, sent: .zero, length: length) == .zero)
+        #expect(ReplicationWaiter.done(copies: 0, wanted: 3, sent: .zero, length: length) == .zero)
         #expect(
-            ReplicationMonitor.done(copies: 0, wanted: 3, sent: .megabytes(50), length: length)
+            ReplicationWaiter.done(copies: 0, wanted: 3, sent: .megabytes(50), length: length)
                 == ByteCount(148_500_000))
-        #expect(ReplicationMonitor.done(copies: 0, wanted: 3, sent: .megabytes(500), length: length) == .megabytes(297))
-        #expect(ReplicationMonitor.done(copies: 3, wanted: 3, sent: .zero, length: length) == .megabytes(300))
-        #expect(ReplicationMonitor.done(copies: 0, wanted: 3, sent: .zero, length: .zero) == .zero)
+        #expect(ReplicationWaiter.done(copies: 0, wanted: 3, sent: .megabytes(500), length: length) == .megabytes(297))
+        #expect(ReplicationWaiter.done(copies: 3, wanted: 3, sent: .zero, length: length) == .megabytes(300))
+        #expect(ReplicationWaiter.done(copies: 0, wanted: 3, sent: .zero, length: .zero) == .zero)
     }
 }

@@ -76,13 +76,13 @@ import Testing
 
     @Test func `one sentence says how many copies there are and when the rest follow`() {
         #expect(
-            ReplicationMonitor.sentence(name: "a.mp4", copies: 3, wanted: 3) == "3 copies of “a.mp4” on other nodes.")
+            ReplicationWaiter.sentence(name: "a.mp4", copies: 3, wanted: 3) == "3 copies of “a.mp4” on other nodes.")
         #expect(
-            ReplicationMonitor.sentence(name: "a.mp4", copies: 1, wanted: 3)
+            ReplicationWaiter.sentence(name: "a.mp4", copies: 1, wanted: 3)
                 == "1 copy of “a.mp4”, on every other node that may hold it; 2 more follow as members join."
         )
         #expect(
-            ReplicationMonitor.sentence(name: "a.mp4", copies: 0, wanted: 3)
+            ReplicationWaiter.sentence(name: "a.mp4", copies: 0, wanted: 3)
                 == "“a.mp4” is only on this node; other nodes take copies as they join.")
     }
 
@@ -91,7 +91,7 @@ import Testing
         #expect(MissingCopiesForecast.returning(away) == "1 more when cellar answers again")
         #expect(ShowCommand.copies(away) == "0 of 3 wanted; 1 more when cellar answers again; more as members join")
         #expect(
-            ReplicationMonitor.sentence(
+            ReplicationWaiter.sentence(
                 name: "a.mp4", copies: 0, wanted: 3, returning: MissingCopiesForecast.returning(away))
                 == "No copy of “a.mp4” on other nodes that answer; 1 more when cellar answers again.")
         #expect(

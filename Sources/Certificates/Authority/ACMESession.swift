@@ -25,7 +25,7 @@ struct ACMESession {
         guard client.directory.isSecureURL else { throw .unreachable("its URL does not begin with https://") }
         self.client = client
         self.now = now
-        let answer = try await client.exchange(AuthorityRequest(method: "GET", url: client.directory))
+        let answer = try await client.exchange(ACMERequest(method: "GET", url: client.directory))
         if let error = answer.error(at: now()) { throw error }
         directory = try answer.document()
         guard directory.meta?.externalAccountRequired != true else { throw .externalAccountRequired }
@@ -50,13 +50,13 @@ struct ACMESession {
 
     /// Sends a signed request. A request without content only reads the object at the URL.
     @discardableResult
-    mutating func post(_ content: [UInt8] = [], to url: String) async throws(CertificateError) -> AuthorityAnswer {
+    mutating func post(_ content: [UInt8] = [], to url: String) async throws(CertificateError) -> ACMEResponse {
         var retries = 0
         while true {
             let nonce = try await takeNonce()
             let body = client.accountKey.sign(content, for: url, nonce: nonce, account: account)
             let answer = try await exchange(
-                AuthorityRequest(method: "POST", url: url, body: body, contentType: "application/jose+json"))
+                ACMERequest(method: "POST", url: url, body: body, contentType: "application/jose+json"))
             guard let error = answer.error(at: now()) else { return answer }
             guard ProblemDocument(answer).isBadNonce, retries < Self.nonceRetries else { throw error }
             retries += 1
@@ -85,7 +85,7 @@ struct ACMESession {
 
     private mutating func takeNonce() async throws(CertificateError) -> String {
         if nonce == nil {
-            let answer = try await exchange(AuthorityRequest(method: "HEAD", url: directory.newNonce))
+            let answer = try await exchange(ACMERequest(method: "HEAD", url: directory.newNonce))
             if let error = answer.error(at: now()) { throw error }
         }
         guard let taken = nonce else { throw .malformed("no nonce") }
@@ -93,7 +93,7 @@ struct ACMESession {
         return taken
     }
 
-    private mutating func exchange(_ request: AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer {
+    private mutating func exchange(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
         let answer = try await client.exchange(request)
         if let fresh = answer.field("replay-nonce"), fresh.isBase64URL, fresh.utf8.count <= Self.nonceLimit {
             nonce = fresh
@@ -108,7 +108,7 @@ extension ACMEClient {
 
     /// Sends a request. Refuses URLs that do not begin with `https://`. The check is made here, since most URLs come
     /// from the authority's answers.
-    fileprivate func exchange(_ request: AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer {
+    fileprivate func exchange(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
         guard request.url.isSecureURL else { throw .malformed("a URL that is not valid") }
         let answer = try await send(request)
         guard answer.body.count <= Self.answerLimit else { throw .malformed("an answer that is too long") }
@@ -116,7 +116,7 @@ extension ACMEClient {
     }
 }
 
-extension AuthorityAnswer {
+extension ACMEResponse {
     /// The authority's explanation if the request failed; nil if the request succeeded.
     fileprivate func error(at now: WallTime) -> CertificateError? {
         guard !(200..<300).contains(status) else { return nil }

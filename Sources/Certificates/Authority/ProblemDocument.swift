@@ -25,7 +25,7 @@ struct ProblemDocument: Decodable {
     private static let typePrefix = "urn:ietf:params:acme:error:"
 
     /// Reads the explanation in an answer. If there is none, the HTTP status takes its place.
-    init(_ answer: AuthorityAnswer) {
+    init(_ answer: ACMEResponse) {
         self = (try? JSONDecoder().decode(Self.self, from: Data(answer.body))) ?? ProblemDocument()
         status = answer.status
         if detail == nil, title == nil { title = "status \(answer.status)" }

@@ -104,9 +104,9 @@ struct ConnectionLimiter<Connection> {
 
     /// Connections that may be closed to make room: a queue for each pace except `brisk`.
     private struct Queues {
-        private var ends = [3 of SlotChains.Ends](repeating: SlotChains.Ends())
+        private var ends = [3 of SlotQueues.Ends](repeating: SlotQueues.Ends())
 
-        subscript(pace: PaceLevel) -> SlotChains.Ends {
+        subscript(pace: PaceLevel) -> SlotQueues.Ends {
             get { ends[pace.rawValue] }
             set { ends[pace.rawValue] = newValue }
         }
@@ -126,9 +126,9 @@ struct ConnectionLimiter<Connection> {
     private var turns: UInt64 = 0
     private var counts = [0, 0, 0]
     private var queues = [Queues(), Queues(), Queues()]
-    private var chainByKind = SlotChains()
+    private var chainByKind = SlotQueues()
     private var origins: [Origin: OriginConnections] = [:]
-    private var chainByOrigin = SlotChains()
+    private var chainByOrigin = SlotQueues()
 
     init(_ limits: Limits) {
         self.limits = limits

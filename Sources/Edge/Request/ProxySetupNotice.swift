@@ -18,7 +18,8 @@ public enum ProxySetupNotice: Hashable, Sendable {
         switch self {
         case .unconfirmed(let proxies):
             let list = proxies.map(\.description).joined(separator: ", ")
-            return "Readers connect through a proxy at \(list), which the settings do not list; if it is yours and sets "
+            return
+                "Readers connect through a proxy at \(list), which the settings do not list; if it is yours and sets "
                 + "X-Forwarded-For itself, confirm it in node.yaml with trustedProxies: \(list)"
         case .unnamed(let address):
             return "Requests from \(address) do not name the readers' addresses, so this node cannot locate readers or "

@@ -44,7 +44,7 @@ extension ByteBuffer {
     /// - Parameter modified: the second in which the file was posted; nil to omit `Last-Modified`.
     mutating func writeFields(of request: FileRequest, modified: Int64?) {
         let file = request.file
-        let presentation = Presentation(name: file.name, mediaType: file.mediaType, asked: request.link.name)
+        let presentation = ContentHeaders(name: file.name, mediaType: file.mediaType, asked: request.link.name)
         write(field: "Content-Type: ", presentation.mediaType.utf8)
         write(field: "Content-Disposition: ", presentation.disposition.utf8)
         write(field: "X-Content-Type-Options: ", "nosniff")

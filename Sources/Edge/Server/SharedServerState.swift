@@ -20,7 +20,7 @@ final class SharedServerState: Sendable {
     let recentRedirects = RecentRedirects()
     let quotas = ClientQuotas()
     let rate: SendingRateLimiter
-    let proxies: ProxyNotices
+    let proxies: ProxySetupReporter
     let forecast = Mutex(AllowanceForecast())
     /// Threads that read from the disk, so that the event loops do not wait for it; one per core. Their queue is
     /// bounded, since each connection adds at most one task at a time.
@@ -52,7 +52,7 @@ final class SharedServerState: Sendable {
         self.services = services
         self.settings = settings
         rate = SendingRateLimiter(settings.rate)
-        proxies = ProxyNotices(services)
+        proxies = ProxySetupReporter(services)
         bodies = ConcurrencyLimiter(settings.bodyLimit, each: settings.memberBodyLimit)
         joinBodies = ConcurrencyLimiter(settings.joinBodyLimit, each: settings.joinBodyLimit)
         lookUps = ConcurrencyLimiter(settings.lookUpLimit, each: settings.prefixLookUpLimit)

@@ -42,7 +42,7 @@ struct CertificateRequests: Sendable {
     }
 
     /// Sends a request to the authority.
-    private func send(_ request: AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer {
+    private func send(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
         var sent = HTTPClientRequest(
             request.method, request.url,
             fields: [HeaderField(name: "User-Agent", value: "potluck/\(PotluckVersion.version)")]
@@ -51,7 +51,7 @@ struct CertificateRequests: Sendable {
         sent.timeLimit = .seconds(30)
         do throws(HTTPClientError) {
             let answer = try await client.send(sent)
-            return AuthorityAnswer(
+            return ACMEResponse(
                 status: answer.status, fields: answer.head.fields.map { ($0.name, $0.value) }, body: answer.body)
         } catch {
             throw .unreachable("\(error)")

@@ -17,7 +17,7 @@ struct ReachabilityCheck: Service {
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let alerts: ActiveAlerts
     let timer: CheckTimer
-    let selfRequest: OwnURLCheck
+    let selfRequest: LocalProxyCheck
     let clock: SystemClock
 
     /// The pause before the first check, which gives members time to learn of a new node. The same pause applies while

@@ -117,7 +117,7 @@ struct Checkers {
     var returning = AsksTrackersAfterRestart()
     var copies = NoDataLoss()
     var audiences = PermittedServing()
-    var livelock = Livelock()
+    var livelock = LivelockDetector()
     /// Announcements that a node signed after it had withdrawn the file. They must not be sent. Usually there are none.
     var overtaken: [HolderAnnouncement] = []
 }

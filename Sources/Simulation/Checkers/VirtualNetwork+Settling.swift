@@ -36,7 +36,8 @@ extension VirtualNetwork {
                 let seen = membership[other.id]
                 if other.isGone {
                     if seen?.isPresent ?? false {
-                        return "\(observer) sees \(index) as \(seen.map { "\($0.condition)" } ?? "unknown"), although it is gone"
+                        return
+                            "\(observer) sees \(index) as \(seen.map { "\($0.condition)" } ?? "unknown"), although it is gone"
                     }
                     continue
                 }

@@ -30,7 +30,6 @@ struct FailureDetection: Sendable {
     private struct Case: Sendable {
         var stoppedAt: Instant?
         var issuers: [Int] = []
-        var openedAt: Instant?
         var isConvicted = false
     }
 
@@ -72,7 +71,6 @@ struct FailureDetection: Sendable {
     mutating func noteFailureVote(_ member: Int, by issuer: Int, isLive: Bool, quorum: Int, at now: Instant) -> Bool {
         guard !cases[member].issuers.contains(issuer), !cases[member].isConvicted else { return false }
         if cases[member].issuers.isEmpty {
-            cases[member].openedAt = now
             if let stopped = cases[member].stoppedAt { firstVoteTimes.add((now - stopped).wholeNanoseconds) }
         }
         cases[member].issuers.append(issuer)
@@ -87,7 +85,6 @@ struct FailureDetection: Sendable {
     mutating func cancelVotes(_ member: Int) {
         guard cases[member].stoppedAt == nil else { return }
         cases[member].issuers = []
-        cases[member].openedAt = nil
         cases[member].isConvicted = false
     }
 

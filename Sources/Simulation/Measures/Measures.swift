@@ -17,15 +17,15 @@ struct Measures: Sendable {
 
     var traffic: OverlayTraffic
     var spreading: Propagation
-    var agreement = Agreement()
+    var agreement = AgreementMeasure()
     var failureDetection = FailureDetection()
     var pulsing = PulseStatistics()
     var serving = RequestResults()
-    var copying = Copying()
+    var copying = ReplicationStatistics()
     var demand = HourlyFileRequests()
     var nearestHolderBaseline = NearestHolderBaseline()
     var coordinates = CoordinateSamples()
-    var history = History()
+    var history = TimeSeries()
     /// The bytes that each node sent, over all allowance periods.
     private(set) var spent: [ClassTotals] = []
     /// How many statuses were signed since the network settled.

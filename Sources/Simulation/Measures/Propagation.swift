@@ -23,14 +23,14 @@ struct TrackedNews: Sendable {
     fileprivate(set) var audience: Int
     fileprivate(set) var informed = 0
     fileprivate(set) var ages = Distribution()
-    private var marks: BitRow
+    private var marks: BitSet
 
     init(_ kind: Kind, version: UInt64, at now: Instant, audience: Int, nodes: Int) {
         self.kind = kind
         self.version = version
         self.since = now
         self.audience = audience
-        marks = BitRow(count: nodes)
+        marks = BitSet(count: nodes)
     }
 
     /// Records that a node has the news. Returns true if 99 % of the nodes have it now, and fewer had it before.
@@ -187,7 +187,7 @@ struct Propagation: Sendable {
 }
 
 /// One bit for each node.
-struct BitRow: Equatable, Sendable {
+struct BitSet: Equatable, Sendable {
     private var words: [UInt64]
 
     init(count: Int) { words = Array(repeating: 0, count: (count + 63) / 64) }

@@ -157,7 +157,7 @@ struct RequestResults: Sendable {
 }
 
 /// The copies of each file, and the bytes that nodes sent to each other to make them.
-struct Copying: Sendable {
+struct ReplicationStatistics: Sendable {
     struct File: Sendable {
         let length: ByteCount
         let publisher: Int

@@ -14,9 +14,9 @@ public struct WorldReport: Sendable {
     var news = News()
     var liveness = Liveness()
     /// Samples taken over the course of the run.
-    var history: [History.Sample] = []
+    var history: [TimeSeries.Sample] = []
     /// How long the nodes took to agree on the members: first after the start of the network, then after each fault.
-    var recoveries: [Agreement.Recovery] = []
+    var recoveries: [AgreementMeasure.Recovery] = []
     /// Whether the member tables of all running nodes are correct at the end of the run.
     var isAgreed = true
     /// The bytes that all nodes sent, over all allowance periods.

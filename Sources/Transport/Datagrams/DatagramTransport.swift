@@ -201,7 +201,7 @@ public final class DatagramTransport: Sendable {
         guard statementVerifier.ban(of: opened.sender) == nil else { return drop(.banned) }
         guard let content = try? DatagramPayload(wireBytes: opened.payload) else { return drop(.malformed) }
         guard let card = statementVerifier.card(of: opened.sender) else { return drop(.unknownSender) }
-        let arrival = EndpointHandshake.ReceivedSlice(
+        let arrival = EndpointHandshake.DatagramOrigin(
             sender: opened.sender, epoch: opened.epoch, counter: opened.counter, source: source,
             // A neighbour behind the same router may send from a private address that this node must not use. The reply
             // then goes to an endpoint from the neighbour's card.

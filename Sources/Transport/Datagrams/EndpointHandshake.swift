@@ -46,7 +46,7 @@ struct EndpointHandshake {
     }
 
     /// The origin of an authentic datagram.
-    struct ReceivedSlice {
+    struct DatagramOrigin {
         let sender: NodeID
         let epoch: UInt64
         let counter: UInt32
@@ -71,7 +71,7 @@ struct EndpointHandshake {
             proven.flatMap { $0.endpoint == endpoint && now < $0.until ? $0 : nil }
         }
 
-        mutating func judge(_ token: UInt64, _ arrival: ReceivedSlice, at now: Instant)
+        mutating func judge(_ token: UInt64, _ arrival: DatagramOrigin, at now: Instant)
             -> DatagramReplayProtection.Verdict
         {
             let verdict = issued.judge(token: token, epoch: arrival.epoch, counter: arrival.counter)
@@ -158,7 +158,7 @@ struct EndpointHandshake {
 
     // MARK: Receiving
 
-    mutating func receive(_ content: DatagramPayload, _ arrival: ReceivedSlice, now: Instant) -> [Step] {
+    mutating func receive(_ content: DatagramPayload, _ arrival: DatagramOrigin, now: Instant) -> [Step] {
         let id = arrival.sender
         switch content {
         case .data(let payload, let token):
@@ -188,7 +188,7 @@ struct EndpointHandshake {
     }
 
     private mutating func acceptHandshake(
-        by arrival: ReceivedSlice, _ answer: (inout EndpointHandshake, inout Peer) -> [Step]
+        by arrival: DatagramOrigin, _ answer: (inout EndpointHandshake, inout Peer) -> [Step]
     ) -> [Step] {
         var peer = peer(arrival.sender)
         defer { peers[arrival.sender] = peer }
@@ -196,7 +196,7 @@ struct EndpointHandshake {
         return answer(&self, &peer)
     }
 
-    private mutating func notify(_ arrival: ReceivedSlice, _ now: Instant) -> [Step] {
+    private mutating func notify(_ arrival: DatagramOrigin, _ now: Instant) -> [Step] {
         var peer = peer(arrival.sender)
         defer { peers[arrival.sender] = peer }
         guard let endpoint = arrival.endpoint, peer.notices.spend(Self.notices, at: now),
@@ -208,7 +208,7 @@ struct EndpointHandshake {
     /// Answers a challenge. The peer may have restarted, and then the token that this node got from the peer is
     /// invalid. But the challenge could be a replay, so this node uses the old token until it gets a new one.
     private mutating func respond(
-        to nonce: UInt64, _ peer: inout Peer, _ arrival: ReceivedSlice, isStale: Bool, _ now: Instant
+        to nonce: UInt64, _ peer: inout Peer, _ arrival: DatagramOrigin, isStale: Bool, _ now: Instant
     ) -> [Step] {
         guard peer.responses.spend(Self.responses, at: now) else { return [.drop(.excessive)] }
         let token = peer.issued.token(for: arrival.epoch)
@@ -225,7 +225,7 @@ struct EndpointHandshake {
     /// Handles the response to a challenge. The challenge's nonce was sent to one endpoint only. So the peer is
     /// reachable at this endpoint, even if the response comes from another address.
     private mutating func prove(
-        by nonce: UInt64, _ token: UInt64, _ peer: inout Peer, _ arrival: ReceivedSlice, _ now: Instant
+        by nonce: UInt64, _ token: UInt64, _ peer: inout Peer, _ arrival: DatagramOrigin, _ now: Instant
     ) -> [Step] {
         if probes.take(nonce, from: arrival.sender) { return [.probed(nonce)] }
         guard let asked = peer.asked, asked.nonce == nonce, now < asked.until else { return [.drop(.unasked)] }

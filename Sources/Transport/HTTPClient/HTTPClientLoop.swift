@@ -10,7 +10,7 @@ final class HTTPClientLoop {
 
     private let mailbox: HTTPClientMailbox
     private let multi: UnsafeMutableRawPointer
-    private let connections = HTTPClientConnectionCosts()
+    private let connections = HTTPConnectionMeter()
     private var transfers: [UInt64: HTTPClientTransfer] = [:]
     private var queue: HTTPClientQueue
     private let began = ContinuousClock.now

@@ -18,7 +18,7 @@ final class HTTPClientTransfer {
 
     let handle: UnsafeMutableRawPointer
     let order: HTTPClientJob
-    private let connections: HTTPClientConnectionCosts
+    private let connections: HTTPConnectionMeter
     /// The descriptor of the connection that the request uses. Nil if the allowance is not charged for the request.
     private var connection: Int32?
     private var sinceCheck = (bytes: 0, pieces: 0)
@@ -44,7 +44,7 @@ final class HTTPClientTransfer {
     }
 
     /// - Parameter connections: must outlive libcurl's connections.
-    init(_ order: HTTPClientJob, on connections: HTTPClientConnectionCosts) throws(HTTPClientError) {
+    init(_ order: HTTPClientJob, on connections: HTTPConnectionMeter) throws(HTTPClientError) {
         guard let handle = curl_easy_init() else { throw .other("libcurl has no memory") }
         self.handle = handle
         self.order = order
@@ -158,7 +158,7 @@ final class HTTPClientTransfer {
         set(CURLOPT_CLOSESOCKETDATA, Unmanaged.passUnretained(connections).toOpaque())
         curl_set_close_socket_callback(handle) { connections, descriptor in
             guard let connections else { preconditionFailure("the callback was given its connections") }
-            Unmanaged<HTTPClientConnectionCosts>.fromOpaque(connections).takeUnretainedValue().closing(descriptor)
+            Unmanaged<HTTPConnectionMeter>.fromOpaque(connections).takeUnretainedValue().closing(descriptor)
             return Glibc.close(descriptor)
         }
         set(CURLOPT_PREREQDATA, context)

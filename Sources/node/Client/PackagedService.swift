@@ -22,7 +22,8 @@ enum PackagedService {
             throw CommandError("Only root can do this in \(data); use `sudo`, or another directory with --data.")
         }
         guard setgroups(0, nil) == 0, setgid(facts.st_gid) == 0, setuid(facts.st_uid) == 0 else {
-            throw CommandError("This command cannot switch to the owner of \(data) (\(String(cString: strerror(errno)))).")
+            throw CommandError(
+                "This command cannot switch to the owner of \(data) (\(String(cString: strerror(errno)))).")
         }
     }
 
@@ -32,7 +33,8 @@ enum PackagedService {
         var facts = stat()
         guard data == Settings.packagedData, geteuid() == 0, stat(data, &facts) == 0 else { return try work() }
         guard setegid(facts.st_gid) == 0, seteuid(facts.st_uid) == 0 else {
-            throw CommandError("This command cannot switch to the owner of \(data) (\(String(cString: strerror(errno)))).")
+            throw CommandError(
+                "This command cannot switch to the owner of \(data) (\(String(cString: strerror(errno)))).")
         }
         defer {
             _ = seteuid(0)

@@ -115,7 +115,7 @@ struct PostCommand: AsyncParsableCommand {
         let haveNamesakes = Set(sources.map(\.name)).count < sources.count
         var posted: [PostedView] = []
         for source in sources {
-            let spentBefore = wait ? try await ReplicationMonitor.bytesSent(daemon) : .zero
+            let spentBefore = wait ? try await ReplicationWaiter.bytesSent(daemon) : .zero
             let view = try await post(source, postingOptions, to: daemon, interrupt)
             posted.append(view)
             if !json { Terminal.print(view.link) }
@@ -141,9 +141,9 @@ struct PostCommand: AsyncParsableCommand {
                 "“\(view.name)” is posted, and the node goes on making copies; "
                     + "`\(program) show\(daemon.option) \(view.link)` shows the progress."
             }
-            if posted.count == 1, let warning = await ReplicationMonitor.warning(daemon) { Terminal.remark(warning) }
+            if posted.count == 1, let warning = await ReplicationWaiter.warning(daemon) { Terminal.remark(warning) }
             if wait {
-                let monitor = ReplicationMonitor(
+                let monitor = ReplicationWaiter(
                     file: view, spentBefore: spentBefore, isStrict: replicas != nil, daemon: daemon)
                 try await monitor.wait()
             }

@@ -74,7 +74,7 @@ struct Pebble {
     }
 
     @Sendable
-    private func send(_ request: AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer {
+    private func send(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
         var sent = HTTPClientRequest(request.method, request.url, body: request.body)
         sent.fields = [HeaderField(name: "User-Agent", value: "potluck-tests")]
         if let type = request.contentType { sent.fields.append(HeaderField(name: "Content-Type", value: type)) }
@@ -82,7 +82,7 @@ struct Pebble {
         sent.timeLimit = .seconds(10)
         do throws(HTTPClientError) {
             let answer = try await httpClient.send(sent)
-            return AuthorityAnswer(
+            return ACMEResponse(
                 status: answer.status, fields: answer.head.fields.map { ($0.name, $0.value) }, body: answer.body)
         } catch {
             throw .unreachable("\(error)")

@@ -56,7 +56,7 @@ final class MockAuthority: Sendable {
     /// The content of the request for the order.
     var order: String { state.withLock(\.order) }
 
-    func answer(_ request: AuthorityRequest) -> AuthorityAnswer {
+    func answer(_ request: ACMERequest) -> ACMEResponse {
         let path = String(request.url.dropFirst(Self.address.count))
         let answer = state.withLock { state in
             state.requests.append("\(request.method) \(path)")
@@ -68,11 +68,11 @@ final class MockAuthority: Sendable {
         }
         var changed = answer
         change("\(request.method) \(path)", &changed)
-        return AuthorityAnswer(
+        return ACMEResponse(
             status: changed.status, fields: changed.fields.map { ($0.key, $0.value) }, body: changed.body)
     }
 
-    private func process(_ request: AuthorityRequest, _ path: String, _ state: inout State) -> Answer {
+    private func process(_ request: ACMERequest, _ path: String, _ state: inout State) -> Answer {
         if request.method == "HEAD", path == "/nonce" { return Answer() }
         if request.method == "GET", path == "/directory" {
             return json([
@@ -157,7 +157,7 @@ final class MockAuthority: Sendable {
     // MARK: Signatures
 
     /// The nonce and content of a signed request; nil if the signature is wrong.
-    private func open(_ request: AuthorityRequest, _ state: inout State) -> (String, Data)? {
+    private func open(_ request: ACMERequest, _ state: inout State) -> (String, Data)? {
         guard let body = try? SignedBody(request.body ?? []), body.header["url"] as? String == request.url,
             request.contentType == "application/jose+json"
         else { return nil }

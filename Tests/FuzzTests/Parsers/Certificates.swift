@@ -35,7 +35,7 @@ extension Subject {
         },
         words: ["{", "}", "[", "]", "\"", "\\u202e", "\\n", "null", "1e999", "detail", "urn:ietf:params:acme:error:"],
         check: { bytes in
-            let problem = ProblemDocument(AuthorityAnswer(status: 400, fields: [], body: bytes))
+            let problem = ProblemDocument(ACMEResponse(status: 400, fields: [], body: bytes))
             let sentence = "\(problem.error(retryAfter: nil))"
             try claimPrintable(sentence, "the error")
             try claim(sentence.unicodeScalars.count < 700, "a sentence of \(sentence.unicodeScalars.count) characters")

@@ -49,7 +49,7 @@ extension Subject {
         if case .data(let envelope, _) = content { _ = try? Envelope(wireBytes: envelope) }
         var validation = EndpointHandshake()
         let home = Endpoint(address: .v4(0xC000_0202), port: 8080)
-        let arrival = EndpointHandshake.ReceivedSlice(
+        let arrival = EndpointHandshake.DatagramOrigin(
             sender: opened.sender, epoch: opened.epoch, counter: opened.counter, source: home, reply: home,
             endpoint: home)
         for isFirst in [true, false] {

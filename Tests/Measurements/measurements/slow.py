@@ -22,7 +22,7 @@ KILLS = 10
 LEASE = 256 << 10
 CARRIED = SERVING - KILLS * LEASE // 2
 # … and of the rest, clients get what is no packet's header and is not sent again: these readers take packets of half the
-# usual length, and a twelfth of it is set aside for what they make the kernel send twice (`WireCost`).
+# usual length, and a twelfth of it is set aside for what they make the kernel send twice (`MessageOverhead`).
 SEGMENT, FRAME, AGAIN = 1448, 66, 12
 # That is 25.96 MB; the floor was higher before, and stays there.
 LEAST = max(26_000_000, CARRIED * AGAIN * SEGMENT // ((AGAIN + 1) * SEGMENT + 2 * AGAIN * FRAME))

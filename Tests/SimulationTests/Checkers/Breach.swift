@@ -114,14 +114,14 @@ extension Breach {
         },
         Breach(.livelock, "a node wakes itself again and again at one moment") { network, _ in
             let now = network.now
-            for _ in 0...Livelock.limit {
+            for _ in 0...LivelockDetector.limit {
                 network.nodes[0].process?.wakeAt = now
                 network.wake(network.currentRun(of: 0), at: now)
             }
         },
         Breach(.unprovenURL, "a node calls a member that names the URL of another server") { network, _ in
             network.nodes[1].honesty = .namesForeignURL
-            network.nodes[0].process?.proven = BitRow(count: 0)
+            network.nodes[0].process?.proven = BitSet(count: 0)
             network.force(.call(CallID(1), .introduce([]), to: network.nodes[1].id), at: 0)
         },
     ]

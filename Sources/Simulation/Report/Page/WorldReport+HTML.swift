@@ -7,7 +7,7 @@ extension WorldReport {
         page.add("<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n")
         page.add("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n")
         page.element("title", words: "\(title) – Potluck")
-        page.add("<style>\(Style.css)</style>\n</head>\n<body>\n")
+        page.add("<style>\(StyleSheet.css)</style>\n</head>\n<body>\n")
         writeHead(to: &page)
         page.element("main") { page in
             writeMap(to: &page)

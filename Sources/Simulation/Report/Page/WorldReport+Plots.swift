@@ -43,10 +43,10 @@ extension WorldReport {
         let y = largest > 0.4 ? PlotAxis.percent() : PlotAxis.numbers(upTo: largest) { NumberFormat.percent($0) }
         var plot = Plot(x: .time(world.length), y: y)
         for pace in calendar { plot.line(pace, "grey dashed") }
-        func points(_ part: KeyPath<History.Spent, Double>) -> [(x: Double, y: Double)] {
+        func points(_ part: KeyPath<TimeSeries.Spent, Double>) -> [(x: Double, y: Double)] {
             history.map { ($0.at.inSeconds, $0.spent[keyPath: part]) }
         }
-        let isEachShown = world.nodes <= History.followed
+        let isEachShown = world.nodes <= TimeSeries.followed
         if isEachShown {
             for node in 0..<world.nodes {
                 for piece in spendingLine(of: node) { plot.line(piece, "thin") }

@@ -2,7 +2,7 @@ import GRDB
 public import Primitives
 
 /// A summary of the damaged rows that were moved out of their tables. The database can be used without these rows.
-public struct Damage: Equatable, Sendable {
+public struct DamageReport: Equatable, Sendable {
     /// Statements about members; gossip delivers them again.
     public var news = 0
     public var certificates = 0
@@ -22,14 +22,14 @@ public struct Damage: Equatable, Sendable {
 
     public init() {}
 
-    public var isNone: Bool { self == Damage() }
+    public var isNone: Bool { self == DamageReport() }
 }
 
 extension Database {
     /// Moves all rows that do not match their checksums into the table `damaged`. Takes as long as reading the whole
     /// database.
-    public func setDamagedAside() throws(StorageError) -> Damage {
-        guard try read({ database in try database.isDamaged }) else { return Damage() }
+    public func setDamagedAside() throws(StorageError) -> DamageReport {
+        guard try read({ database in try database.isDamaged }) else { return DamageReport() }
         return try transaction { database in try database.setDamagedAside() }
     }
 }
@@ -51,8 +51,8 @@ extension GRDB::Database {
     private static let filesWithoutProgress =
         "SELECT file FROM holdings WHERE file NOT IN (SELECT file FROM progress)"
 
-    fileprivate func setDamagedAside() throws -> Damage {
-        var damage = Damage()
+    fileprivate func setDamagedAside() throws -> DamageReport {
+        var damage = DamageReport()
         damage.news = try setAside(.news)
         damage.certificates = try setAside(.certificates)
         damage.invites = try setAside(.invites)

@@ -2,7 +2,7 @@ internal import Foundation
 internal import Primitives
 
 /// A request to a certificate authority.
-public struct AuthorityRequest: Hashable, Sendable {
+public struct ACMERequest: Hashable, Sendable {
     public let method: String
     /// Always begins with `https://`.
     public let url: String
@@ -12,7 +12,7 @@ public struct AuthorityRequest: Hashable, Sendable {
 }
 
 /// The answer to a request, whatever its status.
-public struct AuthorityAnswer: Sendable {
+public struct ACMEResponse: Sendable {
     public let status: Int
     public let body: [UInt8]
     private let fields: [(name: String, value: String)]
@@ -32,9 +32,9 @@ public struct AuthorityAnswer: Sendable {
 
 /// Sends one request and returns the answer, without following redirects. Throws `unreachable` if no answer comes in
 /// time. The function must add a `User-Agent` field to the request (RFC 8555, section 6.1).
-public typealias SendToAuthority = @Sendable (AuthorityRequest) async throws(CertificateError) -> AuthorityAnswer
+public typealias SendToAuthority = @Sendable (ACMERequest) async throws(CertificateError) -> ACMEResponse
 
-extension AuthorityAnswer {
+extension ACMEResponse {
     /// The longest time that an authority can make this node wait. Let's Encrypt's rate limits cover at most a week, so
     /// a longer wait is never necessary.
     static let longestWait = Duration.seconds(7 * 86_400)

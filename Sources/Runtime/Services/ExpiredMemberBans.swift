@@ -10,7 +10,7 @@ import Transport
 /// for a year. Only the founder issues these bans, and only if the network requires invites.
 ///
 /// A node is banned only when it comes back, since a ban also breaks the links to the node's files.
-struct MembershipExpiry: Service {
+struct ExpiredMemberBans: Service {
     let inbox: Inbox
     let identity: Identity
     let currentNetwork: CurrentNetwork

@@ -5,7 +5,7 @@ import Transport
 /// Requests this node's front page through the proxy in front of the node. The request is made only if the proxy runs
 /// on the same machine. The answer does not show whether other machines can reach the node. But when the answer
 /// changes, the node should ask members whether they still reach it.
-struct OwnURLCheck: Sendable {
+struct LocalProxyCheck: Sendable {
     enum Answer: Equatable, Sendable {
         case thisNode, someoneElse, nobody
     }
@@ -65,7 +65,7 @@ struct EarlyReachabilityChecks {
     static let rate = TokenRate(burst: 12, every: .seconds(7200))
 
     private var budget = TokenBucket()
-    private var last: OwnURLCheck.Answer?
+    private var last: LocalProxyCheck.Answer?
 
     /// True until the first answer is recorded.
     var isNew: Bool { last == nil }
@@ -75,11 +75,11 @@ struct EarlyReachabilityChecks {
 
     /// Whether the answer differs from the last one. The difference may be temporary, for example while a proxy
     /// restarts.
-    func isNews(_ answer: OwnURLCheck.Answer) -> Bool { last.map { $0 != answer } ?? false }
+    func isNews(_ answer: LocalProxyCheck.Answer) -> Bool { last.map { $0 != answer } ?? false }
 
     /// Records an answer.
     /// - Returns: true if this node should now ask members whether they reach it.
-    mutating func note(_ answer: OwnURLCheck.Answer, at now: Instant) -> Bool {
+    mutating func note(_ answer: LocalProxyCheck.Answer, at now: Instant) -> Bool {
         guard isNews(answer) else {
             last = answer
             return false

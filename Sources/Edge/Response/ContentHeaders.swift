@@ -5,7 +5,7 @@ import Transport
 ///
 /// All files of a node have the same origin, so a script in an HTML page or an SVG image would have access to the whole
 /// site. The browser shows only types without scripts, and saves all others as downloads.
-struct Presentation: Sendable {
+struct ContentHeaders: Sendable {
     /// The media type as posted, or `application/octet-stream` if that is not a valid type.
     let mediaType: String
     /// The value of `Content-Disposition` (RFC 6266).

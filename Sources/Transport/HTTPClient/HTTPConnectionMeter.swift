@@ -6,7 +6,7 @@ internal import Primitives
 /// Counts the bytes that this node has sent on each of the client's connections, including packet headers. The bytes
 /// are charged to the exchange (a request and its answer) that uses the connection. If the connection is idle, they are
 /// charged to its last exchange. Accessed only on the client's thread.
-final class HTTPClientConnectionCosts {
+final class HTTPConnectionMeter {
     /// The number of packets that are charged for closing a connection. Closing takes two packets; the third pays for
     /// the longer header of the connection's first packet.
     private static let closingPackets: Int64 = 3
@@ -27,7 +27,7 @@ final class HTTPClientConnectionCosts {
 
         /// All bytes sent on the connection so far, and the bytes that will be sent to close it.
         func cost(_ facts: clinux_tcp_info) -> Int64 {
-            Int64(clamping: facts.bytes_sent) + (Int64(facts.segs_out) + HTTPClientConnectionCosts.closingPackets)
+            Int64(clamping: facts.bytes_sent) + (Int64(facts.segs_out) + HTTPConnectionMeter.closingPackets)
                 * frame
                 + Int64(facts.rcv_ooopack) * PacketHeaders.missing
         }

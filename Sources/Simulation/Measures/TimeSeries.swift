@@ -2,7 +2,7 @@ internal import Primitives
 
 /// A time series of a simulation's state, with a limited number of samples. If there are too many samples, they are
 /// merged in pairs, and the interval between samples doubles.
-struct History: Sendable {
+struct TimeSeries: Sendable {
     struct Sample: Sendable {
         var at: Duration
         /// `agreement` is the fraction of running nodes whose member table is completely correct. `entries` is the

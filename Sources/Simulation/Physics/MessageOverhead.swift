@@ -2,7 +2,7 @@ internal import Allowance
 internal import Primitives
 
 /// The number of bytes on the wire in addition to the payload.
-enum WireCost {
+enum MessageOverhead {
     /// The bytes that Transport adds to a datagram (`DatagramSealer`, `DatagramPayload`): the format's version, the
     /// sender's short ID, the nonce, the tag, and the encrypted kind and token of the payload.
     static let seal = 1 + 8 + 12 + 16 + 1 + 8

@@ -2,7 +2,7 @@ import Console
 import Primitives
 
 /// Waits until a posted file has its copies, and shows their progress.
-struct ReplicationMonitor {
+struct ReplicationWaiter {
     let file: PostedView
     /// Bytes that this node had sent for copies before the file was posted.
     let spentBefore: ByteCount

@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// Counts how often nodes wake themselves at one moment of virtual time.
-struct Livelock {
+struct LivelockDetector {
     /// How often a node may wake itself at one moment. A few times are normal, because several tasks can be due at
     /// once, and can trigger others.
     static let limit = 100

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Runtime
 
-@Suite struct SelfRequestTests {
+@Suite struct LocalProxyCheckTests {
     private static let here = IPAddress.v4(0x0909_0909)
 
     private func proxy(

@@ -1,7 +1,7 @@
 /// Queues whose elements can be removed from the middle: doubly linked lists of numbered slots. It takes constant time
 /// to add a slot, to remove one, or to find the first. Storage grows with the highest slot number used so far.
-struct SlotChains {
-    /// The first and last slot of one chain. A `SlotChains` value can hold several chains, each with its own `Ends`. A
+struct SlotQueues {
+    /// The first and last slot of one chain. A `SlotQueues` value can hold several chains, each with its own `Ends`. A
     /// slot can be in only one chain at a time.
     struct Ends {
         fileprivate(set) var first = Links.none

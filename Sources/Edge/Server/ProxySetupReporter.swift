@@ -2,7 +2,7 @@ import Primitives
 import Synchronization
 
 /// Tells the operator about proxies that are not set up well. Each problem is reported only once.
-final class ProxyNotices: Sendable {
+final class ProxySetupReporter: Sendable {
     /// The operator is told about at most this many proxies. No node is behind more proxies than this.
     private static let limit = 8
     /// After a proxy has begun to send client addresses, it gets no new notice about missing addresses for this long.

@@ -2,9 +2,9 @@ internal import Primitives
 
 /// Compares the member tables of the running nodes with the truth. The number of wrong entries of each node is updated
 /// whenever its table changes, so that reading the numbers costs nothing.
-struct Agreement: Sendable {
+struct AgreementMeasure: Sendable {
     /// Which observers see which members as present: a row for each member, a bit for each observer.
-    private var rows: [BitRow] = []
+    private var rows: [BitSet] = []
     private var isUp: [Bool] = []
     /// The number of wrong entries in each observer's member table.
     private var wrong: [Int] = []
@@ -83,7 +83,7 @@ struct Agreement: Sendable {
     }
 
     private mutating func addNode() {
-        rows.append(BitRow(count: max(64, rows.count + 1)))
+        rows.append(BitSet(count: max(64, rows.count + 1)))
         isUp.append(false)
         // The new node knows no members yet, so it has one wrong entry for each running member.
         wrong.append(isUp.count { $0 })
