@@ -43,8 +43,8 @@ struct LeaseSizer: Sendable {
         spent = usage.spent
     }
 
-    /// The weight that sent bytes still have after the time `lengths * memory`. It is about 0.5 to the power of
-    /// `lengths`: exact for whole numbers, and nearly linear between them.
+    /// The fraction of the moving average that remains after `lengths` half-lives. One half-life is `memory`. It is
+    /// about 0.5 to the power of `lengths`: exact for whole numbers, and nearly linear between them.
     private static func kept(after lengths: Double) -> Double {
         let whole = min(lengths.rounded(.down), 100)
         return Double(sign: .plus, exponent: -Int(whole), significand: 1) / (1 + min(lengths - whole, 1))

@@ -5,8 +5,8 @@ public enum PacketHeaders {
     private static let udpAlone: Int64 = 8
     /// The TCP header with timestamps, which both ends usually use.
     private static let tcpAlone: Int64 = 32
-    /// The additional bytes of an acknowledgement when packets are missing. The acknowledgement then lists up to three
-    /// ranges of received data (RFC 2018).
+    /// The bytes that selective acknowledgements (SACK) add to a TCP header after packets were lost. The
+    /// acknowledgement then lists up to three ranges of received data (RFC 2018).
     public static let missing: Int64 = 28
 
     /// The headers of one datagram.

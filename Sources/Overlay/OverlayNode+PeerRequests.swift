@@ -22,7 +22,7 @@ extension OverlayNode {
             actions.append(.answer(id, .catalogue(.noted)))
             enqueue(audit, from: asker, at: now)
         case .prove, .callBack:
-            // The runtime answers these questions about this machine.
+            // These requests concern the machine, not the overlay's state, so the runtime answers them.
             break
         }
     }

@@ -4,17 +4,18 @@ import Primitives
 /// Tells members that keys were revoked.
 extension OverlayNode {
     /// Passes the revocation of this node's previous key on to the neighbours. This is done after each start, because
-    /// the node does not know whether any member has received the revocation. The node waits until it first compares
-    /// its statements with a member's. By then, the holders of its files have the postings signed with the new key, and
-    /// so keep their copies.
+    /// the node does not know whether any member has received the revocation. The revocation is sent when the node's
+    /// first periodic comparison of bans and charters is due. By then, the holders of its files have the postings
+    /// signed with the new key, and so keep their copies.
     mutating func spreadOwnRevocation(at now: Instant, into actions: inout [Action]) {
         let revocations = membership.rules.revocations(naming: membership.own.id)
         spread(revocations.map(NetworkStatement.revocation), at: now, into: &actions)
     }
 
-    /// Tells the node with a revoked key that it is excluded, since it has no neighbours that would tell it. If
-    /// revocations of the key name different successors, these are excluded and told too. The successor sends these
-    /// messages. So does the founder, because the successor may have stolen the key.
+    /// Tells the node with a revoked key that it is excluded, since it has no neighbours that would tell it. If the key
+    /// was revoked more than once, with different successors, those successors are excluded and told too. The successor
+    /// sends these messages. The founder sends them too, because a successor that stole the key might not tell the real
+    /// owner.
     mutating func tellRevoked(_ statements: [NetworkStatement], at now: Instant, into actions: inout [Action]) {
         let (own, rules) = (membership.own.id, membership.rules)
         for case .revocation(let new) in statements where own == new.successor || own == rules.founder {

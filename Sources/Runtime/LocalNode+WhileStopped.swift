@@ -11,8 +11,8 @@ extension LocalNode {
     /// Whether the node founded its network and has always been the only member.
     public static func isAlone(in data: String) throws -> Bool { try hadMembers(in: data) == false }
 
-    /// Whether the node gets a new identity when it leaves its network. This happens if the node founded the network,
-    /// and the network ever had another member.
+    /// Whether the node is the founder of a network that has had other members. Such a node gets a new identity when it
+    /// leaves.
     public static func isFounder(in data: String) throws -> Bool { try hadMembers(in: data) == true }
 
     /// Whether the network that the node founded ever had another member; nil if another node founded it.
@@ -28,8 +28,8 @@ extension LocalNode {
     }
 
     /// Makes the node leave its network, without telling the members. Afterwards the node is alone in a new network.
-    /// The node always keeps its allowance record. It also keeps its identity and postings, unless it founded the old
-    /// network. Copies held for others are deleted.
+    /// The node always keeps its allowance record. It also keeps its identity and postings. A founder gets a new
+    /// identity instead, and must withdraw its postings first. Copies held for others are deleted.
     /// - Throws: a sentence for the operator, for example if there is no network to leave. In that case, nothing has
     ///   changed.
     public static func leave(_ data: String) throws {
@@ -42,7 +42,7 @@ extension LocalNode {
         guard try membership.certificate != nil || database.hadMembers(besides: identity.nodeID) else {
             throw AdminError(
                 .conflict,
-                "This node is alone in a network of its own, which it cannot leave; it may join another at once."
+                "This node is alone in a network of its own, so there is nothing to leave; it may join another."
             )
         }
         try membership.leave(identity, directory, database, PieceFolder(at: directory.filesPath))

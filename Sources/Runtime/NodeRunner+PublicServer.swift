@@ -44,8 +44,8 @@ extension NodeRunner {
                     version: PotluckVersion.version)
             },
             shortage: { [alerts] number in
-                // Nil means that connections are accepted again. An alert that was raised a moment ago stays, since it
-                // may be about files that could not be opened.
+                // Nil means that connections are accepted again. The same alert is raised when files cannot be opened,
+                // so it is cleared only if it was not raised recently.
                 guard let number else { return alerts.clear(.descriptors, after: PeriodicTasks.quiet) }
                 alerts.raise(.descriptors, SocketErrorAdvice.shortage(number))
             },

@@ -245,7 +245,7 @@ import Testing
         let alone = NodeSnapshot(facts: facts, overlay: try Sample.overlay(members: []), usage: Sample.usage)
         #expect(
             try sentence { () throws(AdminError) in try alone.checkCanLeave(handingOver: true) }
-                == "This node is alone in a network of its own, which it cannot leave; it may join another at once.")
+                == "This node is alone in a network of its own, so there is nothing to leave; it may join another.")
         // A founder whose members are forgotten has to leave before it can join another network.
         facts.history.hadMembers = true
         try NodeSnapshot(facts: facts, overlay: try Sample.overlay(members: []), usage: Sample.usage)

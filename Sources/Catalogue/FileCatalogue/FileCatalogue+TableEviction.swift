@@ -4,10 +4,9 @@ internal import Primitives
 /// tracked files displaces a file of a publisher with more. This continues until each publisher has either as many
 /// entries as the others, or all that it needs.
 ///
-/// If several publishers posted a file, the one with the fewest files determines whether the file can be displaced. So
-/// a publisher with many files cannot displace another publisher's file by posting it too. Two nodes gain nothing by
-/// posting the same files, because each file counts for both. Files that this node holds, fetches or posted are never
-/// displaced.
+/// A file with several publishers counts for the one that has the fewest files. So a small publisher's file does not
+/// become easier to displace when a large publisher also posts it. Two nodes gain nothing by posting the same files,
+/// because each file counts for both. Files that this node holds, fetches or posted are never displaced.
 extension FileCatalogue {
     /// Makes room for one more file of this publisher. Returns false if no file can be displaced. A file can be
     /// displaced only if it is neither held nor fetched here. In addition, that file's publisher must have more files

@@ -7,7 +7,7 @@ struct RemainingAllowanceAndDisk: Sendable {
     /// The allowance left for sending files to readers.
     var serving = ByteCount.zero
     var freeDisk = ByteCount.zero
-    /// The disk space for other publishers' files, including the space that such files already take.
+    /// The total space for other publishers' files: `freeDisk` plus the space that they already take.
     var forOthers = ByteCount.zero
     /// The disk space taken by copies that hardly any reader needs.
     var idleCopies = ByteCount.zero

@@ -26,7 +26,8 @@ public struct PieceGeometry: Hashable, Sendable {
     }
 
     /// The smallest power of two from 256 KiB to 16 MiB that divides `length` into at most 1024 pieces, or 16 MiB if
-    /// none does. The piece size never shrinks as the length grows, so a hasher can begin before it knows the length.
+    /// none does. A longer file never has smaller pieces. So a hasher that does not know the length yet can start with
+    /// small pieces, and combine their hashes as the file grows.
     public static func pieceSize(for length: ByteCount) -> ByteCount {
         var size = smallestPiece
         while size < largestPiece,

@@ -6,7 +6,7 @@ internal import Primitives
 /// member in the file's ranking of members becomes their substitute. The substitute tracks the file until a regular
 /// tracker accepts the file's records. Dynamo calls this hinted handoff (DeCandia et al., 2007, section 4.6).
 extension FileCatalogue {
-    /// Notes whether a member, or this node, has answered or was too exhausted to do so.
+    /// Records whether a node (a member or this node) has run out of allowance for answers.
     mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
         guard members.noteExhaustion(of: member, isExhausted) else { return }
         if member == own, isExhausted { return handOffTrackedFiles() }
@@ -17,7 +17,7 @@ extension FileCatalogue {
     }
 
     /// If this node is exhausted, sends the records of each tracked file to a tracker that still answers.
-    /// - Parameter member: if set, only files that this member can track are considered.
+    /// - Parameter member: if it is alive, only the files that it might track are handed off.
     mutating func handOffTrackedFiles(concerning member: NodeID? = nil) {
         guard members.exhausted.contains(own) else { return }
         for file in files.ids where files[file]?.placement != nil {
@@ -39,8 +39,9 @@ extension FileCatalogue {
         }
     }
 
-    /// Called when another node has chosen this one as a tracker. If this node can only be a substitute, it passes the
-    /// file's records on to the regular trackers. Their answers show whether a substitute is needed, and for how long.
+    /// Called when another node has chosen this one as a tracker. If this node ranks just behind the file's regular
+    /// trackers, it sends the file's records to them. Their answers show whether a substitute is needed, and for how
+    /// long.
     mutating func passOnAsSubstitute(_ file: FileID) {
         guard !isRegularTracker(own, of: file), isNearTracker(own, of: file) else { return }
         for tracker in trackers(of: file).prefix(while: { $0 != own }) {

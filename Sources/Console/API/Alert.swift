@@ -41,7 +41,7 @@ public struct Alert: Codable, Hashable, Sendable {
         case damagedFiles
         /// Files without a record in the database were found and set aside.
         case strayFiles
-        /// A proxy passes on the addresses of its clients, but no setting names this proxy.
+        /// A proxy passes on the addresses of its clients, but the operator has not listed it as a trusted proxy.
         case proxyUnconfirmed
         /// A proxy does not pass on the addresses of its clients.
         case proxySilent

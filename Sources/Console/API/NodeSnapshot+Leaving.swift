@@ -18,7 +18,7 @@ extension NodeSnapshot {
         guard facts.history.hadMembers || !others.isEmpty else {
             throw AdminError(
                 .conflict,
-                "This node is alone in a network of its own, which it cannot leave; it may join another at once.")
+                "This node is alone in a network of its own, so there is nothing to leave; it may join another.")
         }
         guard handingOver, overlay.catalogue.heldForOthers > .zero else { return }
         guard others.contains(where: { $0.condition != .left && $0.condition != .banned }) else {

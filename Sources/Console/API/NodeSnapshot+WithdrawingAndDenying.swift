@@ -36,8 +36,9 @@ extension NodeSnapshot {
         facts.withdrawnNames[file].map { "“\($0.printable)”" } ?? "This file"
     }
 
-    /// When the last posting of the file expired; nil if it has not expired. The time comes from the node's history,
-    /// because the catalogue may know only that an earlier posting was withdrawn.
+    /// When the last posting of the file expired; nil if it has not expired. If the file was withdrawn and then posted
+    /// again for a limited time, the catalogue may remember only the withdrawal. So the time comes from the node's
+    /// history.
     func expiry(of file: FileID) -> WallTime? {
         facts.history.ends[file].flatMap { $0 <= facts.wallClock ? $0 : nil }
     }

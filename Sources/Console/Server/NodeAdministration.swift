@@ -24,8 +24,8 @@ public protocol NodeAdministration: Sendable {
     func invite(uses: Int, lifetime: Duration) async throws -> String
     /// The invites that this node made and that can still be used, ordered by expiry.
     func invites() async throws -> [InviteUsageView]
-    /// Revokes the invites that the words identify (see `RevocationRequest`). Revokes nothing unless each word
-    /// identifies exactly one invite. Returns the invites as they were before.
+    /// Revokes invites. `RevocationRequest` describes how they are named. Revokes nothing unless each word identifies
+    /// exactly one invite. Returns the invites as they were before.
     func revoke(_ words: [String]) async throws -> [InviteUsageView]
     /// Joins the network of a peer, named by address, URL or invite.
     func join(_ peer: String) async throws -> JoinResult
@@ -59,8 +59,8 @@ public protocol NodeAdministration: Sendable {
     func renewIdentity() async throws -> IdentityRenewalView
     /// Returns the routing decision for a client at this address. Sends nothing.
     func why(_ file: FileID, from: IPAddress) async throws -> Decision
-    /// The time at which this node will serve the file again to an address that has reached the limit for one reader.
-    /// Nil if this node would serve the file now. Spends no allowance.
+    /// If this address has reached the limit for one reader, returns when it may download the file from this node
+    /// again. Nil if this node would serve the file now. Spends no allowance.
     func refusal(of file: FileID, to address: IPAddress) async -> WallTime?
     /// The place of an address according to this node's location data.
     func place(of address: IPAddress) async -> Place?

@@ -34,7 +34,7 @@ struct ConnectionUsage {
     private var charged: Int64 = 0
     /// Whether the connection costs nothing, because it does not leave this machine.
     private var isFree = false
-    /// Whether the connection is reset, and no request on it was answered.
+    /// True if the node resets this connection without having answered any request on it.
     private var isUnanswered = false
     private var isProxied = false
     /// The cost of the TLS handshake between a proxy and its reader.
@@ -48,7 +48,7 @@ struct ConnectionUsage {
         pay(counted.bytes, for: traffic)
     }
 
-    /// The cost of opening and closing the connection, which is paid with the next response. Zero if this cost was
+    /// The unpaid cost of opening and closing the connection. The next response must pay it. Zero if this cost was
     /// already paid in this period.
     var opening: Int64 { paid == .zero ? costAround : 0 }
 
@@ -89,9 +89,10 @@ struct ConnectionUsage {
 
     mutating func waive() { isFree = true }
 
-    /// Call this before the connection is reset because a stranger gets no answer. The method moves the connection's
-    /// cost to the traffic class `serving`. Anybody can open thousands of connections, and these must not use up the
-    /// allowance of the other classes. If a response was sent on the connection, this method does nothing.
+    /// When the node leaves a stranger unanswered, it resets the connection. Call this just before that reset. The
+    /// method moves the connection's cost to the traffic class `serving`. Anybody can open thousands of connections,
+    /// and these must not use up the allowance of the other classes. If a response was sent on the connection, this
+    /// method does nothing.
     mutating func resetUnanswered(_ account: LockedAllowance) {
         guard isUnused, !isFree, account.periodNumber == periodNumber else { return }
         account.credit(paid[traffic], to: traffic, debitedIn: periodNumber)

@@ -3,8 +3,8 @@ import Primitives
 
 /// The audits that this node was asked to perform. They run one at a time.
 ///
-/// In each audit, the holder has to send one block. So the number of audits that find no wrong bytes is limited for
-/// each branch (a member and its invitees). False accusations against holders therefore cost little, and cannot
+/// In each audit, the holder has to send one block. So each branch (a member and its invitees) may cause only a few
+/// audits that fail to confirm its accusation. False accusations against holders therefore cost little, and cannot
 /// displace the accusations from other branches.
 struct AuditQueue: Sendable {
     struct Entry: Sendable {

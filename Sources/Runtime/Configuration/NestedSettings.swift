@@ -9,7 +9,7 @@ struct NestedSettings: Equatable {
     private(set) var lists: [String: [NodeID]] = [:]
     private(set) var acme = Settings.AuthoritySettings()
 
-    /// The most lists in one file. Operators who write them by hand need fewer.
+    /// The maximum number of lists in `node.yaml`. It is more than anybody would write by hand.
     static let listsLimit = 64
 
     /// Reads the value of a key with several parts. `line` and `path` say where the key is, for error messages.

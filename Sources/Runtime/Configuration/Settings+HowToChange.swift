@@ -30,8 +30,8 @@ extension Settings {
 
     /// Chooses where the operator should change a setting. If the node is joining a network, the answer is always a
     /// flag, because joining saves the flags in `node.yaml`. Otherwise, the answer is the flag or variable that the
-    /// node was started with, if any, since flags and variables override the file. A flag that only repeats the file's
-    /// value does not count, because the operator can omit it at the next start.
+    /// node was started with, if any, since flags and variables override the file. If a flag has the same value as
+    /// `node.yaml`, the advice ignores the flag: the operator can omit it at the next start.
     private func source(of key: Key, joinsAtStart: Bool) -> Source {
         if joinsAtStart || Self.unsaved(launchOptions.overrides, in: data)[key.rawValue] != nil { return .flag }
         return launchOptions.environment[key.environmentVariable, default: ""].isEmpty ? .file : .environment

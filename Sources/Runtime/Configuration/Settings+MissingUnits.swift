@@ -32,7 +32,7 @@ extension Settings {
 
     /// - Parameters:
     ///   - each: the period of the amount, such as `" a day"`.
-    ///   - most: the suggested amount does not exceed this.
+    ///   - most: GB is suggested only if the amount in GB would not exceed this.
     static func sentence(
         on amount: ByteCount, each period: String = "", atMost most: ByteCount = .max,
         atLeast least: ByteCount = amountMinimum, ending: String = ""

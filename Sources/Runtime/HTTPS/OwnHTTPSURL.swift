@@ -2,7 +2,8 @@ import Certificates
 import Primitives
 import Transport
 
-/// This node's HTTPS URL. It has the port of the node's usual URL, and a host that the node's certificate covers.
+/// This node's HTTPS URL. It has the same port as the node's usual URL, which is on its contact card, and a host that
+/// the node's certificate covers.
 final class OwnHTTPSURL: Sendable {
     private let card: OwnContactCard
     private let listen: Endpoint

@@ -48,9 +48,9 @@ struct OverlayBytes: Sendable {
 
 /// The bytes that each node sent and received for the overlay, including encryption and the headers of IP and UDP.
 ///
-/// A network's start and its flash crowds would not recur in a longer run. So the bytes of these phases count once, and
-/// only the other bytes are extrapolated to the rest of 30 days. The start phase lasts until the network counts as
-/// settled, which takes up to six hours.
+/// The estimate for a month treats the network's start and its flash crowds as one-time events. So the bytes of these
+/// phases count once, and only the other bytes are extrapolated to the rest of 30 days. The start phase lasts until the
+/// network counts as settled, which takes up to six hours.
 struct OverlayTraffic: Sendable {
     /// A node's traffic and uptime in some part of the run. Uptime counts only after the network has settled.
     fileprivate struct Totals: Sendable {

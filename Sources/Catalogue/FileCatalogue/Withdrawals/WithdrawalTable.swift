@@ -3,8 +3,9 @@ internal import Primitives
 /// The withdrawals that this node remembers. The limits prevent a member from displacing the withdrawals of others.
 ///
 /// The number of withdrawals is limited for each publisher, so a publisher that signs too many only displaces its own.
-/// When the table is full, the publisher with the most withdrawals loses one. Withdrawals of postings that were never
-/// known here are removed first, then the oldest ones, and this node's own last.
+/// When the table is full, the publisher with the most withdrawals loses one. That publisher loses its oldest
+/// withdrawal of a posting that this node never knew or, if it has none, its oldest withdrawal. This node loses one of
+/// its own only if the table has no other publisher.
 struct WithdrawalTable: Sendable {
     private struct Tombstone: Sendable {
         /// In ascending order of the publishers.
@@ -21,8 +22,8 @@ struct WithdrawalTable: Sendable {
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
     var toSign = SortedFileDictionary<Withdrawal>()
-    /// For each withdrawal in `toSign`, the permitted holders of the withdrawn posting. They are not known after a
-    /// restart, so all members may then learn of the withdrawal.
+    /// For each withdrawal in `toSign`, the permitted holders of the withdrawn posting. These lists are kept only in
+    /// memory. If the node restarts before it signs a withdrawal, any member may be told of that withdrawal.
     var audiencesToSign: [FileID: PermittedHolders] = [:]
     /// This node's withdrawals that might not be on disk yet, by file. The next announcement of the file is signed only
     /// once the withdrawal is on disk. The value is the version of that announcement.
