@@ -102,7 +102,7 @@ import Testing
         let request = try JoinAdmission.check(body, signedBy: newcomer.nodeID, own: inviter.nodeID, isOpen: false)
         #expect(request.proof?.invite == invite.id)
         let answer = try JoinAnswer(wireBytes: answer(request).wireBytes)
-        let joined = try JoinResult(answer, for: newcomer, inviter: inviter.nodeID, network: club.founder.nodeID)
+        let joined = try AcceptedJoin(answer, for: newcomer, inviter: inviter.nodeID, network: club.founder.nodeID)
         #expect(joined.networkKey == club.networkKey)
         #expect(joined.founder == club.founder.nodeID)
         #expect(joined.issuer == inviter.nodeID)
@@ -121,7 +121,7 @@ import Testing
             request, table: [.card(byGone)],
             certificates: [club.certificate(for: gone, by: club.founder), club.certificate(for: inviter, by: gone)])
         #expect(answer.certificates.map(\.subject) == [gone.nodeID])
-        let joined = try JoinResult(answer, for: newcomer, inviter: nil, network: nil)
+        let joined = try AcceptedJoin(answer, for: newcomer, inviter: nil, network: nil)
         #expect(joined.table.map(\.value) == [.card(byGone)])
         #expect(joined.certificates.map(\.value.subject) == [gone.nodeID])
     }
@@ -192,7 +192,7 @@ import Testing
         for altered in tampered(bytes) {
             guard let answer = try? JoinAnswer(wireBytes: altered) else { continue }
             #expect(throws: JoinFailure.self) {
-                try JoinResult(answer, for: newcomer, inviter: inviter.nodeID, network: club.founder.nodeID)
+                try AcceptedJoin(answer, for: newcomer, inviter: inviter.nodeID, network: club.founder.nodeID)
             }
         }
     }
@@ -200,16 +200,16 @@ import Testing
     @Test func `an answer of another node is not trusted`() throws {
         let answer = try answer(JoinRequest(by: newcomer, invite: nil))
         #expect(throws: JoinFailure.self) {
-            try JoinResult(answer, for: newcomer, inviter: identity(9).nodeID, network: club.founder.nodeID)
+            try AcceptedJoin(answer, for: newcomer, inviter: identity(9).nodeID, network: club.founder.nodeID)
         }
         #expect(throws: JoinFailure.self) {
-            try JoinResult(answer, for: newcomer, inviter: inviter.nodeID, network: identity(9).nodeID)
+            try AcceptedJoin(answer, for: newcomer, inviter: inviter.nodeID, network: identity(9).nodeID)
         }
-        #expect(throws: JoinFailure.self) { try JoinResult(answer, for: identity(9), inviter: nil, network: nil) }
+        #expect(throws: JoinFailure.self) { try AcceptedJoin(answer, for: identity(9), inviter: nil, network: nil) }
         // The issuer's certificate must lead to the founder.
         let baseless = try self.answer(JoinRequest(by: newcomer, invite: nil), table: [])
         #expect(throws: JoinFailure.untrusted("its certificate does not lead to the network's founder")) {
-            try JoinResult(baseless, for: newcomer, inviter: nil, network: nil)
+            try AcceptedJoin(baseless, for: newcomer, inviter: nil, network: nil)
         }
     }
 

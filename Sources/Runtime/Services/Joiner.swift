@@ -116,7 +116,7 @@ struct Joiner: Sendable {
                     : "add --private, which allows such addresses."))
     }
 
-    private func requestAdmission(at door: PeerClient.JoinTarget) async throws -> JoinResult {
+    private func requestAdmission(at door: PeerClient.JoinTarget) async throws -> AcceptedJoin {
         do {
             return try await client.join(door, reachedAt: advertised().addresses)
         } catch {
@@ -180,7 +180,7 @@ struct Joiner: Sendable {
     }
 
     /// Makes this node a member of the network. The steps that can fail are done first.
-    private func enter(_ membership: NetworkMembership, _ joined: JoinResult, isOpen: Bool) async throws {
+    private func enter(_ membership: NetworkMembership, _ joined: AcceptedJoin, isOpen: Bool) async throws {
         var membership = membership
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version

@@ -289,7 +289,7 @@ public struct PeerClient: Sendable {
 
     /// Asks a member to admit this node. Changes nothing here: the caller applies the result.
     /// - Parameter reachedAt: the addresses that this node's card will name.
-    public func join(_ door: JoinTarget, reachedAt: [Endpoint] = []) async throws(JoinFailure) -> JoinResult {
+    public func join(_ door: JoinTarget, reachedAt: [Endpoint] = []) async throws(JoinFailure) -> AcceptedJoin {
         let invite: Invite?
         let url: String
         switch door {
@@ -317,7 +317,7 @@ public struct PeerClient: Sendable {
         } catch {
             throw .malformed(error)
         }
-        return try JoinResult(joinAnswer, for: identity, inviter: invite?.inviter, network: invite?.network)
+        return try AcceptedJoin(joinAnswer, for: identity, inviter: invite?.inviter, network: invite?.network)
     }
 
     /// The explanation in a node's refusal. Nil if it cannot be shown in a terminal, or if the server is not a node.

@@ -16,7 +16,7 @@ final class Mallory: Sendable {
     let port: UInt16
     let statementVerifier: Transport.StatementVerifier
     let client: PeerClient
-    let joined: JoinResult
+    let joined: AcceptedJoin
     let sealer: DatagramSealer
     let server: LiarServer
     let httpClient: HTTPClient

@@ -2,7 +2,7 @@ public import Membership
 @_spi(Verification) public import Primitives
 
 /// The data that a node receives when it is admitted to a network. Store all of it in one transaction.
-public struct JoinResult: Hashable, Sendable {
+public struct AcceptedJoin: Hashable, Sendable {
     public let networkKey: Bytes32
     /// This node's own certificate.
     public let certificate: MembershipCertificate
@@ -17,7 +17,7 @@ public struct JoinResult: Hashable, Sendable {
     public var issuer: NodeID { certificate.issuer }
 }
 
-extension JoinResult {
+extension AcceptedJoin {
     /// Checks that the answer is for this node, and that the node's new certificate leads to the founder. If `inviter`
     /// or `network` is given, the certificate must name that issuer or network.
     init(
