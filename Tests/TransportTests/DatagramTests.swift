@@ -209,6 +209,12 @@ import Testing
         return numbers
     }
 
+    /// A node counts a datagram before it handles it. So this also waits for the event loops to finish their work.
+    private func waitUntil(_ node: DatagramTransport, hasHandled count: Int) async throws {
+        try await eventually { node.counts.received >= count }
+        for loop in MultiThreadedEventLoopGroup.singleton.makeIterator() { try await loop.submit {}.get() }
+    }
+
     private func probe(_ number: UInt32, _ node: DatagramTransport, to side: Int) {
         node.send(Envelope(.probe(number: number)), to: members[side].nodeID)
     }
@@ -226,7 +232,7 @@ import Testing
         try await eventually { bob.counts.received >= recorded.count && bob.counts.dropped[.stale] == 1 }
         try await eventually { bob.counts.dropped[.unasked, default: 0] >= 1 }
         // Alice was told that her token is invalid, so her next data are accepted at once.
-        try await eventually { alice.counts.received >= 4 }
+        try await waitUntil(alice, hasHandled: 4)
         probe(2, alice, to: 1)
         #expect(await numbers(at: 1, through: 2) == [2])
         for datagram in line.recorded[1] { line.carry(datagram, to: 1) }
@@ -264,7 +270,8 @@ import Testing
         alice = try await start(0)
         // A node that sends data to a restarted one is told so, and its next data arrive.
         probe(4, bob, to: 0)
-        try await eventually { alice.counts.dropped[.stale] == 1 && bob.counts.received >= 4 }
+        try await eventually { alice.counts.dropped[.stale] == 1 }
+        try await waitUntil(bob, hasHandled: 4)
         probe(5, bob, to: 0)
         #expect(await numbers(at: 0, through: 5) == [5])
         for node in [alice, bob] { await node.close() }
