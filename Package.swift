@@ -93,7 +93,8 @@ let package = Package(
             ["Primitives", crypto, .product(name: "HeapModule", package: "swift-collections")] + collections),
         core("Routing", ["Primitives"]),
         core("Overlay", ["Primitives", "Membership", "Allowance", "Catalogue", "Routing"] + collections),
-        core("Simulation", ["Overlay", yams, .product(name: "HeapModule", package: "swift-collections")]),
+        core("Drawing", ["Primitives"]),
+        core("Simulation", ["Overlay", "Drawing", yams, .product(name: "HeapModule", package: "swift-collections")]),
 
         // Disk, network and the operator's API.
         module("Storage", ["Overlay", "CLeaves", "CLinux", crypto, .product(name: "GRDB", package: "GRDB.swift")]),

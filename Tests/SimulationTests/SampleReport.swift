@@ -1,4 +1,5 @@
 import Allowance
+import Drawing
 import Primitives
 
 @testable import Simulation
@@ -24,7 +25,7 @@ enum SampleReport {
         for (index, place) in places.enumerated() {
             guard let middle = Place(latitude: place.latitude, longitude: place.longitude) else { continue }
             report.map.regions.append(
-                WorldReport.Map.Region(place: middle, received: .gigabytes(Int64(place.weight * 9))))
+                WorldMap.Region(place: middle, received: .gigabytes(Int64(place.weight * 9))))
             for _ in 0..<place.weight {
                 let share = ByteCount.gigabytes(Int64.random(in: 2...32, using: &generator))
                 let node = Place(
@@ -32,7 +33,7 @@ enum SampleReport {
                     longitude: place.longitude + Double.random(in: -3...3, using: &generator))
                 guard let node else { continue }
                 report.map.nodes.append(
-                    WorldReport.Map.Node(
+                    WorldMap.Node(
                         name: "blogger \(report.map.nodes.count + 1)", place: node, share: share,
                         spent: share.percent(Int64.random(in: 20...97, using: &generator)),
                         isUp: report.map.nodes.count != 17))
@@ -41,7 +42,7 @@ enum SampleReport {
                     let size = ByteCount.megabytes(
                         Int64.random(in: region == index ? 800...4000 : 20...600, using: &generator))
                     report.map.flows.append(
-                        WorldReport.Map.Flow(region: region, node: report.map.nodes.count - 1, size: size))
+                        WorldMap.Flow(region: region, node: report.map.nodes.count - 1, size: size))
                 }
             }
         }

@@ -1,3 +1,4 @@
+internal import Drawing
 internal import Primitives
 
 /// The results of one topology with several seeds, and the worst value of each figure.

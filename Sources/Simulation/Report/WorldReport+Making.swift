@@ -1,5 +1,6 @@
 internal import Allowance
 internal import Catalogue
+internal import Drawing
 internal import Membership
 internal import Overlay
 internal import Primitives
@@ -147,26 +148,26 @@ extension VirtualNetwork {
 
     // MARK: The map
 
-    private var map: WorldReport.Map {
-        var map = WorldReport.Map()
+    private var map: WorldMap {
+        var map = WorldMap()
         var positions: [Int: Int] = [:]
         for (index, node) in nodes.enumerated() {
             guard let place = node.place else { continue }
             positions[index] = map.nodes.count
             let spent = measures.spent.indices.contains(index) ? measures.spent[index].sum : .zero
             map.nodes.append(
-                WorldReport.Map.Node(
+                WorldMap.Node(
                     name: node.card.value.name, place: place, share: node.share, spent: spent, isUp: node.isUp))
         }
         var received = Array(repeating: ByteCount.zero, count: measures.serving.places.count)
         let flows = measures.serving.flows.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
         for (path, size) in flows {
             received[path.place] += size
-            guard let node = positions[path.node], map.flows.count < WorldReport.Map.flowLimit else { continue }
-            map.flows.append(WorldReport.Map.Flow(region: path.place, node: node, size: size))
+            guard let node = positions[path.node], map.flows.count < WorldMap.flowLimit else { continue }
+            map.flows.append(WorldMap.Flow(region: path.place, node: node, size: size))
         }
         map.regions = zip(measures.serving.places, received).map {
-            WorldReport.Map.Region(place: $0, received: $1)
+            WorldMap.Region(place: $0, received: $1)
         }
         return map
     }

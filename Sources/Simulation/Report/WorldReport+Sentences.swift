@@ -1,3 +1,4 @@
+internal import Drawing
 internal import Primitives
 
 /// Sentences that both the HTML page and the text report use.

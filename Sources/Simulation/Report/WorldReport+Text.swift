@@ -1,4 +1,5 @@
 internal import Allowance
+internal import Drawing
 internal import Primitives
 
 extension WorldReport {

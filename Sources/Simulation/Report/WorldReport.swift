@@ -1,4 +1,5 @@
 internal import Allowance
+internal import Drawing
 internal import Primitives
 
 /// The results of one simulation. They depend on the topology and the seed alone, so the same simulation gives the same
@@ -25,7 +26,7 @@ public struct WorldReport: Sendable {
     var period: Duration = .zero
     var service = Service()
     var coordinates: [CoordinateSamples.Figure] = []
-    var map = Map()
+    var map = WorldMap()
 
     /// The largest fraction of its share that any node spent in an allowance period, 0 to 1.
     var mostSpent: Double { history.map(\.spent.max).max() ?? 0 }
@@ -190,36 +191,6 @@ public struct WorldReport: Sendable {
         var distanceRatio: Double? {
             guard let meanRoundTrip, let meanNearest, meanNearest > .zero else { return nil }
             return meanRoundTrip.inSeconds / meanNearest.inSeconds
-        }
-    }
-
-    struct Map {
-        var nodes: [Node] = []
-        var regions: [Region] = []
-        /// The transfers to clients, the largest first.
-        var flows: [Flow] = []
-        /// The most flows that are kept.
-        static let flowLimit = 120
-
-        struct Node {
-            var name: String
-            var place: Place
-            var share: ByteCount
-            /// The bytes that the node sent, over all allowance periods.
-            var spent: ByteCount
-            var isUp: Bool
-        }
-
-        struct Region {
-            var place: Place
-            var received: ByteCount
-        }
-
-        /// `region` and `node` are positions in `regions` and `nodes`.
-        struct Flow {
-            var region: Int
-            var node: Int
-            var size: ByteCount
         }
     }
 }

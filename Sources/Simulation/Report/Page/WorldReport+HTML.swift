@@ -1,3 +1,4 @@
+internal import Drawing
 internal import Primitives
 
 extension WorldReport {
@@ -97,7 +98,7 @@ extension WorldReport {
                 write(#"<path class="region" d="M10 4l6 6-6 6-6-6Z"/>"#, "clients")
                 write(
                     #"<path class="flow" stroke-width="2.4" d="M1 14Q10 4 19 12"/>"#,
-                    map.flows.count >= WorldReport.Map.flowLimit
+                    map.flows.count >= WorldMap.flowLimit
                         ? "the largest transfers to clients" : "transfers to clients")
             }
             nodeTable.writeDetails("The nodes as a table", to: &page)

@@ -1,3 +1,4 @@
+internal import Drawing
 internal import Primitives
 
 /// A plot on the page, with a title, an explanation, and a table of its values.

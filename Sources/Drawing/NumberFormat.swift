@@ -1,10 +1,10 @@
-internal import Primitives
+public import Primitives
 
 /// Formats numbers for people and programs, with the same result on every machine.
-enum NumberFormat {
+public enum NumberFormat {
     /// A number with exactly this many decimals, rounded half away from zero: `"1.250"`. Infinite and invalid numbers
     /// become 0.
-    static func fixed(_ number: Double, _ decimals: Int) -> String {
+    public static func fixed(_ number: Double, _ decimals: Int) -> String {
         guard number.isFinite, number.magnitude < 1e15 else { return "0" }
         let scale = (0..<decimals).reduce(1.0) { scale, _ in scale * 10 }
         let scaled = Int64((number.magnitude * scale).rounded())
@@ -15,7 +15,7 @@ enum NumberFormat {
     }
 
     /// A number with at most this many decimals, without trailing zeros: `"1.25"`, `"3"`.
-    static func short(_ number: Double, _ decimals: Int) -> String {
+    public static func short(_ number: Double, _ decimals: Int) -> String {
         withoutTrailingZeros(fixed(number, decimals))
     }
 
@@ -28,7 +28,7 @@ enum NumberFormat {
     }
 
     /// A whole number with thin spaces between thousands: `"12 345"`.
-    static func count(_ number: Int) -> String {
+    public static func count(_ number: Int) -> String {
         let digits = String(number.magnitude)
         var text = ""
         for (place, digit) in digits.enumerated() {
@@ -38,12 +38,12 @@ enum NumberFormat {
         return number < 0 ? "−" + text : text
     }
 
-    static func count(_ number: Int, _ one: String, _ many: String) -> String {
+    public static func count(_ number: Int, _ one: String, _ many: String) -> String {
         "\(count(number)) \(number == 1 ? one : many)"
     }
 
     /// A fraction as a percentage, with up to three significant digits: `"98.7 %"`, `"0.052 %"`.
-    static func percent(_ part: Double) -> String {
+    public static func percent(_ part: Double) -> String {
         let percent = part * 100
         switch percent.magnitude {
         case 100...: return "\(fixed(percent, 0)) %"
@@ -56,7 +56,7 @@ enum NumberFormat {
     }
 
     /// A duration in a suitable unit: `"850 µs"`, `"12.5 ms"`, `"3.2 s"`, `"4 min 10 s"`, `"2 h 5 min"`, `"30 d"`.
-    static func duration(_ duration: Duration) -> String {
+    public static func duration(_ duration: Duration) -> String {
         let nanoseconds = Double(duration.wholeNanoseconds)
         let seconds = Int((nanoseconds / 1e9).rounded())
         switch nanoseconds.magnitude {
@@ -71,8 +71,8 @@ enum NumberFormat {
     }
 
     /// A duration in words: `"30 days"`, `"a day"`, `"2 hours and 5 minutes"`.
-    static func span(_ duration: Duration) -> String {
-        let seconds = Int(duration.inSeconds.rounded())
+    public static func span(_ duration: Duration) -> String {
+        let seconds = Int((Double(duration.wholeNanoseconds) / 1e9).rounded())
         let units = [(86_400, "a day", "days"), (3600, "an hour", "hours"), (60, "a minute", "minutes")]
         var rest = seconds
         var words: [String] = []
@@ -84,7 +84,7 @@ enum NumberFormat {
     }
 
     /// A size without trailing zeros: `"21 MB"`, `"1.5 GB"`.
-    static func size(_ size: ByteCount) -> String {
+    public static func size(_ size: ByteCount) -> String {
         let parts = "\(size)".split(separator: " ")
         return "\(withoutTrailingZeros(parts[0])) \(parts[1])"
     }
@@ -94,7 +94,7 @@ enum NumberFormat {
     }
 
     /// Formats a number below a thousand with up to three significant digits.
-    static func significant(_ number: Double) -> String {
+    public static func significant(_ number: Double) -> String {
         switch number.magnitude {
         case 99.95...: fixed(number, 0)
         case 9.995...: short(number, 1)

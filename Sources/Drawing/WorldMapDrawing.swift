@@ -1,20 +1,22 @@
 internal import Primitives
 
 /// A map of the Earth in dots, with the nodes, the places of clients, and the transfers between them.
-struct WorldMapDrawing {
-    static let width = 1080.0
+public struct WorldMapDrawing {
+    public static let width = 1080.0
     private static let scale = width / (2 * LandMap.edge)
-    static var height: Double { Double(LandMap.rows) * LandMap.rowStep * scale + 8 }
+    public static var height: Double { Double(LandMap.rows) * LandMap.rowStep * scale + 8 }
 
-    let map: WorldReport.Map
+    private let map: WorldMap
     /// The most circles that are drawn. If there are more nodes, those that are close together share a circle.
     private static let circleLimit = 700
     /// The largest circle's radius.
     private static let largestCircle = 15.0
 
+    public init(map: WorldMap) { self.map = map }
+
     /// Equal Earth projection (Šavrič, Patterson and Jenny, 2018): it shows the relative sizes of areas correctly, and
     /// looks familiar.
-    static func project(_ place: Place) -> (x: Double, y: Double) {
+    private static func project(_ place: Place) -> (x: Double, y: Double) {
         let radians = Double.pi / 18_000
         let sine = 0.866_025_403_784_438_6 * DeterministicMath.sin(Double(place.latitude) * radians)
         let angle = sine < 0 ? -DeterministicMath.asin(-sine) : DeterministicMath.asin(sine)
@@ -27,12 +29,18 @@ struct WorldMapDrawing {
         return ((x + LandMap.edge) * scale, (LandMap.top - y) * scale)
     }
 
-    var svg: String {
+    public var svg: String { Self.svg(label: title, around: marks) }
+
+    /// Everything that is drawn on top of the land.
+    public var marks: String { flows + nodes + regions }
+
+    /// A picture of the land, with this markup on top.
+    public static func svg(label: String, around marks: String) -> String {
         let (width, height) = (Plot.number(Self.width), Plot.number(Self.height))
         return """
-            <svg class="map" viewBox="0 0 \(width) \(height)" role="img" aria-label="\(Markup.escaped(title))">
+            <svg class="map" viewBox="0 0 \(width) \(height)" role="img" aria-label="\(Markup.escaped(label))">
             <path class="land" d="\(Self.land)"/>
-            \(flows)\(nodes)\(regions)</svg>
+            \(marks)</svg>
 
             """
     }
@@ -43,7 +51,7 @@ struct WorldMapDrawing {
     }
 
     /// The land as an SVG path. Each run of dots in a row is drawn as one dashed line, whose dashes look like dots.
-    private static var land: String {
+    private static let land: String = {
         var path = ""
         for row in 0..<LandMap.rows {
             let y = Plot.number((Double(row) + 0.5) * LandMap.rowStep * scale)
@@ -63,10 +71,10 @@ struct WorldMapDrawing {
             }
         }
         return path
-    }
+    }()
 
     /// The distance between dots, for the page's style sheet.
-    static var dash: String { NumberFormat.short(LandMap.step * scale, 3) }
+    public static var dash: String { NumberFormat.short(LandMap.step * scale, 3) }
 
     // MARK: Nodes
 
@@ -78,6 +86,7 @@ struct WorldMapDrawing {
         var names: [String]
         var count = 1
         var isUp: Bool
+        var note: String?
     }
 
     private var nodes: String {
@@ -101,7 +110,7 @@ struct WorldMapDrawing {
 
     private func words(for circle: Circle) -> String {
         let spent = "\(ByteCount(Int64(circle.spent))) of \(ByteCount(Int64(circle.share))) sent"
-        return circle.count == 1 ? "\(circle.names[0]): \(spent)" : "\(circle.count) nodes: \(spent)"
+        return circle.count == 1 ? "\(circle.names[0]): \(circle.note ?? spent)" : "\(circle.count) nodes: \(spent)"
     }
 
     private var circles: [Circle] {
@@ -109,7 +118,7 @@ struct WorldMapDrawing {
             let point = Self.project(node.place)
             return Circle(
                 x: point.x, y: point.y, share: Double(node.share.bytes), spent: Double(node.spent.bytes),
-                names: [node.name], isUp: node.isUp)
+                names: [node.name], isUp: node.isUp, note: node.note)
         }
         guard single.count > Self.circleLimit else { return single }
         // All nodes in one cell of a grid share a circle. A cell is two dots wide.

@@ -1,7 +1,7 @@
 /// The style of the page, for light and dark mode. Blue stands for served requests and orange for refused ones, because
 /// colour-blind people can tell these colours apart. The rest is grey.
-enum StyleSheet {
-    static var css: String {
+public enum StyleSheet {
+    public static var css: String {
         """
         :root{color-scheme:light dark;--paper:#fcfbf8;--ink:#1d2125;--quiet:#5d666e;--faint:#d9d8d2;--hair:#ebeae5;\
         --land:#d3d1c9;--blue:#2459c9;--orange:#c4560a;--card:#fff}

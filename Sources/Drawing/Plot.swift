@@ -1,24 +1,24 @@
 /// A plot in SVG: the axes, and then the marks in the order in which they were added. The page's style sheet sets
 /// colours and fonts by CSS class.
-struct Plot {
-    static let width = 560.0
-    static let height = 304.0
+public struct Plot {
+    public static let width = 560.0
+    public static let height = 304.0
     private static let left = 58.0
     private static let right = 18.0
     private static let top = 30.0
     private static let bottom = 34.0
 
-    let x: PlotAxis
-    let y: PlotAxis
+    public let x: PlotAxis
+    public let y: PlotAxis
     private var marks = ""
 
-    init(x: PlotAxis, y: PlotAxis) {
+    public init(x: PlotAxis, y: PlotAxis) {
         self.x = x
         self.y = y
     }
 
     /// The finished picture.
-    func svg(label: String, unit: String) -> String {
+    public func svg(label: String, unit: String) -> String {
         let (left, right) = (Self.number(Self.left), Self.number(Self.width - Self.right))
         var axes = ""
         for tick in y.ticks {
@@ -51,17 +51,17 @@ struct Plot {
 
     // MARK: Places
 
-    func horizontal(_ value: Double) -> Double {
+    public func horizontal(_ value: Double) -> Double {
         Self.left + min(1, max(0, x.position(of: value))) * (Self.width - Self.left - Self.right)
     }
 
-    func vertical(_ value: Double) -> Double {
+    public func vertical(_ value: Double) -> Double {
         let space = Self.height - Self.top - Self.bottom
         return Self.height - Self.bottom - min(1.02, max(0, y.position(of: value))) * space
     }
 
     /// Formats a coordinate with a precision of a tenth of a pixel.
-    static func number(_ value: Double) -> String { NumberFormat.short(value, 1) }
+    public static func number(_ value: Double) -> String { NumberFormat.short(value, 1) }
 
     // MARK: Drawing
 
@@ -73,13 +73,13 @@ struct Plot {
         return path
     }
 
-    mutating func line(_ points: [(x: Double, y: Double)], _ style: String) {
+    public mutating func line(_ points: [(x: Double, y: Double)], _ style: String) {
         guard points.count > 1 else { return }
         marks += "<path class=\"line \(style)\" d=\"\(path(points))\"/>\n"
     }
 
     /// Draws a step line: each value holds until the next point.
-    mutating func steps(_ points: [(x: Double, y: Double)], _ style: String, isFilled: Bool) {
+    public mutating func steps(_ points: [(x: Double, y: Double)], _ style: String, isFilled: Bool) {
         guard let first = points.first else { return }
         var line = "M\(Self.number(horizontal(first.x))) \(Self.number(vertical(first.y)))"
         for point in points.dropFirst() {
@@ -93,14 +93,14 @@ struct Plot {
     }
 
     /// Fills the area between a lower and an upper curve.
-    mutating func band(_ lower: [(x: Double, y: Double)], _ upper: [(x: Double, y: Double)], _ style: String) {
+    public mutating func band(_ lower: [(x: Double, y: Double)], _ upper: [(x: Double, y: Double)], _ style: String) {
         guard lower.count > 1, upper.count > 1 else { return }
         let back = path(upper.reversed()).dropFirst()
         marks += "<path class=\"area \(style)\" d=\"\(path(lower))L\(back)Z\"/>\n"
     }
 
     /// Draws a bar over a range of the horizontal axis, with a small gap between adjacent bars.
-    mutating func bar(_ stretch: ClosedRange<Double>, from low: Double, to high: Double, _ style: String, title: String)
+    public mutating func bar(_ stretch: ClosedRange<Double>, from low: Double, to high: Double, _ style: String, title: String)
     {
         let (left, right) = (horizontal(stretch.lowerBound), horizontal(stretch.upperBound))
         let (top, base) = (vertical(high), vertical(low))
@@ -115,7 +115,7 @@ struct Plot {
     }
 
     /// Draws a vertical line with a label. `row` sets the label's vertical position, so that labels need not overlap.
-    mutating func mark(at value: Double, _ words: String, row: Int, _ style: String) {
+    public mutating func mark(at value: Double, _ words: String, row: Int, _ style: String) {
         let place = horizontal(value)
         let (height, base) = (Self.top + 10 + Double(row) * 19, Self.number(Self.height - Self.bottom))
         let isLeft = place > Self.width * 0.62
@@ -124,7 +124,7 @@ struct Plot {
     }
 
     /// Writes a label to the left of a point, and a little above it.
-    mutating func label(_ words: String, x: Double, y: Double, _ style: String) {
+    public mutating func label(_ words: String, x: Double, y: Double, _ style: String) {
         addLabel(words, x: horizontal(x), y: max(Self.top + 4, vertical(y) - 8), anchor: "end", style)
     }
 

@@ -1,18 +1,29 @@
-internal import Primitives
+public import Primitives
 
 /// One axis of a plot: it maps values to positions, and has the ticks.
-struct PlotAxis {
-    struct Tick {
-        let value: Double
-        let label: String
+public struct PlotAxis {
+    public struct Tick {
+        public let value: Double
+        public let label: String
+
+        public init(value: Double, label: String) {
+            self.value = value
+            self.label = label
+        }
     }
 
-    var range: ClosedRange<Double>
-    var isLogarithmic = false
-    var ticks: [Tick]
+    public var range: ClosedRange<Double>
+    public var isLogarithmic: Bool
+    public var ticks: [Tick]
+
+    public init(range: ClosedRange<Double>, isLogarithmic: Bool = false, ticks: [Tick]) {
+        self.range = range
+        self.isLogarithmic = isLogarithmic
+        self.ticks = ticks
+    }
 
     /// 0 at the lower end of the range, 1 at the upper end. Values outside the range give less than 0 or more than 1.
-    func position(of value: Double) -> Double {
+    public func position(of value: Double) -> Double {
         let (low, high) = (scaled(range.lowerBound), scaled(range.upperBound))
         return high > low ? (scaled(value) - low) / (high - low) : 0
     }
@@ -34,7 +45,7 @@ struct PlotAxis {
     // MARK: Kinds of axes
 
     /// Numbers from 0, in steps of 1, 2 or 5 times a power of ten.
-    static func numbers(upTo largest: Double, label: (Double) -> String) -> PlotAxis {
+    public static func numbers(upTo largest: Double, label: (Double) -> String) -> PlotAxis {
         let step = niceStep(largest > 0 ? largest : 1)
         let count = max(1, Int((largest / step).rounded(.up)))
         return PlotAxis(
@@ -51,8 +62,8 @@ struct PlotAxis {
     }
 
     /// A time axis from 0 to `length`, in seconds.
-    static func time(_ length: Duration) -> PlotAxis {
-        let seconds = max(1, length.inSeconds)
+    public static func time(_ length: Duration) -> PlotAxis {
+        let seconds = max(1, Double(length.wholeNanoseconds) / 1e9)
         let units: [(seconds: Double, name: String, steps: [Double])] = [
             (86_400, "d", [1, 2, 5, 7, 10, 30, 60]), (3600, "h", [1, 2, 3, 6, 12]), (60, "min", [1, 2, 5, 10, 20, 30]),
             (1, "s", [1, 2, 5, 10, 20, 30]),
@@ -74,7 +85,7 @@ struct PlotAxis {
     }
 
     /// Sizes on a logarithmic scale.
-    static func sizes(_ range: ClosedRange<ByteCount>) -> PlotAxis {
+    public static func sizes(_ range: ClosedRange<ByteCount>) -> PlotAxis {
         var low = 1.0
         while low * 10 <= Double(max(1, range.lowerBound.bytes)) { low *= 10 }
         var high = low * 10
@@ -88,7 +99,7 @@ struct PlotAxis {
         return PlotAxis(range: low...high, isLogarithmic: true, ticks: ticks)
     }
 
-    static func percent() -> PlotAxis {
+    public static func percent() -> PlotAxis {
         PlotAxis(range: 0...1, ticks: [0, 0.25, 0.5, 0.75, 1].map { Tick(value: $0, label: "\(Int($0 * 100)) %") })
     }
 }
