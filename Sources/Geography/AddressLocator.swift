@@ -86,6 +86,10 @@ public final class AddressLocator: Sendable {
     /// The place of an address; nil for private addresses, and for those that the source does not know.
     public func place(of address: IPAddress) -> Place? { current.place(of: address) }
 
+    /// The two-letter code of an address's country; nil for private addresses, and for those that the source does not
+    /// know.
+    public func country(of address: IPAddress) -> String? { current.country(of: address) }
+
     private var current: LocationData { state.withLock(\.loaded).source }
 
     // MARK: Refreshing

@@ -8,6 +8,8 @@ struct GeoIPTables: Sendable {
     private var six = RangeTable<UInt128>()
     /// The place of each country. Countries are numbered in the order in which they are read; index 0 means no country.
     private var places: [Place?] = [nil]
+    /// The code of each country, in the order of `places`.
+    private var codes: [String?] = [nil]
     /// The number of each country code that was read so far. The key is the code's two letters.
     private var numbers: [UInt16: UInt8] = [:]
 
@@ -18,10 +20,14 @@ struct GeoIPTables: Sendable {
         if let sixPath { six = try read(sixPath, bytesPerLine: 56, parse: Self.hexadecimal) }
     }
 
-    func place(of address: IPAddress) -> Place? {
+    func place(of address: IPAddress) -> Place? { places[number(of: address)] }
+
+    func country(of address: IPAddress) -> String? { codes[number(of: address)] }
+
+    private func number(of address: IPAddress) -> Int {
         switch address {
-        case .v4(let word): places[Int(four.country(of: word))]
-        case .v6(let high, let low): places[Int(six.country(of: UInt128(high) << 64 | UInt128(low)))]
+        case .v4(let word): Int(four.country(of: word))
+        case .v6(let high, let low): Int(six.country(of: UInt128(high) << 64 | UInt128(low)))
         }
     }
 
@@ -91,12 +97,14 @@ struct GeoIPTables: Sendable {
     private mutating func country(_ high: UInt8, _ low: UInt8) -> UInt8? {
         let key = UInt16(high) << 8 | UInt16(low)
         if let number = numbers[key] { return number }
-        guard let place = CountryPlaces.place(of: String(decoding: [high, low], as: UTF8.self)) else {
+        let code = String(decoding: [high, low], as: UTF8.self)
+        guard let place = CountryPlaces.place(of: code) else {
             numbers[key] = RangeTable<UInt32>.nowhere
             return RangeTable<UInt32>.nowhere
         }
         guard let number = UInt8(exactly: places.count) else { return nil }
         places.append(place)
+        codes.append(code.uppercased())
         numbers[key] = number
         return number
     }

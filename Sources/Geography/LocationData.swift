@@ -37,6 +37,15 @@ struct LocationData: Sendable {
         }
     }
 
+    func country(of address: IPAddress) -> String? {
+        guard !address.isPrivate else { return nil }
+        switch contents {
+        case .nothing: return nil
+        case .tables(let tables): return tables.country(of: address)
+        case .database(let database): return database.country(of: address)
+        }
+    }
+
     // MARK: Finding
 
     /// Uses the best database in the first folder that has one. If no folder has one, uses the first country tables, if

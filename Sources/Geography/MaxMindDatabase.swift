@@ -90,6 +90,11 @@ final class MaxMindDatabase: @unchecked Sendable {
         return country(in: &entry).flatMap { CountryPlaces.place(of: $0) }
     }
 
+    func country(of address: IPAddress) -> String? {
+        guard var entry = entry(of: address) else { return nil }
+        return country(in: &entry)
+    }
+
     /// The country code. MaxMind and DB-IP store it in `country.iso_code`, or in `registered_country.iso_code` if only
     /// the country of registration is known. IPinfo stores it in `country_code`, and others in `country`.
     private func country(in entry: inout MMDB_entry_s) -> String? {

@@ -72,6 +72,7 @@ extension DamageReport {
             part(certificates, "certificate", "certificates"), part(invites, "invite", "invites"),
             part(withdrawals, "withdrawal", "withdrawals"), part(denials, "denial", "denials"),
             part(privateLinks, "link to a private file", "links to private files"),
+            part(websiteRecords, "record of the website", "records of the website"),
             part(others, "other record", "other records"),
         ]
         return "\(path) was damaged, and these records were set aside: "

@@ -2,6 +2,7 @@ import Console
 import Dispatch
 import Geography
 import ServiceLifecycle
+import Storage
 
 /// Reloads location databases and country tables when they change, and tells the operator about problems with them.
 struct LocationDatabaseReloader: Service {

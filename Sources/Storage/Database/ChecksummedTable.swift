@@ -38,6 +38,7 @@ struct ChecksummedTable {
     static let denials = ChecksummedTable("denials", key: ["kind", "id"], ["is_legal"])
     static let misbehaviour = ChecksummedTable(
         "misbehaviour", key: ["member"], ["wrong_pieces", "false_digests", "false_lengths", "last_at"])
+    static let websiteRecords = ChecksummedTable("website_records", key: ["kind", "key"], ["content"])
     static let ownVersion = ChecksummedTable("own_version", key: ["id"], ["version"])
     static let network = ChecksummedTable(
         "network", key: ["id"], ["founder", "key", "certificate", "card_version"])

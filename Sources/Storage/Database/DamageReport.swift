@@ -17,6 +17,8 @@ public struct DamageReport: Equatable, Sendable {
     public var denials = 0
     /// Links to private files; no other node knows them.
     public var privateLinks = 0
+    /// Accounts, descriptions of files and other records of the website.
+    public var websiteRecords = 0
     /// Other rows, whose loss does not matter.
     public var others = 0
 
@@ -41,7 +43,7 @@ extension GRDB::Database {
             // (`onlyRow`).
             let tables: [ChecksummedTable] = [
                 .news, .certificates, .invites, .holdings, .progress, .withdrawals, .owedWithdrawals, .denials,
-                .privateLinks, .ownVersion, .networkStatements, .misbehaviour,
+                .privateLinks, .ownVersion, .networkStatements, .misbehaviour, .websiteRecords,
             ]
             let queries = tables.map { "SELECT * FROM \($0.name) WHERE \($0.isDamaged)" } + [Self.filesWithoutProgress]
             return try queries.contains { try Bool.fetchOne(self, sql: "SELECT EXISTS (\($0))") == true }
@@ -63,6 +65,7 @@ extension GRDB::Database {
         damage.others = try setAside(.owedWithdrawals)
         damage.denials = try setAside(.denials)
         damage.privateLinks = try setAside(.privateLinks)
+        damage.websiteRecords = try setAside(.websiteRecords)
         damage.others += try setAside(.ownVersion)
         damage.others += try setAside(.misbehaviour)
         // Other members have these statements too.

@@ -19,6 +19,7 @@ enum Schema {
             ("10 private links", tenth),
             ("11 statements about the network", eleventh),
             ("12 members that sent wrong pieces", twelfth),
+            ("13 website, download counts", thirteenth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -238,5 +239,33 @@ enum Schema {
             last_at INTEGER NOT NULL,
             checksum INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
+        """
+
+    private static let thirteenth = """
+        -- Accounts, sessions, uploads and the other records of the website, each as JSON.
+        CREATE TABLE website_records (
+            kind TEXT NOT NULL,
+            key TEXT NOT NULL,
+            content TEXT NOT NULL,
+            checksum INTEGER NOT NULL,
+            PRIMARY KEY (kind, key)
+        ) STRICT, WITHOUT ROWID;
+
+        -- The downloads of a file on a day (days since 1970, UTC) from a country, at one server. An empty server or
+        -- publisher is this node, whatever its identity. The country is empty if it is unknown.
+        CREATE TABLE downloads (
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            day INTEGER NOT NULL,
+            country TEXT NOT NULL,
+            server BLOB NOT NULL CHECK (length(server) IN (0, 32)),
+            publisher BLOB NOT NULL CHECK (length(publisher) IN (0, 32)),
+            complete INTEGER NOT NULL,
+            partial INTEGER NOT NULL,
+            bytes INTEGER NOT NULL,
+            is_unreported INTEGER NOT NULL CHECK (is_unreported IN (0, 1)),
+            PRIMARY KEY (file, day, country, server)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX downloads_by_day ON downloads (day);
+        CREATE INDEX unreported_downloads ON downloads (publisher) WHERE is_unreported;
         """
 }

@@ -1,7 +1,7 @@
 import Glibc
 
 /// The directory in which a node keeps all its data: `node.yaml`, `identity.key`, `node.sock`, `potluck.sqlite`,
-/// `files/`, `certificates/`.
+/// `files/`, `certificates/`, `uploads/`.
 ///
 /// Other users can access the directory, since commands and the daemon can run as different users. Only the owner can
 /// read the secrets in the directory.
@@ -14,6 +14,7 @@ public struct DataDirectory: Hashable, Sendable {
     public var databasePath: String { path + "/potluck.sqlite" }
     public var filesPath: String { path + "/files" }
     public var certificatesPath: String { path + "/certificates" }
+    public var uploadsPath: String { path + "/uploads" }
     var lockPath: String { path + "/" + Self.lockName }
     static let lockName = "node.lock"
 

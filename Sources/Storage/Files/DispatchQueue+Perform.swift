@@ -1,8 +1,8 @@
-import Dispatch
+public import Dispatch
 
 extension DispatchQueue {
     /// Does work that may block a thread, such as reading a file. The calling task waits without blocking a thread.
-    func perform<Value: Sendable, Failure: Error>(
+    public func perform<Value: Sendable, Failure: Error>(
         _ work: @escaping @Sendable () throws(Failure) -> Value
     ) async throws(Failure) -> Value {
         try await withCheckedContinuation { continuation in
