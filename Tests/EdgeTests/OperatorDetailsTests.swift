@@ -10,7 +10,7 @@ struct OperatorDetailsTests {
         contact: "abuse@example.org", notice: "Jane <b>Doe</b>, https://example.org/notice.")
 
     @Test
-    func `is on the front page, with links in browsers`() async throws {
+    func `is on the front page`() async throws {
         let world = try await EdgeWorld(length: 1, details: details)
         let client = try world.client()
         let plain = try await client.exchange(world.get("/", "Accept: */*"))
@@ -28,12 +28,6 @@ struct OperatorDetailsTests {
                 legal notice  Jane <b>Doe</b>, https://example.org/notice.
 
                 """)
-        let page = try await client.exchange(world.get("/", "Accept: text/html,application/xml;q=0.9"))
-        #expect(page["Content-Type"] == "text/html; charset=utf-8")
-        #expect(page["Vary"] == "Accept")
-        #expect(page.text.contains(#"<dd><a href="mailto:abuse@example.org">abuse@example.org</a></dd>"#))
-        let link = #"<a href="https://example.org/notice">https://example.org/notice</a>"#
-        #expect(page.text.contains("<dd>Jane &lt;b&gt;Doe&lt;/b&gt;, \(link).</dd>"))
         await world.stop()
     }
 
@@ -48,15 +42,5 @@ struct OperatorDetailsTests {
         world.account.setCannotLease(true)
         #expect(try await client.exchange(world.get("/nothing")).text == sentence)
         await world.stop()
-    }
-
-    @Test(arguments: [
-        ("to a.b+c@example.org!", #"to <a href="mailto:a.b+c@example.org">a.b+c@example.org</a>!"#),
-        ("(HTTPS://a.example/?b&c)", #"(<a href="HTTPS://a.example/?b&amp;c">HTTPS://a.example/?b&amp;c</a>)"#),
-        (#"http://a"b"#, #"<a href="http://a&quot;b">http://a&quot;b</a>"#),
-        ("javascript:alert(1) http:// a@b @c.d (  <script>", "javascript:alert(1) http:// a@b @c.d (  &lt;script&gt;"),
-    ])
-    func `has links where there are addresses, and no other markup`(text: String, html: String) {
-        #expect(text.linkedHTML == html)
     }
 }

@@ -1,9 +1,13 @@
+public import Routing
+
 /// Why a request is not served: a status, and a sentence for people.
 public struct HTTPError: Error, Hashable, Sendable {
     public let status: HTTPStatus
     public let sentence: String
     /// How long to wait before trying again; nil if waiting does not help.
     public let pause: Duration?
+    /// Why the requested file is no longer offered; nil for other errors.
+    public internal(set) var goneReason: GoneReason?
 
     public init(_ status: HTTPStatus, _ sentence: String, pause: Duration? = nil) {
         self.status = status
@@ -16,9 +20,11 @@ public struct HTTPError: Error, Hashable, Sendable {
 public enum HTTPStatus: Int, Hashable, Sendable {
     case `continue` = 100
     case ok = 200
+    case created = 201
     case noContent = 204
     case partialContent = 206
     case found = 302
+    case seeOther = 303
     case notModified = 304
     case badRequest = 400
     case unauthorized = 401
@@ -32,6 +38,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
     case preconditionFailed = 412
     case contentTooLarge = 413
     case uriTooLong = 414
+    case unsupportedMediaType = 415
     case rangeNotSatisfiable = 416
     case expectationFailed = 417
     case misdirected = 421
@@ -48,9 +55,11 @@ public enum HTTPStatus: Int, Hashable, Sendable {
         switch self {
         case .continue: "Continue"
         case .ok: "OK"
+        case .created: "Created"
         case .noContent: "No Content"
         case .partialContent: "Partial Content"
         case .found: "Found"
+        case .seeOther: "See Other"
         case .notModified: "Not Modified"
         case .badRequest: "Bad Request"
         case .unauthorized: "Unauthorized"
@@ -64,6 +73,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
         case .preconditionFailed: "Precondition Failed"
         case .contentTooLarge: "Content Too Large"
         case .uriTooLong: "URI Too Long"
+        case .unsupportedMediaType: "Unsupported Media Type"
         case .rangeNotSatisfiable: "Range Not Satisfiable"
         case .expectationFailed: "Expectation Failed"
         case .misdirected: "Misdirected Request"

@@ -78,9 +78,9 @@ extension HTTPRequestHead {
         if isNamed("HEAD") { return .head }
         if isNamed("POST") { return .post }
         if isNamed("OPTIONS") { return .options }
-        if isNamed("PUT") || isNamed("DELETE") || isNamed("PATCH") || isNamed("TRACE") || isNamed("CONNECT") {
-            return .unserved
-        }
+        if isNamed("PATCH") { return .patch }
+        if isNamed("DELETE") { return .delete }
+        if isNamed("PUT") || isNamed("TRACE") || isNamed("CONNECT") { return .unserved }
         throw HTTPError(.notImplemented, "This server does not know the method of the request.")
     }
 
@@ -166,8 +166,8 @@ extension HTTPRequestHead {
         }
         if method == .post {
             guard lengths == 1 else { throw HTTPError(.lengthRequired, "A POST request needs a Content-Length.") }
-        } else if contentLength > 0 {
-            throw HTTPError(.badRequest, "Only a POST may have a body.")
+        } else if contentLength > 0, method != .patch {
+            throw HTTPError(.badRequest, "Only a POST or a PATCH may have a body.")
         }
         keepsAlive = version == .http11 && list("connection")?.contains { matches($0, "close") } != true
         for value in values(of: "expect") where version == .http11 {

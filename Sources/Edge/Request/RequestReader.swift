@@ -13,9 +13,11 @@ struct RequestReader {
     var inputEnded = false
 
     var isEmpty: Bool { received.readableBytes == 0 }
-    var isTooFarAhead: Bool { received.readableBytes > Self.aheadLimit }
     /// No other request follows.
     var isAtEnd: Bool { inputEnded && isEmpty }
+
+    /// - Parameter body: how many bytes of the current request's body are still to be taken.
+    func isTooFarAhead(of body: Int = 0) -> Bool { received.readableBytes - body > Self.aheadLimit }
 
     mutating func append(_ bytes: ByteBuffer) {
         if isEmpty { received = bytes } else { received.writeImmutableBuffer(bytes) }
@@ -23,6 +25,9 @@ struct RequestReader {
 
     /// Drops the bytes, and the memory that they use.
     mutating func clear() { received = ByteBuffer() }
+
+    /// Reuses the memory of the bytes that were taken, so that a long body needs no more than a short one.
+    mutating func discardTaken() { received.discardReadBytes() }
 
     /// The length of the next request head; nil while it is incomplete.
     mutating func headLength() throws(HTTPError) -> Int? {

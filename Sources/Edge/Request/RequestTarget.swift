@@ -13,6 +13,7 @@ public enum RequestTarget: Hashable, Sendable {
     case peer(String)
     /// `/.well-known/acme-challenge/<token>`: a certificate authority checks that this node answers here.
     case challenge(String)
+    /// Any other path. The website may know it.
     case nothing
 }
 
@@ -40,6 +41,11 @@ extension HTTPRequestHead {
         let challenge = ".well-known/acme-challenge/".utf8
         guard decoded.starts(with: challenge) else { return .nothing }
         return .challenge(String(decoding: decoded.dropFirst(challenge.count), as: UTF8.self))
+    }
+
+    /// The decoded segments of the path, without empty ones. Refuses the same paths as `target`.
+    func segments() throws(HTTPError) -> [String] {
+        try decode(bytes[path]).split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// Removes the first non-empty segment from a path and returns it.

@@ -48,6 +48,10 @@ extension ByteBuffer {
         write(field: "Content-Type: ", presentation.mediaType.utf8)
         write(field: "Content-Disposition: ", presentation.disposition.utf8)
         write(field: "X-Content-Type-Options: ", "nosniff")
+        // Should a browser show such a file despite its disposition, the file still cannot run scripts in this origin.
+        if presentation.mayHaveScripts { write(field: "Content-Security-Policy: ", "sandbox") }
+        // Without a name, the link leads browsers to the file's page.
+        if request.link.name.isEmpty { write(field: "Vary: ", "Accept") }
         write(field: "Accept-Ranges: ", "bytes")
         if case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")

@@ -33,6 +33,8 @@ struct ContentHeaders: Sendable {
         disposition = (Self.isShown(type) ? "inline" : "attachment") + Self.parameters(of: name)
     }
 
+    var mayHaveScripts: Bool { Self.isPage(mediaType) }
+
     /// Types that browsers parse as HTML or XML.
     private static func isPage(_ type: String) -> Bool {
         let essence = essence(of: type)

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The information about this node on the page at `/`.
+/// The information about this node that programs get at `/`.
 public struct FrontPage: Sendable {
     public var name: String
     public var node: NodeID
@@ -27,34 +27,10 @@ extension FrontPage {
         return facts
     }
 
-    /// The page for terminals and programs.
     func text(_ details: OperatorDetails) -> String {
         let facts = facts(details)
         let width = facts.reduce(0) { max($0, $1.name.count) } + 2
         let lines = facts.map { $0.name + String(repeating: " ", count: width - $0.name.count) + $0.value }
         return "\(name)\n\n\(Self.introduction)\n\n\(lines.joined(separator: "\n"))"
-    }
-
-    /// The page for browsers.
-    func html(_ details: OperatorDetails) -> String {
-        let facts = facts(details).map { "<dt>\($0.name)</dt>\n<dd>\($0.value.linkedHTML)</dd>" }
-        return """
-            <!DOCTYPE html>
-            <html lang="en">
-            <head>
-            <meta charset="utf-8">
-            <meta name="viewport" content="width=device-width">
-            <title>\(name.escapedForHTML)</title>
-            </head>
-            <body>
-            <h1>\(name.escapedForHTML)</h1>
-            <p>\(Self.introduction)</p>
-            <dl>
-            \(facts.joined(separator: "\n"))
-            </dl>
-            </body>
-            </html>
-
-            """
     }
 }

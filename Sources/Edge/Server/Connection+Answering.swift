@@ -9,7 +9,7 @@ extension Connection {
     /// The client that sent the request, perhaps through proxies.
     var client: IPAddress { settings.trustedProxies.client(of: head, from: peer) }
 
-    /// Whether a reader sent the request. Only nodes sign requests or use POST.
+    /// Whether a reader sent the request. Only nodes sign requests, and readers do not use POST.
     var isFromReader: Bool { head.method != .post && !head.isSignedByNode }
 
     /// Whether a trusted proxy is at the other end of the connection. If `trustedProxies` is not set, a host on this
@@ -25,7 +25,7 @@ extension Connection {
 
     /// Tells the operator about a proxy that `trustedProxies` does not list, or that does not send its clients'
     /// addresses. A proxy that sends no addresses is recognised by HTTP/1.0, which readers hardly ever use.
-    private func noteProxy() {
+    func noteProxy() {
         let proxies = settings.trustedProxies
         if isFromProxy { usage?.noteProxy(isLocal: isOnThisMachine, isSecure: isSecure) }
         guard proxies.contains(peer) else { return }
@@ -57,8 +57,12 @@ extension Connection {
         }
         guard !answerProxyCheck() else { return }
         do throws(HTTPError) {
-            if head.method == .unserved { try requireReading() }
-            switch try head.target() {
+            let target = try head.target()
+            if target == .nothing, let (website, segments) = websiteTarget {
+                return pass(to: website, segments: segments)
+            }
+            if [.patch, .delete, .unserved].contains(head.method) { try requireReading() }
+            switch target {
             case .front:
                 try requireReading()
                 answerFrontPage()
@@ -86,7 +90,7 @@ extension Connection {
         }
     }
 
-    /// Only nodes send POST requests. `receive` answers those that come from members.
+    /// Outside the website, only nodes send POST requests. `receive` answers those that come from members.
     private var isPost: Bool { head.method == .post }
 
     /// Whether this node has room to serve the request. If only the connection slots reserved for members are left, the
@@ -144,6 +148,9 @@ extension Connection {
         case .bytes: break
         }
         if head.queryValue("why") != nil { return explainDecision(about: file, at: link, toMember: signer != nil) }
+        if link.name.isEmpty, head.only("range") == nil, wantsPage, let website = services.website {
+            return pass(to: website, segments: (try? head.segments()) ?? [], file: file)
+        }
         let (id, modified) = (link.id, modified(file))
         switch head.precondition(for: id, modified: modified) {
         case .failed:

@@ -8,14 +8,9 @@ import Transport
 // Responses about this node, and about files and their holders.
 extension Connection {
     func answerFrontPage() {
+        if head.acceptsHTML, let website = services.website { return pass(to: website, segments: []) }
         waiveOwnRequestCost()
-        let (page, details) = (services.frontPage(), services.operatorDetails)
-        let isForBrowser = head.value(of: "accept")?.contains("text/html") == true
-        let text = isForBrowser ? page.html(details) : page.text(details) + "\n"
-        respond(
-            .ok, contentType: isForBrowser ? "text/html; charset=utf-8" : "text/plain; charset=utf-8",
-            body: Array(text.utf8)
-        ) {
+        respond(.ok, text: services.frontPage().text(services.operatorDetails)) {
             $0.write(field: "Cache-Control: ", "no-cache")
             $0.write(field: "Vary: ", "Accept")
         }

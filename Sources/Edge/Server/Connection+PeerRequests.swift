@@ -79,12 +79,18 @@ extension Connection {
     /// Tells the sender to go on with the body of its request. Returns false if the allowance has no room for this.
     /// Strangers get no `100 Continue` once their part of the allowance is used up.
     private func askForBody(isStranger: Bool) -> Bool {
-        let line: StaticString = "HTTP/1.1 100 Continue\r\n\r\n"
-        let (size, traffic) = (ByteCount(line.utf8CodeUnitCount), isStranger ? TrafficClass.answers : .overlay)
+        let size = ByteCount(Self.continueLine.utf8CodeUnitCount)
         guard !isStranger || services.account.admitAnswerToStranger(size) else { return true }
+        return askForBody(paying: isStranger ? .answers : .overlay)
+    }
+
+    private static let continueLine: StaticString = "HTTP/1.1 100 Continue\r\n\r\n"
+
+    func askForBody(paying traffic: TrafficClass) -> Bool {
+        let size = ByteCount(Self.continueLine.utf8CodeUnitCount)
         guard services.account.spend(size, for: traffic) else { return false }
         usage?.pay(size.bytes, for: traffic)
-        outgoing.writeStaticString(line)
+        outgoing.writeStaticString(Self.continueLine)
         flush()
         return true
     }
@@ -149,8 +155,10 @@ extension Connection {
             let signer = body.signed.signer
             let isBanned = connection.services.statementVerifier.ban(of: signer) != nil
             let isStranger = isBanned || response.isRefusal && connection.isStranger(signer)
+            // Statistics must not use up the allowance that keeps this node in the network.
+            let isOptional = isStranger || body.name == PeerProtocol.downloadCountsName
             connection.respond(
-                response.status, traffic: isStranger ? .answers : .overlay, isStranger: isStranger,
+                response.status, traffic: isOptional ? .answers : .overlay, isStranger: isStranger,
                 contentType: response.isRefusal ? "text/plain; charset=utf-8" : "application/vnd.potluck",
                 body: response.body
             ) {
@@ -184,6 +192,11 @@ extension Connection {
         }
         if body.name == PeerProtocol.fileReportName {
             return try await keepReport(bytes, signedBy: signer, services)
+        }
+        if body.name == PeerProtocol.downloadCountsName, let downloads = services.downloads {
+            try checkMembership(of: signer, services)
+            try await downloads.accept(counts: bytes, from: signer)
+            return PeerResponse(status: .ok, body: [])
         }
         let decoded: PeerRequest
         do throws(WireError) {

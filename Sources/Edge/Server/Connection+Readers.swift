@@ -183,6 +183,7 @@ extension HTTPError {
             case .blocked: HTTPStatus.unavailableForLegalReasons
             }
         self.init(status, "\(reason)")
+        goneReason = reason
     }
 }
 

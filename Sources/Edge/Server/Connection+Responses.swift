@@ -20,13 +20,22 @@ extension Connection {
     /// - Parameter isStranger: whether a node that is not a member has sent the request. If such nodes have used up
     ///   their part of the allowance, the connection ends without a response.
     func refuse(_ error: HTTPError, isStranger: Bool = false) {
-        respond(error.status, text: error.sentence, isStranger: isStranger) {
+        respond(error, isStranger: isStranger) {
             if let pause = error.pause { $0.write(field: "Retry-After: ", decimal: pause.secondsRoundedUp) }
             // This node chooses a new run name each time it starts. The other node includes this name in its next
             // signed request, which proves that the request is not a replay from before the start.
             guard error.status == .unauthorized, let run = services.verifier.run else { return }
             $0.write(field: "Potluck-Run: ", run.name.utf8)
         }
+    }
+
+    /// Sends an error as a page to a browser, and as a sentence to other programs.
+    private func respond(_ error: HTTPError, isStranger: Bool, fields: (inout ByteBuffer) -> Void) {
+        guard !isStranger, wantsPage, let website = services.website else {
+            return respond(error.status, text: error.sentence, isStranger: isStranger, fields: fields)
+        }
+        let page = website.page(explaining: error, languages: head.value(of: "accept-language"))
+        respond(page, traffic: .answers, more: fields)
     }
 
     /// Sends one sentence as plain text. In an error response to a reader, the operator's details follow the sentence.
@@ -40,7 +49,7 @@ extension Connection {
             status, isStranger: isStranger, contentType: "text/plain; charset=utf-8", body: Array(text.utf8)
         ) {
             fields(&$0)
-            // Only nodes send POST requests.
+            // Nodes send POST requests.
             if head.method == .post { Self.markRefusal(&$0) }
         }
     }
@@ -77,6 +86,8 @@ extension Connection {
             switch try? head.target() {
             case .peer: outgoing.write(field: "Allow: ", "POST")
             case .file, .privateFile: outgoing.write(field: "Allow: ", "GET, HEAD, OPTIONS")
+            // The website names the methods of its own paths.
+            case .nothing where websiteTarget != nil: break
             case .front, .challenge, .nothing, nil: outgoing.write(field: "Allow: ", "GET, HEAD")
             }
         // No scheme is registered for signatures of RFC 9421; this is the name in common use.
@@ -95,7 +106,7 @@ extension Connection {
     func askToRetry(
         _ status: HTTPStatus = .unavailable, after pause: Duration, _ text: String, isStranger: Bool = false
     ) {
-        respond(status, text: text, isStranger: isStranger) { writePause(pause, into: &$0) }
+        respond(HTTPError(status, text, pause: pause), isStranger: isStranger) { writePause(pause, into: &$0) }
     }
 
     /// The response while the allowance record cannot be written to disk.

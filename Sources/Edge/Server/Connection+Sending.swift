@@ -51,13 +51,28 @@ extension Connection {
             services.unreadable(request.file.id, error)
             throw .unreadable
         }
+        guard let countSent = beginCounting(request) else {
+            budget.settle(services.account)
+            reservation.giveBack(sent: 0, shared)
+            file?.close()
+            throw .unaffordable
+        }
         flush()
         let response = FileResponseSender(
-            to: request, on: self, status, head: bytes, file: file, budget: budget, reservation: reservation, end: end)
+            to: request, on: self, status, head: bytes, file: file, budget: budget, reservation: reservation, end: end,
+            countSent: countSent)
         phase = .sending(response)
         socket.limitBuffer(shared.rate.part != nil)
         expect(within: settings.paceCheckInterval)
         response.pump()
+    }
+
+    /// See `DownloadObserver.begin`. Copies for members are not counted.
+    private func beginCounting(_ request: FileRequest) -> ((Int64) -> Void)? {
+        guard request.signer == nil, let downloads = services.downloads else { return { _ in } }
+        let userAgent = head.only("user-agent").map(head.text) ?? ""
+        return downloads.begin(
+            ReaderDownload(file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent))
     }
 
     private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {

@@ -17,6 +17,8 @@ final class Connection: ChannelDuplexHandler {
         case paying(UnpaidResponse)
         /// Waiting for an answer from another part of this node.
         case asking
+        /// The website is answering, and reads the request's body as it needs it.
+        case handling(WebExchange)
         case sending(FileResponseSender)
         /// The last response is written; waiting for the client to close its side.
         case lingering
@@ -57,7 +59,7 @@ final class Connection: ChannelDuplexHandler {
     /// and the response is small.
     var skipsLingering = false
 
-    private var reader = RequestReader()
+    var reader = RequestReader()
     private var timer = DeadlineTimer()
     /// Checks the client's pace while the socket has not taken all bytes of large responses; nil at other times.
     private var unsent: ResponsePaceCheck?
@@ -106,14 +108,16 @@ final class Connection: ChannelDuplexHandler {
             lingered += bytes.readableBytes
             if lingered > RequestReader.aheadLimit { close() } else { context.read() }
         case .closed: break
-        case .idle, .receiving, .paying, .asking, .sending: reader.append(bytes)
+        case .idle, .receiving, .paying, .asking, .handling, .sending: reader.append(bytes)
         }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
         switch phase {
         case .idle, .receiving: advance()
-        case .paying, .asking, .sending: if reader.isTooFarAhead { close() }
+        case .paying, .asking, .sending: if reader.isTooFarAhead() { close() }
+        case .handling(let exchange):
+            if reader.isTooFarAhead(of: exchange.unread) { close() } else { deliverPart(of: exchange) }
         case .lingering, .closed: break
         }
     }
@@ -124,6 +128,7 @@ final class Connection: ChannelDuplexHandler {
             reader.inputEnded = true
             switch phase {
             case .idle, .receiving: advance()
+            case .handling(let exchange): deliverPart(of: exchange)
             case .lingering: close()
             // If the client has reset the connection, this is the last chance to find out what was sent.
             case .sending: if !settleUsage() { close() }
@@ -137,6 +142,8 @@ final class Connection: ChannelDuplexHandler {
                 if unsent == nil { close() }
             case .lingering: if unsent == nil { close() }
             case .sending(let response): response.reserveRest()
+            // Browsers ask for events again, and continue uploads, once the node is back.
+            case .handling(let exchange): if exchange.isReading || exchange.unread > 0 { close() }
             case .idle, .receiving, .paying, .asking, .closed: break
             }
         case SharedServerState.CloseSignal.cut: close()
@@ -154,7 +161,7 @@ final class Connection: ChannelDuplexHandler {
     func read(context: ChannelHandlerContext) {
         switch phase {
         case .sending: settleUsageIfDead()
-        case .idle, .receiving, .paying, .asking, .lingering: if unsent != nil { settleUsageIfDead() }
+        case .idle, .receiving, .paying, .asking, .handling, .lingering: if unsent != nil { settleUsageIfDead() }
         case .closed: break
         }
     }
@@ -192,7 +199,7 @@ final class Connection: ChannelDuplexHandler {
                     break loop
                 }
                 perform(body, bytes)
-            case .paying, .asking, .sending, .lingering, .closed:
+            case .paying, .asking, .handling, .sending, .lingering, .closed:
                 break loop
             }
         }
@@ -274,7 +281,7 @@ final class Connection: ChannelDuplexHandler {
         unsent = responses
         switch phase {
         case .idle, .lingering: expect(within: responses.period)
-        case .receiving, .paying, .asking, .sending, .closed: break
+        case .receiving, .paying, .asking, .handling, .sending, .closed: break
         }
         end.assumeIsolated().whenComplete { _ in
             // A later backlog may have replaced this one.
@@ -290,7 +297,7 @@ final class Connection: ChannelDuplexHandler {
         case .idle where isStopping && reader.isEmpty: close()
         case .idle: expect(within: settings.idleLimit)
         case .lingering: expect(within: settings.lingerLimit)
-        case .receiving, .paying, .asking, .sending, .closed: return
+        case .receiving, .paying, .asking, .handling, .sending, .closed: return
         }
         rest()
     }
@@ -324,7 +331,7 @@ final class Connection: ChannelDuplexHandler {
         case .closed: break
         // The rest of an aborted response is useless to the client, so it is discarded.
         case .sending, .paying: end(isReset: true)
-        case .idle, .receiving, .asking, .lingering: end(isReset: false)
+        case .idle, .receiving, .asking, .handling, .lingering: end(isReset: false)
         }
     }
 
@@ -350,6 +357,9 @@ final class Connection: ChannelDuplexHandler {
         case .idle, .lingering: isCut = unsent != nil
         case .closed: isCut = false
         case .asking: break
+        case .handling(let exchange):
+            isCut = false
+            exchange.end()
         case .receiving(let body): body.giveBack()
         case .paying(let response): drop(response)
         case .sending(let response): response.end(isComplete: false)
@@ -392,7 +402,7 @@ final class Connection: ChannelDuplexHandler {
             head.keepsAlive = false
             refuse(HTTPError(.requestTimeout, "The request was not complete in time."), isStranger: isStranger)
             flush()
-        case .idle, .paying, .asking, .lingering, .closed: close()
+        case .idle, .paying, .asking, .handling, .lingering, .closed: close()
         }
     }
 

@@ -35,12 +35,13 @@ public struct EdgeCounts: Equatable, Sendable {
 
         init?(_ status: HTTPStatus) {
             switch status {
-            case .badRequest, .lengthRequired, .expectationFailed, .versionNotSupported: self = .malformed
+            case .badRequest, .lengthRequired, .unsupportedMediaType, .expectationFailed, .versionNotSupported:
+                self = .malformed
             case .contentTooLarge, .uriTooLong, .headTooLarge: self = .oversized
             case .methodNotAllowed, .notImplemented: self = .method
             case .requestTimeout: self = .late
             case .unauthorized, .forbidden, .misdirected: self = .signature
-            case .continue, .ok, .noContent, .partialContent, .found, .notModified,
+            case .continue, .ok, .created, .noContent, .partialContent, .found, .seeOther, .notModified,
                 .notFound, .conflict, .gone, .preconditionFailed, .rangeNotSatisfiable,
                 .tooManyRequests, .unavailableForLegalReasons, .internalError, .unavailable:
                 return nil

@@ -107,6 +107,9 @@ public struct EdgeServices: Sendable {
     public var url: @Sendable () -> String
     public var frontPage: @Sendable () -> FrontPage
     public var operatorDetails = OperatorDetails()
+    /// Without a website, browsers get the same plain texts as other programs.
+    public var website: (any WebsiteBackend)?
+    public var downloads: (any DownloadObserver)?
     public var ownRequestToken = OwnRequestToken()
     /// The certificates for connections with TLS. Without one, the server answers only over HTTP.
     public var certificates = ServerCertificates()

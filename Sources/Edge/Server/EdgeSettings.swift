@@ -51,6 +51,8 @@ public struct EdgeSettings: Sendable {
     public var progressCheckInterval: Duration = .seconds(15)
     /// The node's `EdgeBackend` has to answer within this time.
     public var answerLimit: Duration = .seconds(30)
+    /// The website has to carry out a change within this time. Posting an uploaded file of 100 GB takes minutes.
+    public var changeTimeLimit: Duration = .seconds(3600)
     /// After the last response, the client has this long to close its side. Closing at once could reset the connection
     /// and discard bytes that the client has not read yet.
     public var lingerLimit: Duration = .seconds(2)

@@ -47,6 +47,8 @@ final class FileResponseSender {
     /// they count towards the limit of the member's branch.
     private var reservation: ClientReservation
     private var bodyEnd: WithheldBodyEnd
+    /// Called once at the end, with the number of the file's bytes that were sent.
+    private let countSent: (Int64) -> Void
     private var turn = Turn.none
     private var progress = TransferProgress()
     /// The channel is writing a slice.
@@ -66,7 +68,8 @@ final class FileResponseSender {
 
     init(
         to request: FileRequest, on connection: Connection, _ status: HTTPStatus, head: ByteBuffer, file: OutgoingFile?,
-        budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd
+        budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd,
+        countSent: @escaping (Int64) -> Void
     ) {
         self.connection = connection
         self.request = request
@@ -76,6 +79,7 @@ final class FileResponseSender {
         self.budget = budget
         self.reservation = reservation
         bodyEnd = end
+        self.countSent = countSent
     }
 
     private var loop: any EventLoop { connection.loop }
@@ -379,6 +383,7 @@ final class FileResponseSender {
             account.credit(ByteCount(budget.paid), to: budget.traffic, debitedIn: budget.periodNumber)
         }
         reservation.giveBack(sent: 0, shared)
+        countSent(0)
         file?.close()
         connection.answer(request, insteadOfFile: failure)
     }
@@ -391,6 +396,7 @@ final class FileResponseSender {
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
         countTraffic(atLeast: 1)
         reservation.giveBack(sent: bodyOnWire, shared)
+        countSent(bodyOnWire)
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)
         if budget.sent > 0 { connection.logAccess(status, body: bodyOnWire) }
         if isLoading {

@@ -134,11 +134,12 @@ public struct PeerClient: Sendable {
     }
 
     private func post(
-        _ body: [UInt8], to path: String, at url: String, receiver: NodeID?, adjust: (inout HTTPClientRequest) -> Void
+        _ body: [UInt8], to path: String, at url: String, receiver: NodeID?, paying traffic: TrafficClass = .overlay,
+        adjust: (inout HTTPClientRequest) -> Void
     ) async -> Result<HTTPClientResponse, HTTPClientError> {
         await signingAgain(for: receiver) { run in
             let metering = await RequestMetering.paying(
-                for: Self.headSize + ByteCount(body.count), answer: Self.usualAnswerSize, from: .overlay, of: allowance)
+                for: Self.headSize + ByteCount(body.count), answer: Self.usualAnswerSize, from: traffic, of: allowance)
             guard let metering else { return (.failure(.unaffordable), nil) }
             defer { metering.settle() }
             let signer = RequestSigner(identity: identity)
@@ -187,13 +188,20 @@ public struct PeerClient: Sendable {
         await tell(report, as: PeerProtocol.fileReportName, to: card, within: Self.callLimit)
     }
 
+    /// Sends download counts to a publisher. They are paid for like copies, so that they cannot use up the allowance
+    /// that keeps this node in the network.
+    public func deliver(counts: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
+        await tell(counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .replication)
+    }
+
     /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know
     /// its name.
     private func tell(
-        _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration
+        _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration,
+        paying traffic: TrafficClass = .overlay
     ) async -> Result<Void, CallFailure> {
         let path = PeerProtocol.prefix + name
-        let result = await post(message.wireBytes, to: path, at: card.url, receiver: card.nodeID) {
+        let result = await post(message.wireBytes, to: path, at: card.url, receiver: card.nodeID, paying: traffic) {
             $0.timeLimit = limit
             $0.refusesPrivate = refusesPrivate
         }

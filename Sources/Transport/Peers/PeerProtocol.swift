@@ -13,6 +13,9 @@ public enum PeerProtocol {
     public static let certificateCheckName = "certificate-check"
     /// The name of the request with which a member reports a file (`FileReport`). Older nodes refuse it.
     public static let fileReportName = "file-report"
+    /// The name of the request with which a member tells a publisher how often it has served the publisher's files.
+    /// Older nodes refuse it.
+    public static let downloadCountsName = "download-counts"
     /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member.

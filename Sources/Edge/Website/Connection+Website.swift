@@ -1,0 +1,123 @@
+import Allowance
+import NIOCore
+import Primitives
+import Routing
+import Transport
+
+// Passes requests to the website, and sends its responses.
+extension Connection {
+    /// The website and the path's segments, if the website answers this path.
+    var websiteTarget: (website: any WebsiteBackend, segments: [String])? {
+        guard let website = services.website, let segments = try? head.segments(), let first = segments.first,
+            website.answers(below: first)
+        else { return nil }
+        return (website, segments)
+    }
+
+    /// Whether a person with a browser asks for a page, and there is allowance for one. The last half of the allowance
+    /// for answers is kept for redirects and short texts.
+    var wantsPage: Bool {
+        guard services.website != nil, head.acceptsHTML, !head.isSignedByNode else { return false }
+        let usage = services.account.usage
+        return !usage.cannotLease && usage.remaining(for: .answers) > usage.limits.guaranteed(.answers) / 2
+    }
+
+    /// Lets the website answer the current request.
+    /// - Parameter file: the file whose page is requested.
+    func pass(to website: any WebsiteBackend, segments: [String], file: RoutingFile? = nil) {
+        noteProxy()
+        let exchange = WebExchange(head)
+        let request = WebRequest(
+            head: head, segments: segments, file: file, protection: protection, household: client.household,
+            prefix: client.sitePrefix, body: body(of: exchange))
+        phase = .handling(exchange)
+        expect(within: exchange.isReading ? settings.answerLimit : settings.changeTimeLimit)
+        flush()
+        let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
+        exchange.task = Task {
+            let result: Result<WebResponse, HTTPError>
+            do throws(HTTPError) {
+                result = .success(try await website.respond(to: request))
+            } catch {
+                result = .failure(error)
+            }
+            loop.execute { bound.value.connection.finish(bound.value.exchange, with: result) }
+        }
+    }
+
+    /// A proxy on this machine also connects from a loopback address. It is recognised by the client address that it
+    /// sends, by HTTP/1.0, or by the host name that its client has asked for.
+    private var protection: WebRequest.Protection {
+        if isEncrypted { return .encrypted }
+        let host = head.hostName ?? ""
+        let isLoopback = host == "localhost" || IPAddress(host)?.isLoopback == true
+        if isLoopback, peer.isLoopback, !head.namesClient, head.version == .http11 { return .loopback }
+        return isSecure ? .encrypted : .none
+    }
+
+    private func finish(_ exchange: WebExchange, with result: Result<WebResponse, HTTPError>) {
+        guard case .handling(let current) = phase, current === exchange else { return }
+        exchange.end()
+        phase = .idle
+        // An unread body must not be taken for the next request.
+        if exchange.unread > 0 { head.keepsAlive = false }
+        if head.contentLength > 0 { _ = settleUsage() }
+        switch result {
+        case .success(let response): send(response)
+        case .failure(let error): refuse(error)
+        }
+        advance()
+    }
+
+    private func send(_ response: WebResponse) {
+        guard let traffic = traffic(for: response) else {
+            let pause = max(.seconds(1), services.untilAffordable(ByteCount(response.body.count)))
+            return askToRetry(after: pause, "This node has spent its allowance.")
+        }
+        respond(response, traffic: traffic) { _ in }
+    }
+
+    /// Pages are paid for like files. When that allowance is used up, they may take a part of the allowance for
+    /// redirects. Nil if the response cannot be paid for.
+    private func traffic(for response: WebResponse) -> TrafficClass? {
+        guard response.contentType != nil else { return .answers }
+        let usage = services.account.usage
+        // The head takes less than 2048 bytes.
+        let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))
+        if usage.promise >= size { return .serving }
+        let kept = usage.limits.guaranteed(.answers) / (response.isEssential ? 4 : 2)
+        return usage.remaining(for: .answers) - size >= kept ? .answers : nil
+    }
+
+    func respond(_ response: WebResponse, traffic: TrafficClass, more: (inout ByteBuffer) -> Void) {
+        func writeFields(_ buffer: inout ByteBuffer) {
+            for field in response.fields {
+                // Without control characters, a value cannot add fields to the head.
+                buffer.writeBytes("\(field.name): \(field.value)".utf8.filter { $0 >= 0x20 && $0 != 0x7F })
+                buffer.writeStaticString("\r\n")
+            }
+            more(&buffer)
+        }
+        guard let contentType = response.contentType else {
+            let hasLength = response.status != .noContent && response.status != .notModified
+            return respond(bare: response.status, contentLength: hasLength ? 0 : nil, fields: writeFields)
+        }
+        respond(response.status, traffic: traffic, contentType: contentType, body: response.body, fields: writeFields)
+    }
+}
+
+extension HTTPRequestHead {
+    /// Whether the client asks for HTML by name, as browsers do when they open a link. Java's `HttpURLConnection` also
+    /// names HTML unless a program tells it otherwise. It is recognised by its malformed wildcard.
+    public var acceptsHTML: Bool {
+        let types = (list("accept") ?? []).map { text($0).lowercased().filter { $0 != " " } }
+        return !types.contains("*;q=.2")
+            && types.contains { $0 == "text/html" || $0.hasPrefix("text/html;") && !$0.hasSuffix(";q=0") }
+    }
+
+    /// The `Host` field in lower case, without port and brackets.
+    public var hostName: String? {
+        guard let host = only("host").map(text)?.lowercased() else { return nil }
+        return String(host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" })
+    }
+}

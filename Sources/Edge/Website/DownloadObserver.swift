@@ -1,0 +1,31 @@
+public import Primitives
+public import Routing
+
+/// Counts readers' downloads, and applies the limits of the accounts that have published the files.
+public protocol DownloadObserver: Sendable {
+    /// Called on the event loop before a response begins.
+    /// - Returns: a closure to call once at the end, with the number of the file's bytes that were sent. Nil if this
+    ///   node must not send the bytes.
+    func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)?
+
+    /// Takes a member's counts of the downloads that it has served of this node's files.
+    func accept(counts body: [UInt8], from member: NodeID) async throws(HTTPError)
+}
+
+/// A reader's request for bytes of a file.
+public struct ReaderDownload: Sendable {
+    public var file: RoutingFile
+    public var bytes: Range<Int64>
+    public var client: IPAddress
+    public var userAgent: String
+
+    public init(file: RoutingFile, bytes: Range<Int64>, client: IPAddress, userAgent: String) {
+        self.file = file
+        self.bytes = bytes
+        self.client = client
+        self.userAgent = userAgent
+    }
+
+    /// The addresses of the client's household. With IPv6, a device changes its address within them.
+    public var household: AddressRange { client.household }
+}

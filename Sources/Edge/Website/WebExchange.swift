@@ -1,0 +1,107 @@
+import Allowance
+import NIOCore
+import Primitives
+import Routing
+import Transport
+
+/// A request that the website is answering. Used only on the connection's event loop.
+final class WebExchange {
+    typealias Part = Result<[UInt8], HTTPError>
+
+    /// The website takes a body in parts of this size: large enough that passing them between threads costs little, and
+    /// small enough that a hundred uploads need little memory.
+    static let partSize = 128 << 10
+    static let brokenOff = HTTPError(.requestTimeout, "The request was not complete in time.")
+
+    /// Whether the request changes nothing, so that it can be cancelled at any time.
+    let isReading: Bool
+    /// The bytes of the body that the website has not taken yet.
+    var unread: Int
+    var owesContinue: Bool
+    /// Set while the website waits for a part of the body.
+    var waiting: CheckedContinuation<Part, Never>?
+    var task: Task<Void, Never>?
+
+    init(_ head: HTTPRequestHead) {
+        isReading = head.method == .get || head.method == .head
+        unread = head.contentLength
+        owesContinue = head.expectsContinue
+    }
+
+    /// A change is not cancelled: it goes on until it needs more of the body.
+    func end() {
+        if isReading { task?.cancel() }
+        task = nil
+        waiting.take()?.resume(returning: .failure(Self.brokenOff))
+    }
+}
+
+// Reads the body of a request for the website. Receiving costs allowance too, since this node acknowledges the packets.
+extension Connection {
+    func body(of exchange: WebExchange) -> WebRequestBody {
+        let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
+        let (account, length) = (services.account, head.contentLength)
+        let isOver = AtomicFlag()
+        if length == 0 { isOver.set() }
+        // A receiver acknowledges every second packet. Before a form is read, nothing is paid: like a request's head,
+        // it needs hardly any packets, and the owner has to be able to raise the limits of an exhausted node.
+        let price = length <= Self.readSize ? 0 : cost.packets(Int64(WebExchange.partSize)) / 2 * cost.frame
+        return WebRequestBody { () throws(HTTPError) in
+            guard !isOver.isSet else { return nil }
+            let period = account.periodNumber
+            if price > 0, await !account.pay(ByteCount(price), for: .serving) {
+                throw HTTPError(
+                    .unavailable, "This node has spent its allowance, and receiving a file needs some too.",
+                    pause: .unreachablePause)
+            }
+            let part = await withCheckedContinuation { continuation in
+                loop.execute {
+                    let (connection, exchange) = bound.value
+                    if exchange.unread <= WebExchange.partSize { isOver.set() }
+                    connection.readPart(of: exchange, paid: price, in: period, continuation)
+                }
+            }
+            return try part.get()
+        }
+    }
+
+    private func readPart(
+        of exchange: WebExchange, paid price: Int64, in period: UInt32,
+        _ continuation: CheckedContinuation<WebExchange.Part, Never>
+    ) {
+        guard case .handling(let current) = phase, current === exchange else {
+            services.account.credit(ByteCount(price), to: .serving, debitedIn: period)
+            return continuation.resume(returning: .failure(WebExchange.brokenOff))
+        }
+        // The kernel's counts correct the payment later. They do not show a proxy's acknowledgements to its client, so
+        // the estimate for those stands.
+        if price > 0, !isFromProxy, period == services.account.periodNumber {
+            _ = settleUsage()
+            usage?.pay(price, for: .serving)
+        }
+        exchange.waiting = continuation
+        if exchange.owesContinue {
+            exchange.owesContinue = false
+            guard askForBody(paying: .answers) else { return close() }
+        }
+        deliverPart(of: exchange)
+    }
+
+    /// Hands the next part to the website if it waits for one and the part is complete. Otherwise reads more.
+    func deliverPart(of exchange: WebExchange) {
+        guard exchange.waiting != nil else { return }
+        guard let bytes = reader.takeBody(min(exchange.unread, WebExchange.partSize)) else {
+            guard !reader.inputEnded else { return close() }
+            // While the connection waits for its client, another one may take its slot.
+            slot?.report(.slow)
+            expect(within: settings.bodyTimeLimit)
+            context?.read()
+            return
+        }
+        exchange.unread -= bytes.count
+        reader.discardTaken()
+        slot?.report(.brisk)
+        expect(within: settings.changeTimeLimit)
+        exchange.waiting.take()?.resume(returning: .success(bytes))
+    }
+}

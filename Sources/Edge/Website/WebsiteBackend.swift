@@ -1,0 +1,72 @@
+public import Primitives
+public import Routing
+
+/// The pages of a node. The public server reads their requests, and pays for their responses from the allowance.
+public protocol WebsiteBackend: Sendable {
+    /// Whether the website answers the paths that begin with this segment. Called on the event loop.
+    func answers(below segment: String) -> Bool
+
+    /// The task is cancelled if the client of a GET request goes away.
+    /// - Throws: an error that the server sends as a page to browsers, and as a sentence to other programs.
+    func respond(to request: WebRequest) async throws(HTTPError) -> WebResponse
+
+    /// The page that explains an error to a person with a browser. Called on the event loop.
+    /// - Parameter languages: the value of `Accept-Language`.
+    func page(explaining error: HTTPError, languages: String?) -> WebResponse
+}
+
+/// A request for a page, a feed, or a change that a page asks for.
+public struct WebRequest: Sendable {
+    /// How the connection is protected from eavesdroppers.
+    public enum Protection: Sendable {
+        /// The client uses HTTPS, with this node or with a proxy in front of it.
+        case encrypted
+        /// The client is on this machine, and uses no proxy.
+        case loopback
+        case none
+    }
+
+    public var head: HTTPRequestHead
+    /// The decoded segments of the path; none is empty.
+    public var segments: [String]
+    /// The file whose page is requested; nil for other pages.
+    public var file: RoutingFile?
+    public var protection: Protection
+    /// The addresses of the client's household, and of its organisation. If a proxy does not send its client's address,
+    /// both are the proxy's.
+    public var household: AddressRange
+    public var prefix: AddressRange
+    public var body: WebRequestBody
+}
+
+/// The body of a request. The connection is read only as fast as the bytes are taken.
+public struct WebRequestBody: Sendable {
+    private let read: @Sendable () async throws(HTTPError) -> [UInt8]?
+
+    public init(_ read: @escaping @Sendable () async throws(HTTPError) -> [UInt8]?) { self.read = read }
+
+    /// The next bytes; nil at the end. Only one task at a time may call this.
+    /// - Throws: if the client has gone away, or if the allowance cannot pay for acknowledging more packets.
+    public func next() async throws(HTTPError) -> [UInt8]? { try await read() }
+}
+
+public struct WebResponse: Sendable {
+    public var status: HTTPStatus
+    /// Nil for a response without a body.
+    public var contentType: StaticString?
+    public var body: [UInt8]
+    public var fields: [(name: String, value: String)]
+    /// Whether the response goes to somebody who has signed in, or wants to. Such responses may use more of the
+    /// allowance for redirects, so that the owner can still see a node that has nothing else left.
+    public var isEssential = false
+
+    public init(
+        _ status: HTTPStatus, contentType: StaticString? = nil, body: [UInt8] = [],
+        fields: [(name: String, value: String)] = []
+    ) {
+        self.status = status
+        self.contentType = contentType
+        self.body = body
+        self.fields = fields
+    }
+}
