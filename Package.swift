@@ -116,12 +116,21 @@ let package = Package(
                 .product(name: "NIOCore", package: "swift-nio"),
             ]),
 
+        .target(
+            name: "Website",
+            dependencies: [
+                "Edge", "Console", "Storage", "Drawing", crypto,
+                .product(name: "CryptoExtras", package: "swift-crypto"),
+            ],
+            resources: ["site.css", "site.js", "icon.svg"].map { .embedInCode("Assets/" + $0) },
+            swiftSettings: settings),
+
         // The node.
         module(
             "Runtime",
             [
-                "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "CLinux", lifecycle, logging,
-                yams, .product(name: "Configuration", package: "swift-configuration"),
+                "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "Website", "CLinux", lifecycle,
+                logging, yams, .product(name: "Configuration", package: "swift-configuration"),
             ]),
         .executableTarget(
             name: "node",
@@ -156,10 +165,11 @@ let package = Package(
         tests("Certificates", ["Certificates", "Transport", crypto] + certificates),
         tests("Edge", ["Edge", "Storage", "CLinux"] + nio),
         tests("Console", ["Console", lifecycle, logging]),
+        tests("Website", ["Website"]),
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),
         tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime"]),
-        fuzz(["Overlay", "Transport", "Edge", "Geography", "Certificates", "Console", "Runtime"] + nio),
+        fuzz(["Overlay", "Transport", "Edge", "Geography", "Certificates", "Console", "Website", "Runtime"] + nio),
     ],
     swiftLanguageModes: [.v6]
 )

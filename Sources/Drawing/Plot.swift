@@ -100,8 +100,9 @@ public struct Plot {
     }
 
     /// Draws a bar over a range of the horizontal axis, with a small gap between adjacent bars.
-    public mutating func bar(_ stretch: ClosedRange<Double>, from low: Double, to high: Double, _ style: String, title: String)
-    {
+    public mutating func bar(
+        _ stretch: ClosedRange<Double>, from low: Double, to high: Double, _ style: String, title: String
+    ) {
         let (left, right) = (horizontal(stretch.lowerBound), horizontal(stretch.upperBound))
         let (top, base) = (vertical(high), vertical(low))
         guard base > top, right > left else { return }

@@ -10,6 +10,7 @@ import Primitives
 import Routing
 import Storage
 import Transport
+import Website
 
 /// Starts the server that readers and other nodes reach.
 extension NodeRunner {
@@ -62,6 +63,8 @@ extension NodeRunner {
             },
             verification: CachingPieceVerifier { [fileStore] in fileStore.manifest(of: $0) })
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
+        services.website = website
+        services.downloads = website
         if let path = settings.accessLog {
             let accessLog = AccessLog(at: path, alerts: alerts)
             services.accessLog = { accessLog.write($0) }

@@ -13,6 +13,7 @@ import Routing
 import ServiceLifecycle
 import Storage
 import Transport
+import Website
 
 /// Builds and runs one node. It creates the parts in this order: storage, identity, state machine (the overlay),
 /// allowance, servers.
@@ -43,6 +44,7 @@ struct NodeRunner {
     let serverCertificates = ServerCertificates()
     private let certificates: CertificatesInUse
     let secureAddress: OwnHTTPSURL
+    let website: Website
 
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
@@ -129,6 +131,9 @@ struct NodeRunner {
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
         fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
+        website = Website(
+            Website.Settings(settings, node: identity.nodeID, locator), stored: try database.websiteRecords(),
+            database: writeQueue, uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime })
     }
 
     /// - Returns: the settings with which this process has to run the node again, because the operator has asked for a
@@ -252,6 +257,7 @@ struct NodeRunner {
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
             certificateExpiry,
+            WebsiteService(website: website, node: admin, interval: settings.pulse ?? WebsiteService.usualInterval),
         ]
         try await serve(
             admin, executor, server, routing, checks + (networkNameCheck.map { [$0] } ?? []), signals)
@@ -300,7 +306,8 @@ struct NodeRunner {
             inbox: inbox, folder: folder, server: server, account: account, settings: settings, limits: limits,
             alerts: alerts, writeQueue: writeQueue, routing: routing, clock: clock)
         let (opening, opened) = AsyncStream.makeStream(of: Void.self)
-        let console = try AdminServer(operator: admin, dataDirectory: settings.data, logger: logger) {
+        let console = try AdminServer(operator: admin, accounts: website, dataDirectory: settings.data, logger: logger)
+        {
             opened.finish()
         }
         let startupTask = JoinAndLeaveTask(

@@ -180,6 +180,8 @@ public struct PostedView: Codable, Equatable, Sendable {
     public var endedLinks: [String]?
     /// If the file is private: the link to an earlier, public post of the same content. Nil if there is none.
     public var openLink: String?
+    /// After `node post --as`: the link that leads to the latest file of that name.
+    public var stableLink: String?
 }
 
 /// The properties of a file whose content was posted here before, with another name, type or expiry. The earlier name

@@ -1,13 +1,13 @@
 import Allowance
-import Catalogue
+public import Catalogue
 import Membership
 import Overlay
-import Primitives
+public import Primitives
 
 extension NodeSnapshot {
     /// All known files, the newest first. Includes files that are no longer offered, if they were posted or denied
     /// here.
-    func files() -> [FileView] {
+    public func files() -> [FileView] {
         let present = presentCount
         // Leaves out files that are restricted to other members. A node with older software may have told this node
         // about such files.
@@ -18,7 +18,7 @@ extension NodeSnapshot {
             .sorted { ($0.postedAt, $0.id) > ($1.postedAt, $1.id) }
     }
 
-    func file(_ id: FileID) -> FileDetailView? {
+    public func file(_ id: FileID) -> FileDetailView? {
         guard let route = overlay.catalogue.route(of: id) else { return nil }
         let posting = route.posting
         let geometry = posting.geometry
@@ -28,6 +28,12 @@ extension NodeSnapshot {
             trackers: overlay.catalogue.trackers(of: id).map(name), withoutCopy: withoutCopy(route),
             reports: facts.reports[id])
     }
+
+    /// This node's own posting of a file; nil if it offers none.
+    public func posting(here id: FileID) -> Posting? { overlay.catalogue.posting(here: id) }
+
+    /// The posting by which this node knows a file, whichever node has signed it.
+    public func posting(of id: FileID) -> Posting? { overlay.catalogue.route(of: id)?.posting }
 
     var fileCounts: FileCounts {
         let unconfirmed = overlay.catalogue.unconfirmedCount

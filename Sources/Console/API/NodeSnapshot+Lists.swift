@@ -1,9 +1,9 @@
-import Catalogue
+public import Catalogue
 import Primitives
 
 extension NodeSnapshot {
     /// The permitted holders according to the named list in `node.yaml`; every member if `list` is nil.
-    func audience(named list: String?) throws(AdminError) -> PermittedHolders {
+    public func audience(named list: String?) throws(AdminError) -> PermittedHolders {
         guard let list else { return .network }
         guard let nodes = facts.lists[list] else {
             let known = facts.lists.keys.sorted().joined(separator: ", ")

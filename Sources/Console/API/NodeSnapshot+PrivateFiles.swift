@@ -1,4 +1,4 @@
-import Catalogue
+public import Catalogue
 import Overlay
 import Primitives
 
@@ -10,7 +10,9 @@ extension NodeSnapshot {
         return facts.privateLinks[file].map { FileLink(node: node, file: $0.content, name: name, key: $0.key) }
     }
 
-    func link(to posting: Posting) -> String { link(to: posting.file, name: posting.name, for: posting.audience) }
+    public func link(to posting: Posting) -> String {
+        link(to: posting.file, name: posting.name, for: posting.audience)
+    }
 
     /// This node's other postings with the same content as this private file. The public posting comes first, then the
     /// private ones.

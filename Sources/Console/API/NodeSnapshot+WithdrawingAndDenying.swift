@@ -1,4 +1,4 @@
-import Catalogue
+public import Catalogue
 import Membership
 import Overlay
 import Primitives
@@ -89,7 +89,7 @@ extension NodeSnapshot {
 
     // MARK: Denying
 
-    func denials() -> [DenialView] { views(of: overlay.catalogue.denials) }
+    public func denials() -> [DenialView] { views(of: overlay.catalogue.denials) }
 
     func view(_ denial: DenyRule) -> DenialView { views(of: [denial])[0] }
 
@@ -116,7 +116,7 @@ extension NodeSnapshot {
     }
 
     /// Finds the file or node that the operator wants to deny. Throws if it is already denied for this reason.
-    func denial(of text: String, for reason: DenialReason = .unwanted) throws(AdminError) -> DenyRule {
+    public func denial(of text: String, for reason: DenialReason = .unwanted) throws(AdminError) -> DenyRule {
         let denial = try meant(by: text)
         guard overlay.catalogue.reason(for: denial) != reason else {
             throw AdminError(.conflict, "That is already denied; `node deny --list` shows all denials.")
@@ -130,7 +130,7 @@ extension NodeSnapshot {
         }
     }
 
-    func denial(undoing text: String) throws(AdminError) -> DenyRule {
+    public func denial(undoing text: String) throws(AdminError) -> DenyRule {
         let denials = overlay.catalogue.denials
         if let id = FileLink.file(in: text), denials.contains(.file(id)) { return .file(id) }
         if let id = NodeID(text), denials.contains(.publisher(id)) { return .publisher(id) }

@@ -6,12 +6,12 @@ public import Primitives
 import Routing
 
 /// The state of a node at one moment. The answers of the operator's API (the views) are made from it.
-struct NodeSnapshot {
-    let facts: NodeFacts
+public struct NodeSnapshot: Sendable {
+    public let facts: NodeFacts
     let overlay: OverlayNode
     let usage: AllowanceSnapshot
 
-    func status() -> StatusView {
+    public func status() -> StatusView {
         let allowance = allowance()
         return StatusView(
             id: facts.id, name: facts.name, url: facts.url, listen: facts.listen, dataDirectory: facts.dataDirectory,
@@ -34,14 +34,14 @@ struct NodeSnapshot {
         return isBeyond ? .max : ByteCount(room)
     }
 
-    func peers() -> [PeerView] {
+    public func peers() -> [PeerView] {
         let misdeeds = Dictionary(uniqueKeysWithValues: overlay.catalogue.liars.map { ($0.member, $0.misdeeds) })
         let others = overlay.membership.members.map { view($0, misdeeds[$0.id]) }
             .sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         return [view(overlay.membership.own, nil)] + others
     }
 
-    func allowance() -> AllowanceView {
+    public func allowance() -> AllowanceView {
         let complete = overlay.catalogue.routes.filter { $0.own == .complete }
         return AllowanceView(
             usage, allowance: facts.allowance, period: facts.period, dayEnds: facts.dayEnds,
@@ -52,7 +52,7 @@ struct NodeSnapshot {
     ///   - audience: the nodes that may hold copies; nil if the operator named no list.
     ///   - earlier: a file of this node that is probably being posted again. Its posting supplies the defaults for
     ///     `replicas` and `audience`.
-    func estimate(
+    public func estimate(
         length: ByteCount, replicas: Int?, for audience: PermittedHolders? = nil, after earlier: FileID? = nil
     ) -> EstimateView {
         let posting = earlier.flatMap { overlay.catalogue.route(of: $0)?.posting }
@@ -68,7 +68,7 @@ struct NodeSnapshot {
     }
 
     /// A node with the name from its card.
-    func name(of id: NodeID) -> NodeReference {
+    public func name(of id: NodeID) -> NodeReference {
         NodeReference(id: id, name: id == facts.id ? facts.name : overlay.membership[id]?.card.value.name)
     }
 
@@ -122,6 +122,13 @@ struct NodeSnapshot {
         if silenceOverHTTP(member) != nil { return false }
         guard member.id != facts.id, answers(member), overlay.urlSilence(of: member.id) == nil else { return nil }
         return overlay.routingNode(member.id)?.isProven == true ? true : nil
+    }
+}
+
+extension NodeAdministration {
+    /// A snapshot of the node's facts, its overlay and its allowance.
+    public func reading() async -> NodeSnapshot {
+        NodeSnapshot(facts: await about(), overlay: await snapshot(), usage: usage())
     }
 }
 

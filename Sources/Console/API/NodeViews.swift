@@ -260,6 +260,8 @@ public struct LimitsRequest: Codable, Equatable, Sendable {
     public var share: String?
     public var daily: String?
     public var rate: String?
+    /// The number of copies for files that are posted from now on.
+    public var replicas: String?
 
     public init(allowance: String? = nil, share: String? = nil, daily: String? = nil, rate: String? = nil) {
         self.allowance = allowance

@@ -35,6 +35,8 @@ public enum AdminAPI {
         public static let reports = "/v1/reports"
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"
+        public static let accounts = "/v1/accounts"
+        public static let names = "/v1/names"
         /// Metrics as text for Prometheus.
         public static let metrics = "/metrics"
     }

@@ -9,10 +9,12 @@ import Primitives
 /// value that is sent as JSON.
 struct AdminRoutes: Sendable {
     let node: any NodeAdministration
+    let accounts: (any AccountAdministration)?
     let logger: Logger
     private let sentBytes: SentByteCounter
 
-    init(node: any NodeAdministration, logger: Logger) {
+    init(node: any NodeAdministration, accounts: (any AccountAdministration)? = nil, logger: Logger) {
+        self.accounts = accounts
         self.node = node
         self.logger = logger
         sentBytes = SentByteCounter(after: node.usage())
@@ -68,6 +70,7 @@ struct AdminRoutes: Sendable {
             return try answer(status)
         }
         router.post(RouterPath(AdminAPI.Path.identity)) { _, _ in try await answer(node.renewIdentity()) }
+        if let accounts { addRoutes(of: accounts, to: router) }
         addMetrics(to: router)
         // Added last, so that it handles only requests that match no route.
         router.middlewares.add(WrongMethodMiddleware(routes: router.routes.map { ($0.path, $0.method) }))
@@ -83,10 +86,18 @@ struct AdminRoutes: Sendable {
         }
     }
 
-    /// A snapshot of the node's facts, its overlay and its allowance.
-    private func reading() async -> NodeSnapshot {
-        NodeSnapshot(facts: await node.about(), overlay: await node.snapshot(), usage: node.usage())
+    private func addRoutes(of accounts: any AccountAdministration, to router: Router<BasicRequestContext>) {
+        router.get(RouterPath(AdminAPI.Path.accounts)) { _, _ in try await answer(accounts.accounts()) }
+        router.post(RouterPath(AdminAPI.Path.accounts)) { request, _ in
+            try await answer(accounts.perform(question(request)))
+        }
+        router.get(RouterPath(AdminAPI.Path.names)) { _, _ in try await answer(accounts.stableNames()) }
+        router.post(RouterPath(AdminAPI.Path.names)) { request, _ in
+            try await answer(accounts.assign(question(request)))
+        }
     }
+
+    private func reading() async -> NodeSnapshot { await node.reading() }
 
     private func show(_ text: String) async throws -> FileDetailView {
         let file = try fileID(text)

@@ -11,6 +11,7 @@ public import ServiceLifecycle
 /// the node.
 public struct AdminServer: Service {
     private let node: any NodeAdministration
+    private let accounts: (any AccountAdministration)?
     private let path: String
     private let logger: Logger
     private let onReady: @Sendable () -> Void
@@ -21,10 +22,11 @@ public struct AdminServer: Service {
     /// - Parameter onReady: called once the socket accepts requests.
     /// - Throws: `AdminError` if the directory's path is too long for a socket.
     public init(
-        operator node: any NodeAdministration, dataDirectory: String, logger: Logger,
-        onReady: @escaping @Sendable () -> Void
+        operator node: any NodeAdministration, accounts: (any AccountAdministration)? = nil, dataDirectory: String,
+        logger: Logger, onReady: @escaping @Sendable () -> Void
     ) throws(AdminError) {
         self.node = node
+        self.accounts = accounts
         path = try AdminAPI.socketPath(dataDirectory: dataDirectory)
         self.logger = logger
         self.onReady = onReady
@@ -38,7 +40,7 @@ public struct AdminServer: Service {
         // errors of connections that close when the server stops.
         logger.logLevel = max(logger.logLevel, .critical)
         let application = Application(
-            router: AdminRoutes(node: node, logger: self.logger).router(),
+            router: AdminRoutes(node: node, accounts: accounts, logger: self.logger).router(),
             configuration: ApplicationConfiguration(
                 address: .unixDomainSocket(path: path),
                 availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionLimit)),

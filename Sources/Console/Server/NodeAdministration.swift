@@ -175,12 +175,29 @@ public struct PostRequest: Equatable, Sendable {
     public var expires: WallTime?
     /// Whether the name, type and expiry replace those of an earlier post of the same content. If not, `keeping`
     /// combines the two posts, so that existing links stay valid.
-    public var isReplacing = false
+    public var isReplacing: Bool
     /// Whether only people who have the link can open the file. With `isReplacing`, the file also gets a new link.
-    public var isPrivate = false
+    public var isPrivate: Bool
+    /// Whether an earlier post of the same content keeps its number of copies if that is higher. The earlier post may
+    /// be another person's.
+    public var keepsCopies = false
 
     /// The most copies that can be asked for.
     public static let replicasLimit = 255
+
+    public init(
+        name: String, mediaType: String, length: ByteCount, replicas: Int? = nil, audience: PermittedHolders? = nil,
+        expires: WallTime? = nil, isReplacing: Bool = false, isPrivate: Bool = false
+    ) {
+        self.name = name
+        self.mediaType = mediaType
+        self.length = length
+        self.replicas = replicas
+        self.audience = audience
+        self.expires = expires
+        self.isReplacing = isReplacing
+        self.isPrivate = isPrivate
+    }
 
     /// Combines this request with this node's existing posting of the same content. A node has only one posting for
     /// each content, and all links to the content lead to this posting. So the name and type of the first post stay.
@@ -191,7 +208,7 @@ public struct PostRequest: Equatable, Sendable {
         var request = self
         request.name = posting.name
         request.mediaType = posting.mediaType
-        request.replicas = replicas ?? Int(posting.replicas)
+        request.replicas = max(replicas ?? Int(posting.replicas), keepsCopies ? Int(posting.replicas) : 0)
         request.audience = audience ?? posting.audience
         request.expires = expires.flatMap { expires in posting.expires.map { max(expires, $0) } }
         return request

@@ -60,8 +60,10 @@ struct DenyCommand: AsyncParsableCommand {
                 Terminal.print(Self.table(denials))
             }
         }
-        let denial: DenialView = try await commonOptions.data.daemon().tell(
-            AdminAPI.Path.denials, DenialRequest(what: what, isUndone: undo, forLegalReasons: legal ? true : nil))
+        let daemon = try commonOptions.data.daemon()
+        let meant = try await StableNameLookup.resolve(what, at: daemon)
+        let denial: DenialView = try await daemon.tell(
+            AdminAPI.Path.denials, DenialRequest(what: meant, isUndone: undo, forLegalReasons: legal ? true : nil))
         let option = try commonOptions.data.option()
         try commonOptions.show(denial) { view in
             Terminal.print(Self.sentence(view, isUndone: undo, option: option))

@@ -42,7 +42,7 @@ struct GetCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     func run() async throws {
-        let link = try await file.link(at: data)
+        let link = try await file.link(at: data, trusting: tlsAuthority)
         var settings = HTTPClient.Settings()
         settings.authority = tlsAuthority ?? ProcessInfo.processInfo.environment["NODE_TLS_AUTHORITY"]
         if let authority = settings.authority, access(authority, R_OK) != 0 {

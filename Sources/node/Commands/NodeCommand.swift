@@ -22,6 +22,9 @@ struct NodeCommand: AsyncParsableCommand {
               \(program) list                      lists the files that your node knows
               \(program) status                    shows how your node is doing
 
+            To publish from your browser, and to watch your node there:
+              \(program) account add <name>        prints a link at which you choose your password
+
             To download a file from several nodes at once, with every piece verified:
               \(program) get <link>
 
@@ -42,7 +45,7 @@ struct NodeCommand: AsyncParsableCommand {
                 name: "SHARING FILES",
                 subcommands: [
                     PostCommand.self, UnpostCommand.self, ListCommand.self, ShowCommand.self, GetCommand.self,
-                    DenyCommand.self, ReportCommand.self,
+                    DenyCommand.self, ReportCommand.self, AccountCommand.self,
                 ]),
             CommandGroup(
                 name: "MONITORING",

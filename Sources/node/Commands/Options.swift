@@ -32,7 +32,7 @@ struct DataOption: ParsableArguments {
     static func adding(_ option: String, to sentence: String) -> String {
         guard !option.isEmpty || program != "node" else { return sentence }
         let commands =
-            #/`node (allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|status|unpost)\b/#
+            #/`node (account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|status|unpost)\b/#
         return sentence.replacing(commands) { "`\(program) \($0.output.1)\(option)" }
     }
 

@@ -18,7 +18,8 @@ struct PostCommand: AsyncParsableCommand {
             member can take a copy, the command ends with status 75. The file is posted all the same, and the node goes on \
             making copies.
 
-            A changed file gets a new link. The old link goes on serving the old version until you use `\(program) unpost`.
+            A changed file gets a new link. The old link goes on serving the old version until you use `\(program) unpost`. \
+            With --as, you also get a link that always leads to the latest version.
 
             A link keeps the name and type that it was posted with. If you post the same content again under another name, \
             both links work. Each has its own name, and the media type for that name's extension. Both then expire \
@@ -46,6 +47,7 @@ struct PostCommand: AsyncParsableCommand {
               \(program) post --name "Urlaub 2026.mp4" /tmp/export.mp4
               \(program) post --to friends --expires 30d party.mp4
               \(program) post --private contract.pdf
+              \(program) post --as podcast/latest.mp3 episode-12.mp3
             """)
 
     @Argument(help: ArgumentHelp("The files to share.", valueName: "file"), completion: .file())
@@ -57,6 +59,13 @@ struct PostCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The name that readers see. Default: the file's own name.", valueName: "name"))
     var name: String?
+
+    @Option(
+        name: .customLong("as"),
+        help: ArgumentHelp(
+            "Let this stable name lead to the file from now on, and list the file on the account's page and in its feed.",
+            valueName: "account/name"))
+    var stableName: String?
 
     @Option(
         name: .customLong("type"),
@@ -100,6 +109,12 @@ struct PostCommand: AsyncParsableCommand {
         if name != nil, files.count > 1 {
             throw ValidationError("--name applies to one file, but \(files.count) are given; post them one by one.")
         }
+        if stableName != nil, files.count > 1 {
+            throw ValidationError("--as applies to one file, but \(files.count) are given; post them one by one.")
+        }
+        if stableName != nil, isPrivate || to != nil {
+            throw ValidationError("Everybody can open a stable name, so --as cannot be used with --private or --to.")
+        }
         if let mediaType, !MediaType.isWellFormed(mediaType) {
             throw ValidationError("“\(mediaType.printable)” is not a media type; give one such as video/mp4.")
         }
@@ -107,6 +122,7 @@ struct PostCommand: AsyncParsableCommand {
 
     func run() async throws {
         let postingOptions = try postingOptions()
+        let stableName = try stableName.map { try StableName(checking: $0) }
         let sources = try Self.sources(files, name: name, mediaType: mediaType)
         let daemon = try data.daemon()
         let interrupt = InterruptHandler { "Nothing was posted; run the command again to share it." }
@@ -116,9 +132,10 @@ struct PostCommand: AsyncParsableCommand {
         var posted: [PostedView] = []
         for source in sources {
             let spentBefore = wait ? try await ReplicationWaiter.bytesSent(daemon) : .zero
-            let view = try await post(source, postingOptions, to: daemon, interrupt)
-            posted.append(view)
+            var view = try await post(source, postingOptions, to: daemon, interrupt)
             if !json { Terminal.print(view.link) }
+            if let stableName { view.stableLink = try await assign(stableName, to: view, daemon) }
+            posted.append(view)
             if let earlier = view.earlier {
                 Terminal.remark(
                     replace
@@ -137,7 +154,7 @@ struct PostCommand: AsyncParsableCommand {
                 Terminal.remark(remark)
             }
             if haveNamesakes { known = try await daemon.ask(AdminAPI.Path.files) }
-            interrupt.now {
+            interrupt.now { [view] in
                 "“\(view.name)” is posted, and the node goes on making copies; "
                     + "`\(program) show\(daemon.option) \(view.link)` shows the progress."
             }
@@ -149,6 +166,19 @@ struct PostCommand: AsyncParsableCommand {
             }
         }
         if json { try Terminal.printJSON(posted) }
+    }
+
+    /// - Returns: the stable link.
+    private func assign(_ name: StableName, to file: PostedView, _ daemon: DaemonClient) async throws -> String {
+        let view: StableNameView = try await daemon.tell(
+            AdminAPI.Path.names, StableNameRequest(name: name.description, file: file.id))
+        Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
+        if view.isNewAccount == true {
+            Terminal.remark(
+                "The account “\(name.account)” is new; `\(program) account reset\(daemon.option) \(name.account)` "
+                    + "lets somebody sign in with it.")
+        }
+        return view.link
     }
 
     static func sources(_ files: [String], name: String?, mediaType: String?) throws -> [PostSource] {

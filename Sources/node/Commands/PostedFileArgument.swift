@@ -11,7 +11,7 @@ struct PostedFileArgument: ParsableArguments {
     var furtherWords: [String] = []
 
     static let help = ArgumentHelp(
-        "The link of the file, its name, or the first letters of its ID (the 52 characters in the link).",
+        "The link of the file, its name, its stable name, or the first letters of its ID (the 52 characters in the link).",
         valueName: "file")
 
     /// A name with spaces that was typed without quotes arrives as several words.
@@ -21,14 +21,18 @@ struct PostedFileArgument: ParsableArguments {
     func id(at daemon: @autoclosure () throws -> DaemonClient) async throws -> FileID {
         if let file = FileLink.file(in: text) { return file }
         let daemon = try daemon()
+        if let file = FileLink.file(in: try await StableNameLookup.resolve(text, at: daemon)) { return file }
         let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         return try Self.file(named: text, among: files, option: daemon.option, preferring: \.isOffered).id
     }
 
     /// Returns the link that the user gave. If the user gave a name or an identifier instead, returns a link to that
     /// file at the node on this machine.
-    func link(at data: DataOption) async throws -> FileLink {
+    /// - Parameter authority: a PEM file with a certificate authority to trust as well.
+    func link(at data: DataOption, trusting authority: String? = nil) async throws -> FileLink {
         if let link = FileLink(typed: text) { return link }
+        if let link = try await StableNameLookup.link(behind: text, trusting: authority) { return link }
+        let text = await StableNameLookup.file(named: text, at: try? data.daemon())?.description ?? text
         let option = try data.option()
         try Self.refuseURL(text, option)
         let known: (files: [FileView], status: StatusView)

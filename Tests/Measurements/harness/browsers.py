@@ -20,8 +20,11 @@ PACKAGES = (
     "chromium", "chromium-driver", "firefox-esr", "libnss3-tools", "python3-pip", "openssl", "curl", "iproute2",
     "procps",
 )  # fmt: skip
-# The Python packages that control the browsers, and their modules.
-DRIVERS = {"selenium": "selenium", "marionette-driver": "marionette_driver"}
+# The Python packages that control the browsers, check pages and read feeds, and their modules.
+DRIVERS = {
+    "selenium": "selenium", "marionette-driver": "marionette_driver", "axe-selenium-python": "axe_selenium_python",
+    "feedparser": "feedparser", "podcastparser": "podcastparser.py",
+}  # fmt: skip
 LIBRARIES = ROOT / ".build/python"
 # How long one browser may take for all links: seconds.
 PATIENCE = 240
@@ -31,7 +34,7 @@ def install(*packages: str) -> None:
     """Installs the browsers, and other Debian packages."""
     if subprocess.run([ROOT / "deploy/packages", *PACKAGES, *packages], check=False).returncode != 0:
         raise Broken("Debian's browsers could not be installed")
-    if all((LIBRARIES / module).is_dir() for module in DRIVERS.values()):
+    if all((LIBRARIES / module).exists() for module in DRIVERS.values()):
         return
     options = "--quiet", "--disable-pip-version-check", "--root-user-action=ignore", "--target", LIBRARIES
     if subprocess.run([sys.executable, "-m", "pip", "install", *options, *DRIVERS], check=False).returncode != 0:

@@ -1,0 +1,127 @@
+public import Primitives
+
+/// The operations on the accounts of a node's website, and on their stable names. Failures are thrown as an
+/// `AdminError`.
+public protocol AccountAdministration: Sendable {
+    /// All accounts, ordered by name.
+    func accounts() async throws -> [AccountView]
+    func perform(_ request: AccountRequest) async throws -> AccountView
+    func stableNames() async throws -> [StableNameView]
+    /// Lets a stable name lead to a file that was posted here. Creates the account if there is none of that name.
+    func assign(_ request: StableNameRequest) async throws -> StableNameView
+}
+
+public enum AccountRole: String, Codable, Sendable {
+    /// May publish, and may operate the node.
+    case owner
+    /// May publish.
+    case publisher
+}
+
+/// What an account may use of its node. Nil means that only the node's own limits apply.
+public struct AccountLimits: Codable, Equatable, Sendable {
+    /// The most bytes of all its files together.
+    public var disk: ByteCount?
+    /// The most bytes that this node sends for its files in a period of the allowance.
+    public var allowance: ByteCount?
+
+    public init(disk: ByteCount? = nil, allowance: ByteCount? = nil) {
+        self.disk = disk
+        self.allowance = allowance
+    }
+}
+
+/// An account. `GET /v1/accounts` lists all of them. `POST /v1/accounts` returns the one that was changed.
+public struct AccountView: Codable, Equatable, Sendable {
+    public var name: String
+    public var role: AccountRole
+    public var hasPassword: Bool
+    public var limits: AccountLimits
+    /// The number of its files that are offered.
+    public var files: Int
+    public var stored: ByteCount
+    /// How much this node has sent for its files in this period.
+    public var sent: ByteCount
+    /// After an account was added or reset: the link at which its password can be set, once.
+    public var link: String?
+    public var linkExpires: WallTime?
+
+    public init(
+        name: String, role: AccountRole, hasPassword: Bool, limits: AccountLimits, files: Int, stored: ByteCount,
+        sent: ByteCount
+    ) {
+        self.name = name
+        self.role = role
+        self.hasPassword = hasPassword
+        self.limits = limits
+        self.files = files
+        self.stored = stored
+        self.sent = sent
+    }
+}
+
+/// The body of `POST /v1/accounts`.
+public struct AccountRequest: Codable, Equatable, Sendable {
+    public enum Action: String, Codable, Sendable {
+        case add, remove
+        /// Ends the account's password and sessions, and makes a link for a new password.
+        case reset
+    }
+
+    public var action: Action
+    public var name: String
+    /// For `add`. If nil, the account is an owner if there is none yet, and otherwise a publisher. For `reset`, nil
+    /// keeps the role.
+    public var role: AccountRole?
+    /// For `add`.
+    public var limits: AccountLimits?
+
+    public init(_ action: Action, name: String, role: AccountRole? = nil, limits: AccountLimits? = nil) {
+        self.action = action
+        self.name = name
+        self.role = role
+        self.limits = limits
+    }
+}
+
+/// The body of `POST /v1/names`.
+public struct StableNameRequest: Codable, Equatable, Sendable {
+    /// `<account>/<name>`
+    public var name: String
+    public var file: FileID
+
+    public init(name: String, file: FileID) {
+        self.name = name
+        self.file = file
+    }
+}
+
+/// A stable name, and the file that it leads to. `GET /v1/names` lists all of them.
+public struct StableNameView: Codable, Equatable, Sendable {
+    /// `<account>/<name>`
+    public var name: String
+    public var link: String
+    public var file: FileID
+    /// True if `POST /v1/names` has created the account, otherwise nil.
+    public var isNewAccount: Bool?
+
+    public init(name: String, link: String, file: FileID) {
+        self.name = name
+        self.link = link
+        self.file = file
+    }
+}
+
+extension AccountLimits {
+    /// Reads a limit as people type it. Nil for an empty text and for `unlimited`.
+    public static func limit(in text: String) throws(AdminError) -> ByteCount? {
+        let word = text.filter { !$0.isWhitespace }
+        guard !word.isEmpty, word.lowercased() != "unlimited" else { return nil }
+        // A number without a unit is hardly ever meant as bytes.
+        guard let limit = ByteCount(word), limit == .zero || word.last?.isLetter == true else {
+            throw AdminError(
+                .unusable, "“\(text.excerpt)” is not an amount; write for example 500MB, 1.5GB or unlimited.")
+        }
+        return limit
+    }
+}

@@ -1,0 +1,43 @@
+import Console
+import Edge
+import Geography
+import Membership
+import Overlay
+import Primitives
+import ServiceLifecycle
+import Transport
+import Website
+
+/// Connects the website with the running node, and runs its periodic work.
+struct WebsiteService: Service {
+    /// How often download counts are saved, and the shortest pause between two reports to a publisher.
+    static let usualInterval = Duration.seconds(10)
+
+    let website: Website
+    let node: OperatorCommands
+    let interval: Duration
+
+    func run() async throws {
+        await website.attach(node)
+        await cancelWhenGracefulShutdown {
+            await website.maintain(every: interval) { report, publisher in
+                guard let card = await node.inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
+                    return false
+                }
+                return (try? await node.client.deliver(counts: report, to: card).get()) != nil
+            }
+        }
+        await website.detach()
+    }
+}
+
+extension DurableWriteQueue: DatabaseAccess {}
+
+extension Website.Settings {
+    init(_ settings: Settings, node: NodeID, _ locator: AddressLocator) {
+        self.init(node: node, name: settings.name)
+        details = OperatorDetails(contact: settings.contact, notice: settings.notice)
+        networkName = settings.networkName
+        country = { locator.country(of: $0) }
+    }
+}

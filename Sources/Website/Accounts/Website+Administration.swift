@@ -1,0 +1,76 @@
+import Catalogue
+public import Console
+import Primitives
+
+extension Website: AccountAdministration {
+    public func accounts() async throws -> [AccountView] {
+        let (records, snapshot) = (store.current, try await node.current())
+        return records.accounts.all.sorted { $0.name < $1.name }.map { view(of: $0, records, snapshot) }
+    }
+
+    public func perform(_ request: AccountRequest) async throws -> AccountView {
+        let (snapshot, now) = (try await node.current(), now())
+        return try await store.change { records in
+            var account: Account
+            switch request.action {
+            case .add:
+                let hasOwner = records.accounts.all.contains { $0.role == .owner }
+                account = Account(
+                    name: try StableName.account(named: request.name),
+                    role: request.role ?? (hasOwner ? .publisher : .owner), limits: request.limits ?? AccountLimits())
+                try records.add(account, at: snapshot.siteURL)
+            case .reset:
+                account = try records.account(named: request.name)
+                (account.role, account.password) = (request.role ?? account.role, nil)
+                records.accounts.save(account)
+                records.endAccess(of: account.name)
+            case .remove:
+                account = try records.account(named: request.name)
+                defer { records.remove(account) }
+                return self.view(of: account, records, snapshot)
+            }
+            var view = self.view(of: account, records, snapshot)
+            view.link = snapshot.signInURL + records.addAccessLink(for: account.name, at: now)
+            view.linkExpires = now + AccessLink.lifetime
+            return view
+        }
+    }
+
+    public func stableNames() async throws -> [StableNameView] {
+        let site = try await node.current().siteURL
+        return store.current.index.byName
+            .map { StableNameView(name: "\($0.key)", link: site + $0.key.path, file: $0.value.file) }
+            .sorted { $0.name < $1.name }
+    }
+
+    public func assign(_ request: StableNameRequest) async throws -> StableNameView {
+        let (name, snapshot, now) = (try StableName(checking: request.name), try await node.current(), now())
+        guard let posting = snapshot.posting(here: request.file) else {
+            throw AdminError(.unknown, "This file is not posted here; post it first.")
+        }
+        guard posting.isPublic else {
+            throw AdminError(
+                .conflict,
+                "This file is posted only for some people or nodes, and a stable name would show it to all; "
+                    + "post it again with --replace.")
+        }
+        return try await store.change { records in
+            var view = StableNameView(name: "\(name)", link: snapshot.siteURL + name.path, file: posting.file)
+            if records.accounts[name.account] == nil {
+                let account = Account(name: name.account, role: .publisher, limits: AccountLimits())
+                try records.add(account, at: snapshot.siteURL)
+                view.isNewAccount = true
+            }
+            try records.add(
+                Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), wasPosted: false)
+            return view
+        }
+    }
+
+    func view(of account: Account, _ records: Records, _ snapshot: NodeSnapshot) -> AccountView {
+        AccountView(
+            name: account.name, role: account.role, hasPassword: account.password != nil, limits: account.limits,
+            files: records.offered(by: account.name, snapshot).count { $0.role != .image },
+            stored: records.stored(by: account.name, snapshot), sent: allowances.sent(by: account.name))
+    }
+}

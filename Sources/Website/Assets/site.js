@@ -1,0 +1,300 @@
+// Improves pages that also work without it: copy buttons, questions before a removal, live updates, resumable uploads.
+"use strict";
+
+const all = (selector, root = document) => [...root.querySelectorAll(selector)];
+const sleep = seconds => new Promise(resume => setTimeout(resume, seconds * 1000));
+
+function element(name, properties = {}) {
+    return Object.assign(document.createElement(name), properties);
+}
+
+function size(bytes) {
+    const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+    return `${Number((bytes / 1000 ** power).toPrecision(3))}\u00a0${["B", "kB", "MB", "GB", "TB"][power]}`;
+}
+
+for (const part of all(".scripted")) part.hidden = false;
+for (const part of all(".unscripted")) part.remove();
+
+for (const button of all(".copy button")) {
+    button.hidden = false;
+    button.addEventListener("click", async () => {
+        const input = button.parentElement.querySelector("input");
+        input.select();
+        button.textContent = await navigator.clipboard.writeText(input.value).then(() => "Copied", () => "Selected");
+        await sleep(2);
+        button.textContent = "Copy";
+    });
+}
+
+for (const form of all("form[data-question]")) {
+    form.addEventListener("submit", event => confirm(form.dataset.question) || event.preventDefault());
+}
+
+// Replaces the sections that have changed. Updates cost allowance, so they stop while the page is hidden.
+function follow(url) {
+    let source = null;
+    function update() {
+        source?.close();
+        if (document.hidden) return;
+        const own = source = new EventSource(url);
+        own.onmessage = event => {
+            url.searchParams.set("state", event.lastEventId);
+            for (const [id, content] of Object.entries(JSON.parse(event.data))) {
+                const section = document.getElementById(id);
+                // Somebody who is reading a table in a section keeps it, and their place in it.
+                if (!section.contains(document.activeElement) && !section.querySelector("details[open]")) {
+                    section.innerHTML = content;
+                }
+            }
+        };
+        // Browsers give up after an error status, as from a proxy while the node restarts.
+        own.onerror = () => own.readyState === EventSource.CLOSED && sleep(30).then(() => source === own && update());
+    }
+    document.addEventListener("visibilitychange", update);
+    update();
+}
+
+for (const part of all("[data-events]")) follow(new URL(part.dataset.events, location));
+
+// A refusal that trying again does not change.
+class Refusal extends Error {}
+
+// One file on its way to the node, with its row in the list (draft-ietf-httpbis-resumable-upload).
+class Upload {
+    // By default, nginx refuses larger requests.
+    static smallestPart = 1e6;
+    static largestPart = 32e6;
+
+    constructor(file, form) {
+        this.file = file;
+        this.form = form;
+        this.state = "chosen";
+        this.part = Upload.smallestPart;
+        this.fingerprint = `${file.size} ${file.lastModified} ${encodeURIComponent(file.name).slice(-200)}`;
+        this.name = element("input", {value: file.name, dir: "auto", required: true, ariaLabel: "Name in the link"});
+        this.status = element("small", {textContent: size(file.size)});
+        this.pause = element("button", {type: "button", className: "plain", textContent: "Pause", hidden: true});
+        this.remove = element("button", {type: "button", className: "plain", textContent: "Remove"});
+        this.bar = element("progress", {max: file.size || 1, value: 0, hidden: true, ariaLabel: file.name});
+        this.row = element("li");
+        this.row.append(element("span"), this.status, this.pause, this.remove, this.bar);
+        this.row.firstChild.append(this.name);
+        this.pause.addEventListener("click", () => this.state === "paused" ? this.enqueue() : this.stop("paused"));
+        this.remove.addEventListener("click", () => this.discard());
+
+        const earlier = all("#unfinished li").find(row => row.dataset.fingerprint === this.fingerprint);
+        if (!earlier) return;
+        this.url = earlier.dataset.upload;
+        this.name.value = earlier.firstChild.textContent;
+        if (all("#unfinished li").length === 1) earlier.closest("section").remove(); else earlier.remove();
+    }
+
+    // Fixes the name and the options, and waits for its turn.
+    enqueue() {
+        if (!this.options) {
+            this.options = new FormData(this.form);
+            this.name.replaceWith(element("bdi", {textContent: this.name.value}));
+        }
+        this.state = "waiting";
+        this.row.className = "";
+        this.status.textContent = "Waiting";
+        this.pause.textContent = "Pause";
+        this.pause.hidden = this.bar.hidden = false;
+        sendNext();
+    }
+
+    stop(state) {
+        this.state = state;
+        this.request?.abort();
+        this.pause.textContent = "Continue";
+        this.status.textContent = `Paused at ${size(this.bar.value)} of ${size(this.file.size)}`;
+    }
+
+    discard() {
+        this.stop("removed");
+        this.row.remove();
+        if (this.url) this.ask("DELETE", this.url).catch(() => {});
+        showCost();
+    }
+
+    // Resolves with the request once it has a response. Rejects if it fails, or if its body stops moving.
+    ask(method, url, fields = {}, body = null, progress = () => {}) {
+        return new Promise((resolve, reject) => {
+            const request = this.request = new XMLHttpRequest();
+            let timer;
+            const watch = seconds => { clearTimeout(timer); timer = setTimeout(() => request.abort(), seconds * 1000); };
+            request.open(method, url);
+            request.setRequestHeader("Potluck-Token", this.form.elements.token.value);
+            for (const [name, value] of Object.entries(fields)) request.setRequestHeader(name, value);
+            request.upload.onprogress = event => { watch(60); progress(event.loaded); };
+            request.onload = () => resolve(request);
+            request.onerror = request.onabort = () => reject(new Error("The connection is lost."));
+            request.onloadend = () => clearTimeout(timer);
+            watch(60);
+            request.send(body);
+        });
+    }
+
+    check(response) {
+        if (response.status < 300) return response;
+        const isText = response.getResponseHeader("Content-Type")?.startsWith("text/plain");
+        const reason = isText && response.responseText.split("\n")[0] || {
+            403: "You are no longer signed in; reload this page.",
+            404: "The node no longer has this upload; remove it, and choose the file again.",
+        }[response.status] || `The server answers with status ${response.status}.`;
+        throw [408, 429, 502, 503, 504].includes(response.status) ? new Error(reason) : new Refusal(reason);
+    }
+
+    // Creates the upload if necessary, and returns how many bytes the node has.
+    async begin() {
+        if (!this.url) {
+            const query = new URLSearchParams({name: this.name.value, fingerprint: this.fingerprint});
+            for (const name of ["title", "collection", "audience", "days", "copies"]) {
+                query.set(name, this.options.get(name) ?? "");
+            }
+            const fields = {"Upload-Complete": "?0", "Upload-Length": this.file.size};
+            this.url = this.check(await this.ask("POST", `/-/uploads?${query}`, fields)).getResponseHeader("Location");
+        }
+        if (this.options.get("description")) {
+            const fields = {token: this.options.get("token"), description: this.options.get("description")};
+            this.check(await this.ask("POST", this.url, {}, new URLSearchParams(fields)));
+        }
+        return Number(this.check(await this.ask("HEAD", this.url)).getResponseHeader("Upload-Offset"));
+    }
+
+    // Sends parts of about two seconds each. Returns the node's last answer; nothing if the upload was stopped.
+    async sendFrom(start) {
+        const began = performance.now();
+        for (let offset = start; this.state === "sending";) {
+            const part = this.file.slice(offset, offset + this.part);
+            const isLast = offset + part.size >= this.file.size;
+            await part.slice(0, 1).arrayBuffer().catch(() => {
+                throw new Refusal("The file has changed or is gone; remove it, and choose it again.");
+            });
+            if (this.state !== "sending") return;
+            const fields = {
+                "Content-Type": "application/partial-upload",
+                "Upload-Offset": offset,
+                "Upload-Complete": isLast ? "?1" : "?0",
+            };
+            const sent = performance.now();
+            const response = await this.ask("PATCH", this.url, fields, part, loaded => {
+                const done = this.bar.value = offset + loaded;
+                const speed = (done - start) / (performance.now() - began) * 1000;
+                this.status.textContent = done >= this.file.size
+                    ? "Publishing" : `${size(done)} of ${size(this.file.size)} · ${size(speed)}/s`;
+            }).catch(error => {
+                // A proxy may also refuse a large part by closing the connection.
+                this.part = Upload.smallestPart;
+                throw error;
+            });
+            if (response.status === 413 && part.size > Upload.smallestPart) {
+                this.part = Upload.largestPart = Upload.smallestPart;
+                continue;
+            }
+            if (response.status !== 409 || !response.getResponseHeader("Upload-Offset")) this.check(response);
+            if (response.status === 200) return JSON.parse(response.responseText);
+            offset = Number(response.getResponseHeader("Upload-Offset"));
+            this.failures = 0;
+            const fitting = Math.round(part.size * 2000 / (performance.now() - sent));
+            this.part = Math.max(Upload.smallestPart, Math.min(Upload.largestPart, 2 * this.part, fitting));
+        }
+    }
+
+    async send() {
+        this.state = "sending";
+        this.failures = 0;
+        while (this.state === "sending") {
+            try {
+                const result = await this.sendFrom(this.bar.value = await this.begin());
+                if (result) this.finish(result.page);
+            } catch (error) {
+                if (this.state !== "sending") return;
+                if (error instanceof Refusal) return this.fail(error.message);
+                this.status.textContent = `${error.message} Trying again.`;
+                await sleep(Math.min(15, ++this.failures));
+            }
+        }
+    }
+
+    fail(reason) {
+        this.stop("paused");
+        this.row.className = "failed";
+        this.status.textContent = reason;
+        this.pause.textContent = "Try again";
+        document.getElementById("cost").textContent = `“${this.name.value}” was not published. ${reason}`;
+    }
+
+    finish(page) {
+        this.state = "done";
+        this.page = page;
+        this.row.firstChild.replaceChildren(element("a", {href: page, dir: "auto", textContent: this.name.value}));
+        this.status.textContent = "Published";
+        this.pause.hidden = this.remove.hidden = this.bar.hidden = true;
+    }
+}
+
+const uploads = [];
+const inState = (...states) => uploads.filter(upload => states.includes(upload.state));
+let isSending = false;
+
+// Sends one file at a time. When all are published, shows the file's page, or the list if there were several.
+async function sendNext() {
+    if (isSending) return;
+    isSending = true;
+    for (let next; [next] = inState("waiting"), next;) await next.send();
+    isSending = false;
+    const done = inState("done");
+    if (done.length > 0 && inState("chosen", "paused").length === 0) {
+        location.href = `${done.length === 1 ? done[0].page : "/"}?done=posted`;
+    }
+}
+
+function showCost() {
+    const form = document.getElementById("upload");
+    const cost = document.getElementById("cost");
+    cost.dataset.general ??= cost.textContent;
+    const total = inState("chosen").reduce((sum, upload) => sum + upload.file.size, 0);
+    const [left, room] = [Number(form.dataset.left), Number(form.dataset.room)];
+    const copies = form.elements.copies.value === "0"
+        ? "Without copies, publishing costs hardly any allowance, and this node serves all readers itself."
+        : `Making the copies costs about ${size(total)} of the ${size(left)} that are left for them in this period.`
+            + (total > left ? " That is too much, so some copies have to wait." : "");
+    cost.textContent = inState("chosen").length === 0
+        ? cost.dataset.general : copies + (total > room ? ` There is room for only ${size(room)}.` : "");
+}
+
+function prepareUploads(form) {
+    const drop = form.querySelector(".drop");
+    function choose(files) {
+        for (const file of files) {
+            const upload = new Upload(file, form);
+            uploads.push(upload);
+            document.getElementById("queue").append(upload.row);
+            if (upload.url) upload.enqueue();
+        }
+        showCost();
+    }
+    form.elements.files.addEventListener("change", event => {
+        choose([...event.target.files]);
+        event.target.value = "";
+    });
+    form.elements.copies.addEventListener("input", showCost);
+    for (const name of ["dragover", "dragleave", "drop"]) {
+        document.addEventListener(name, event => {
+            if (!event.dataTransfer.types.includes("Files")) return;
+            event.preventDefault();
+            drop.classList.toggle("over", name === "dragover");
+            if (name === "drop") choose([...event.dataTransfer.files]);
+        });
+    }
+    form.addEventListener("submit", event => {
+        event.preventDefault();
+        if (inState("chosen").length === 0) return form.elements.files.click();
+        for (const upload of inState("chosen")) upload.enqueue();
+    });
+    addEventListener("beforeunload", event => inState("waiting", "sending").length > 0 && event.preventDefault());
+}
+
+for (const form of all("#upload")) prepareUploads(form);

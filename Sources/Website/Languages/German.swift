@@ -1,0 +1,114 @@
+import Drawing
+import Primitives
+
+struct German: ReaderLanguage {
+    let tag = "de"
+
+    private static let months = [
+        "Januar", "Februar", "März", "April", "Mai", "Juni", "Juli", "August", "September", "Oktober", "November",
+        "Dezember",
+    ]
+
+    func size(_ size: ByteCount) -> String { size.shown.replacing(".", with: ",") }
+    func date(_ date: CalendarDate) -> String { "\(date.day). \(Self.months[date.month - 1]) \(date.year)" }
+    func files(_ count: Int) -> String { NumberFormat.count(count, "Datei", "Dateien") }
+    func copies(_ count: Int) -> String { "auf \(NumberFormat.count(count, "Server", "Servern"))" }
+
+    func word(_ word: ReaderWord) -> String {
+        switch word {
+        case .introduction:
+            "Dieser Server gehört zu einem Potluck-Netz, in dem Herausgeber ihre freie Bandbreite teilen. Jeder "
+                + "Download kommt von einem Server in Ihrer Nähe."
+        case .publishers: "Hier veröffentlicht"
+        case .signIn: "Anmelden"
+        case .register: "Konto anlegen"
+        case .contact: "Kontakt"
+        case .legalNotice: "Impressum"
+        case .node: "Knoten"
+        case .network: "Netz"
+        case .version: "Version"
+        case .download: "Herunterladen"
+        case .size: "Größe"
+        case .publisher: "Herausgeber"
+        case .published: "Veröffentlicht"
+        case .expires: "Verfügbar bis"
+        case .copies: "Kopien"
+        case .privateLink: "Diese Datei ist privat. Jeder, dem Sie den Link geben, kann sie öffnen."
+        case .checkHeading: "Download prüfen"
+        case .checkAdvice:
+            "Der Herausgeber nennt diese SHA-256-Prüfsumme. Ihre Kopie ist unverändert, wenn der Befehl für Ihr "
+                + "System dieselbe Prüfsumme ausgibt."
+        case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
+        case .fileID: "Datei-ID"
+        case .feed: "RSS-Feed"
+        case .noFiles: "Hier ist noch nichts veröffentlicht."
+        case .newer: "Neuere"
+        case .older: "Ältere"
+        case .pages: "Seiten"
+        case .frontPage: "Über diesen Server"
+        case .details: "Einzelheiten"
+        }
+    }
+
+    func explanation(of problem: ReaderProblem) -> (headline: String, advice: String) {
+        switch problem {
+        case .unknown:
+            (
+                "Dieser Link führt ins Leere",
+                "Prüfen Sie, ob der Link vollständig ist: Mailprogramme schneiden lange Links manchmal ab. Bitten Sie "
+                    + "sonst die Person, von der Sie ihn haben, um einen neuen."
+            )
+        case .withdrawn:
+            (
+                "Diese Datei wurde zurückgezogen",
+                "Der Herausgeber bietet sie nicht mehr an. Fragen Sie ihn, ob es eine neuere Fassung gibt."
+            )
+        case .expired:
+            (
+                "Dieser Link ist abgelaufen",
+                "Die Datei war nur für begrenzte Zeit veröffentlicht. Bitten Sie den Herausgeber um einen neuen Link."
+            )
+        case .denied:
+            (
+                "Dieser Server bietet die Datei nicht an",
+                "Das hat sein Betreiber entschieden. Vielleicht hat der Herausgeber einen Link zu einem anderen Server."
+            )
+        case .blocked:
+            (
+                "Diese Datei ist aus rechtlichen Gründen gesperrt",
+                "Wenn Sie das für einen Irrtum halten, wenden Sie sich an den Betreiber des Servers."
+            )
+        case .tooManyRequests:
+            ("Zu viel auf einmal", "Sie oder andere in Ihrem Netz haben mehr abgerufen, als dieser Server erlaubt.")
+        case .unavailable:
+            (
+                "Zurzeit nicht verfügbar",
+                "Die Server sind ausgelastet, nicht erreichbar oder haben ihr Datenvolumen aufgebraucht. Ihr Link ist "
+                    + "in Ordnung."
+            )
+        case .forbidden:
+            (
+                "Das ist nicht erlaubt",
+                "Gehen Sie zurück, laden Sie die Seite neu und melden Sie sich gegebenenfalls an."
+            )
+        case .unusable:
+            ("Diese Anfrage ist ungültig", "Prüfen Sie den Link, oder gehen Sie zurück und versuchen Sie es erneut.")
+        case .failed:
+            (
+                "Auf diesem Server ist ein Fehler aufgetreten",
+                "Versuchen Sie es später erneut, oder wenden Sie sich an den Betreiber des Servers."
+            )
+        }
+    }
+
+    func retry(in count: Int, _ unit: TimeUnit) -> String {
+        let name =
+            switch unit {
+            case .seconds: "Sekunden"
+            case .minutes: "Minuten"
+            case .hours: "Stunden"
+            case .days: "Tagen"
+            }
+        return "Versuchen Sie es in \(count) \(name) wieder."
+    }
+}

@@ -1,0 +1,57 @@
+import Console
+import Edge
+import Primitives
+import Synchronization
+
+/// The website's access to its running node. The public server starts before the rest of the node, so the node is
+/// attached later.
+final class NodeConnection: Sendable {
+    /// How old a snapshot may be for the pages of visitors. However many there are, the node is asked once in this time.
+    static let longestAge = Duration.seconds(1)
+
+    private struct State {
+        var node: (any NodeAdministration)?
+        var recent: (snapshot: Task<NodeSnapshot, Never>, at: ContinuousClock.Instant)?
+    }
+
+    private let state = Mutex(State())
+
+    func attach(_ node: (any NodeAdministration)?) { state.withLock { $0 = State(node: node) } }
+
+    var administration: any NodeAdministration {
+        get throws(HTTPError) {
+            guard let node = state.withLock(\.node) else {
+                throw HTTPError(.unavailable, "This node is starting or stopping.", pause: .seconds(2))
+            }
+            return node
+        }
+    }
+
+    func current() async throws(HTTPError) -> NodeSnapshot { try await administration.reading() }
+
+    func recent() async throws(HTTPError) -> NodeSnapshot {
+        let node = try administration
+        return await state.withLock { state in
+            if let recent = state.recent, .now - recent.at < Self.longestAge { return recent.snapshot }
+            let snapshot = Task { await node.reading() }
+            state.recent = (snapshot, .now)
+            return snapshot
+        }.value
+    }
+
+    /// Call this after a change, so that the next page shows it.
+    func forgetSnapshot() { state.withLock { $0.recent = nil } }
+}
+
+extension NodeSnapshot {
+    /// The URL that the links to pages, feeds and stable names begin with. Only this node knows them, so the network's
+    /// name cannot be used.
+    var siteURL: String { facts.secureURL ?? facts.url }
+
+    /// The URL at which people can sign in.
+    var signInURL: String {
+        guard !siteURL.hasPrefix("https:"), let listen = Endpoint(facts.listen) else { return siteURL }
+        let isOtherLoopback = listen.address.isLoopback && !["127.0.0.1", "::1"].contains("\(listen.address)")
+        return isOtherLoopback ? "http://\(listen)" : "http://localhost:\(listen.port)"
+    }
+}

@@ -1,0 +1,118 @@
+import Console
+import Drawing
+import Edge
+import Primitives
+
+// The owner's page for accounts.
+extension Visit {
+    private static let accountsPath = "/-/accounts"
+    /// The most invites that wait to be used.
+    private static let inviteLimit = 100
+
+    /// - Parameter link: a link that was just made. It is shown only once.
+    func accountsPage(showing link: (title: String, url: String)? = nil) async throws -> WebResponse {
+        let (records, snapshot) = (site.store.current, try await site.node.recent())
+        let (accounts, pages) = paginate(records.accounts.all.sorted { $0.name < $1.name })
+        let items = accounts.map { item(for: site.view(of: $0, records, snapshot)) }
+        let new: Markup? = link.map {
+            .section($0.title, "Send it privately. It works once, within a week.", .copyable("Link", $0.url))
+        }
+        let waiting = records.accessLinks.all.count { $0.account == nil && $0.expires > site.now() }
+        let revocation = button(
+            "Revoke \(NumberFormat.count(waiting, "unused invite", "unused invites"))", to: Self.accountsPath,
+            [("action", "revoke")])
+        let invite = Markup.section(
+            "Invite a publisher", "The person who opens the link chooses a name and a password.",
+            "\(markup: form("invite", Self.fields(for: AccountLimits()), button: "Make a link"))\(if: waiting > 0, revocation)"
+        )
+        let isOpen = Markup.checkbox("Everybody may create an account", "open", isOn: records.registration.isOpen)
+        let registration = Markup.section(
+            "Open registration", "You answer for what strangers publish here, and members hold copies of it.",
+            form(
+                "registration", "\(markup: isOpen)\(markup: Self.fields(for: records.registration.limits))",
+                button: "Save"))
+        return respond(
+            .ok,
+            Page(
+                title: "Accounts",
+                content: """
+                    \(markup: new)<ul class="items">\(each: items)</ul>\(markup: pages)
+                    <div class="columns">\(markup: invite)\(markup: registration)</div>
+                    """, hasScript: true))
+    }
+
+    private func item(for view: AccountView) -> Markup {
+        let facts = [
+            view.role.rawValue, English().files(view.files),
+            view.stored.shown + (view.limits.disk.map { " of \($0.shown)" } ?? "") + " stored",
+            view.sent.shown + (view.limits.allowance.map { " of \($0.shown)" } ?? "") + " sent",
+            view.hasPassword ? nil : "no password yet",
+        ]
+        func action(_ label: String, _ action: String, _ question: String) -> Markup {
+            button(label, to: Self.accountsPath, [("action", action), ("name", view.name)], asking: question)
+        }
+        let others: Markup = """
+            <div class="actions">\(markup: action("Reset the password", "reset", "End the password and the sessions of \(view.name)?"))\
+            \(markup: action("Remove", "remove", "Remove \(view.name) with its pages and feeds? Its files stay posted."))</div>
+            """
+        let limits: Markup = "\(markup: .hidden("name", view.name))\(markup: Self.fields(for: view.limits))"
+        return """
+            <li><a href="/\(view.name)/">\(view.name)</a><small>\(facts.compactMap(\.self).joined(separator: " · "))</small>
+            <details><summary>Change \(view.name)</summary>\(markup: form("limits", limits, button: "Save"))\
+            \(if: view.name != account.name, others)</details></li>
+            """
+    }
+
+    private func form(_ action: String, _ fields: Markup, button: String) -> Markup {
+        postForm(to: Self.accountsPath, "\(markup: .hidden("action", action))\(markup: fields)", button: button)
+    }
+
+    private static func fields(for limits: AccountLimits) -> Markup {
+        // The usual way to write a size rounds it, and saving the form again must not change a limit.
+        func text(_ limit: ByteCount?) -> String {
+            limit.map { ByteCount(NumberFormat.size($0)) == $0 ? NumberFormat.size($0) : "\($0.bytes) B" } ?? ""
+        }
+        let hint = "What this node sends for the account’s files in a period."
+        return """
+            \(markup: .field("Disk", "disk", value: text(limits.disk), hint: "For example 5 GB.", #"placeholder="unlimited""#))
+            \(markup: .field("Allowance", "allowance", value: text(limits.allowance), hint: hint, #"placeholder="unlimited""#))
+            """
+    }
+
+    func changeAccounts() async throws -> WebResponse {
+        let (name, limits, now) = (form["name"], try form.limits(), site.now())
+        switch form["action"] {
+        case "invite":
+            let path = try await site.store.change { records in
+                guard records.accessLinks.all.count(where: { $0.account == nil }) < Self.inviteLimit else {
+                    throw AdminError(.conflict, "\(Self.inviteLimit) invites are unused; revoke them first.")
+                }
+                return records.addAccessLink(for: nil, limits: limits, at: now)
+            }
+            return try await accountsPage(showing: ("Your new invite", site.node.recent().signInURL + path))
+        case "revoke": try await site.store.change { $0.accessLinks.removeAll { $0.account == nil } }
+        case "registration":
+            let isOpen = !form["open"].isEmpty
+            try await site.store.change { ($0.registration.isOpen, $0.registration.limits) = (isOpen, limits) }
+        case "limits":
+            try await site.store.change { records in
+                let name = try records.account(named: name).name
+                records.accounts[name]?.limits = limits
+            }
+        case "reset":
+            let view = try await site.perform(AccountRequest(.reset, name: other(name)))
+            return try await accountsPage(showing: ("A link for \(view.name) to choose a password", view.link ?? ""))
+        case "remove":
+            _ = try await site.perform(AccountRequest(.remove, name: other(name)))
+            return .redirect(to: Self.accountsPath, .removed)
+        default: throw HTTPError.unknownAction
+        }
+        return .redirect(to: Self.accountsPath, .saved)
+    }
+
+    /// Keeps owners from locking themselves out.
+    private func other(_ name: String) throws(AdminError) -> String {
+        guard try records.account(named: name).name == account.name else { return name }
+        throw AdminError(.conflict, "This is your own account; use `potluck account` on the node’s machine.")
+    }
+}

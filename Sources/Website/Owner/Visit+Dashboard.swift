@@ -1,0 +1,114 @@
+import Console
+import Drawing
+import Edge
+import Primitives
+import Storage
+
+// The owner's overview: whether all is well, the allowance, and the members.
+extension Visit {
+    /// The most members in the table and on the map. `node peers` lists all of them.
+    private static let memberLimit = 200
+
+    func dashboardPage() async throws -> WebResponse {
+        let live = try await dashboardSections()
+        let sign: Markup =
+            #"<circle class="share" cx="10" cy="10" r="8.5"/><circle class="spent" cx="10" cy="10" r="5"/>"#
+        let members: Markup = """
+            <figure class="map">\(markup: live[4].map(label: "A map of the members"))\
+            \(markup: .key([(sign, "a node: the ring is its share, the disc what it has left for readers")]))</figure>
+            \(markup: live[5].markup)
+            """
+        return respond(
+            .ok,
+            Page(
+                title: "Your node",
+                content: """
+                    <div data-events="/-/node/events?state=\(live.state)"></div>
+                    <div role="status">\(markup: live[0].markup)</div>\(markup: live[1].markup)
+                    <div class="columns">\(markup: live[2].markup)\(markup: live[3].markup)</div>
+                    \(markup: .section("Members", nil, members))
+                    """, hasScript: true))
+    }
+
+    func dashboardEvents() async throws -> WebResponse {
+        try await events(every: .seconds(3), dashboardSections)
+    }
+
+    /// The health, the key figures, the two plots, the marks on the map, and the table of members.
+    private func dashboardSections() async throws -> [LiveSection] {
+        let snapshot = try await site.node.recent()
+        let (status, allowance) = (snapshot.status(), snapshot.allowance())
+        let exchange = try await site.store.database.perform {
+            try $0.exchangedBytes(since: allowance.periodStarts.day)
+        }
+        let figures = [
+            (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shortDate)"),
+            (allowance.spent.shown, "sent in this period, of a share of \(allowance.share.shown)"),
+            (exchange.given.shown, "given: sent from here to the readers of other nodes’ files"),
+            (exchange.received.shown, "received: sent by other nodes to the readers of your files"),
+            (
+                status.stored.shown,
+                "stored: \(status.files.own) own, \(NumberFormat.count(status.files.held, "copy", "copies"))"
+            ),
+        ]
+        let plots = TrafficPlots(allowance, samples: site.store.current.trafficSamples(until: allowance))
+        let peers = Array(snapshot.peers().filter { $0.condition != .left }.prefix(Self.memberLimit))
+        return [
+            LiveSection(id: "health", content: Self.health(status)),
+            LiveSection(id: "figures", content: .figures(figures)),
+            LiveSection(id: "forecast", content: plots.forecast), LiveSection(id: "days", content: plots.days),
+            LiveSection(id: "marks", content: Self.marks(of: peers)),
+            LiveSection(id: "members", content: Self.table(of: peers)),
+        ]
+    }
+
+    private static func health(_ status: StatusView) -> Markup {
+        var problems: [Markup] = status.troubles.map { "\($0.sentence)" }
+        if status.ban != nil { problems.append("This node is banned from its network; ask the network’s founder.") }
+        let raise: Markup = #"<a href="/-/settings">Raise the limits</a> if you can afford more."#
+        if status.outlook?.leastToAnswer != nil || status.today?.leastToAnswer != nil {
+            problems.append("The allowance is used up, so this node answers no readers. \(markup: raise)")
+        } else if let outlook = status.outlook, outlook.unaffordable > 0 {
+            let files = NumberFormat.count(outlook.unaffordable, "file is", "files are")
+            problems.append(
+                "\(files) larger than the allowance that is left; readers go to other nodes. \(markup: raise)")
+        }
+        if let silent = status.silentMembers, !silent.isEmpty {
+            let names = silent.prefix(5).map(\.node.shown).joined(separator: ", ")
+            problems.append("These members do not answer: <bdi>\(names)</bdi>. If that lasts, tell their owners.")
+        }
+        if status.reportedFiles != nil {
+            problems.append(#"Members have reported files here. <a href="/-/network">Read the reports.</a>"#)
+        }
+        guard problems.isEmpty else {
+            return "\(each: problems.map { #"<p class="problem">\#(markup: $0)</p>"# })"
+        }
+        let members: Markup =
+            status.members.alive == 0
+            ? #"It has no other members yet, so it serves its files alone. <a href="/-/network">Invite one.</a>"#
+            : "\(NumberFormat.count(status.members.alive, "other member answers", "other members answer"))."
+        return #"<p class="notice"><b>Everything is all right.</b> \#(markup: members)</p>"#
+    }
+
+    private static func marks(of peers: [PeerView]) -> Markup {
+        let nodes = peers.compactMap { peer in
+            peer.place.map {
+                WorldMap.Node(
+                    name: peer.name, place: $0, share: peer.share, spent: peer.remaining ?? .zero,
+                    isUp: peer.condition == .alive,
+                    note: "\((peer.remaining ?? .zero).shown) of \(peer.share.shown) left")
+            }
+        }
+        return Markup(trusted: WorldMapDrawing(map: WorldMap(nodes: nodes)).marks)
+    }
+
+    private static func table(of peers: [PeerView]) -> Markup {
+        let rows: [[Markup]] = peers.map { peer in
+            let state = peer.isThisNode ? "this node" : peer.condition == .alive ? "answers" : "does not answer"
+            return [
+                "<bdi>\(peer.name)</bdi>", "\(state)", "\(peer.share.shown)", "\(peer.remaining?.shown ?? "unknown")",
+            ]
+        }
+        return .table(["Node", "State", "Share", "Left"], rows)
+    }
+}

@@ -1,0 +1,121 @@
+import Catalogue
+import Console
+import Drawing
+import Edge
+import Primitives
+
+// The owner's page for invites, for all files at this node, and for denials.
+extension Visit {
+    private static let networkPath = "/-/network"
+
+    /// - Parameter invite: an invite that was just made. It is shown only once.
+    func networkPage(invite: String? = nil) async throws -> WebResponse {
+        let snapshot = try await site.node.recent()
+        let notice: Markup? = invite.map {
+            .section(
+                "Your new invite", "Send it privately. It lets one node join within a week.",
+                .copyable("Command for the other machine", "potluck join \($0)"))
+        }
+        return respond(
+            .ok,
+            Page(
+                title: "Network",
+                content: """
+                    \(markup: notice)\(markup: invites(try await site.node.administration.invites()))
+                    \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
+                    """, hasScript: true))
+    }
+
+    private func action(_ label: String, _ action: String, on what: String, asking question: String? = nil) -> Markup {
+        button(label, to: Self.networkPath, [("action", action), ("what", what)], asking: question)
+    }
+
+    private func invites(_ invites: [InviteUsageView]) -> Markup {
+        let items: [Markup] = invites.prefix(100).map { invite in
+            """
+            <li><code>\(invite.id.prefix(8))</code><small>\(invite.usesLeft) of \(invite.uses) left, until \
+            \(invite.expires.shownTime)</small>\(markup: action("Revoke", "revoke", on: invite.id))</li>
+            """
+        }
+        return .section(
+            "Invites for other nodes", "Members hold copies of each other’s files, and serve each other’s readers.",
+            #"\#(markup: action("Make an invite", "invite", on: ""))\#(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)"#
+        )
+    }
+
+    /// Reported files come first.
+    private func files(_ snapshot: NodeSnapshot) -> Markup {
+        let all = snapshot.files().filter { $0.standing == .offered && $0.copy.state != .none }
+        let reports = snapshot.facts.reports
+        let (files, pages) = paginate(all.filter { reports[$0.id] != nil } + all.filter { reports[$0.id] == nil })
+        let items: [Markup] = files.map { file in
+            let publication = records.index.byFile[file.id]?.first
+            let path = publication.map { "/-/files/\($0.id)" } ?? FileLink(file.link)?.pagePath
+            let name: Markup =
+                path.map { #"<a href="\#($0)" dir="auto">\#(file.name)</a>"# } ?? "<bdi>\(file.name)</bdi>"
+            let publisher = publication?.account ?? (file.isOwn ? "this node" : snapshot.name(of: file.publisher).shown)
+            let change =
+                snapshot.posting(here: file.id) != nil
+                ? action("Withdraw", "withdraw", on: "\(file.id)", asking: "Withdraw “\(file.name)” for good?")
+                : action("Deny", "deny", on: "\(file.id)", asking: "Stop holding and serving “\(file.name)”?")
+            let complaints: [Markup] = (reports[file.id] ?? []).prefix(3).map {
+                #"<p class="problem"><bdi>\#($0.reporter.shown)</bdi> reports: <bdi>\#($0.reason)</bdi></p>"#
+            }
+            return """
+                <li>\(markup: name)<small>\(file.length.shown) · by <bdi>\(publisher)</bdi></small>\(markup: change)\
+                \(each: complaints)</li>
+                """
+        }
+        return .section(
+            "Files at this node",
+            items.isEmpty ? "There are none yet." : "Those posted here, and copies held for others.",
+            #"\#(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)\#(markup: pages)"#)
+    }
+
+    private func denials(_ denials: [DenialView]) -> Markup {
+        let items: [Markup] = denials.prefix(500).map { denial in
+            let kind =
+                (denial.kind == .file ? "a file" : "all files of a node")
+                + (denial.forLegalReasons == true ? ", for legal reasons" : "")
+            return """
+                <li><bdi>\(denial.name ?? denial.id)</bdi><small>\(kind)</small>\
+                \(markup: action("Allow", "allow", on: denial.id))</li>
+                """
+        }
+        let fields: Markup = """
+            \(markup: .hidden("action", "deny"))
+            \(markup: .field("A file’s link, or a member’s name", "what", "required"))
+            \(markup: .checkbox("Tell readers that this is for legal reasons", "legal", isOn: false))
+            """
+        return .section(
+            "Denials", "This node neither holds nor serves what you deny. Other nodes decide for themselves.",
+            """
+            \(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)\
+            \(markup: postForm(to: Self.networkPath, fields, button: "Deny"))
+            """)
+    }
+
+    func changeNetwork() async throws -> WebResponse {
+        let (node, what) = (try site.node.administration, try form.line("what", limit: 2000))
+        defer { site.node.forgetSnapshot() }
+        switch form["action"] {
+        case "invite": return try await networkPage(invite: node.invite(uses: 1, lifetime: AccessLink.lifetime))
+        case "revoke": _ = try await node.revoke([what])
+        case "deny":
+            let reason: DenialReason = form["legal"].isEmpty ? .unwanted : .legal
+            try await node.deny(site.node.current().denial(of: what, for: reason), for: reason)
+        case "allow": try await node.allow(site.node.current().denial(undoing: what))
+        case "withdraw":
+            guard let file = FileID(what) else { throw HTTPError.notFound }
+            for publication in records.index.byFile[file] ?? [] { try await site.withdraw(publication: publication.id) }
+            if try await site.node.current().posting(here: file) != nil { try await node.withdraw(file) }
+            return .redirect(to: Self.networkPath, .withdrawn)
+        default: throw HTTPError.unknownAction
+        }
+        return .redirect(to: Self.networkPath, .saved)
+    }
+}
+
+extension HTTPError {
+    static let unknownAction = HTTPError(.badRequest, "The form names no action that this page has.")
+}

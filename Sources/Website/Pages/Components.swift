@@ -1,0 +1,181 @@
+import Console
+import Drawing
+import Primitives
+
+// The parts that several pages are made of.
+extension Markup {
+    static func section(_ title: String, _ advice: String? = nil, _ content: Markup) -> Markup {
+        """
+        <section><h2>\(title)</h2>\(markup: advice.map { #"<p class="take">\#($0)</p>"# })
+        \(markup: content)</section>
+
+        """
+    }
+
+    /// Text from a user, with its line breaks, and with links for its URLs.
+    static func prose(_ text: String) -> Markup {
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { String($0).linkedHTML }
+        return Markup(trusted: lines.joined(separator: "<br>"))
+    }
+
+    static func figures(_ figures: [(value: String, meaning: String)]) -> Markup {
+        let items: [Markup] = figures.map { #"<div><dt>\#($0.meaning)</dt><dd><bdi>\#($0.value)</bdi></dd></div>"# }
+        return #"<dl class="figures">\#(each: items)</dl>"#
+    }
+
+    /// A table whose first column names the rows.
+    static func table(_ heads: [String], _ rows: [[Markup]]) -> Markup {
+        let heads: [Markup] = heads.map { #"<th scope="col">\#($0)</th>"# }
+        let rows: [Markup] = rows.map { cells in
+            let others: [Markup] = cells.dropFirst().map { "<td>\(markup: $0)</td>" }
+            return #"<tr><th scope="row">\#(markup: cells.first)</th>\#(each: others)</tr>"#
+        }
+        return """
+            <div class="scroll whole" tabindex="0"><table><thead><tr>\(each: heads)</tr></thead>
+            <tbody>\(each: rows)</tbody></table></div>
+            """
+    }
+
+    static func details(_ summary: String, _ table: MarkupTable) -> Markup {
+        var markup = Markup()
+        table.writeDetails(summary, to: &markup)
+        return markup
+    }
+
+    /// Explains the colours of a plot or the signs on a map.
+    static func key(_ entries: [(sign: Markup, meaning: String)]) -> Markup {
+        let items: [Markup] = entries.map {
+            #"<li><svg viewBox="0 0 20 20" aria-hidden="true">\#(markup: $0.sign)</svg>\#($0.meaning)</li>"#
+        }
+        return #"<ul class="key">\#(each: items)</ul>"#
+    }
+
+    static func swatch(_ colour: String) -> Markup {
+        #"<rect class="bar \#(colour)" x="4" y="4" width="12" height="12"/>"#
+    }
+
+    /// A player for audio and video; nil for other types. It loads nothing until it is started.
+    static func player(for mediaType: String, at link: String) -> Markup? {
+        guard let kind = ["audio", "video"].first(where: { mediaType.hasPrefix($0 + "/") }) else { return nil }
+        return #"<\#(kind) controls preload="none" src="\#(link)"></\#(kind)>"#
+    }
+
+    // MARK: Forms
+
+    /// - Parameter attributes: further attributes of the input element.
+    static func field(
+        _ label: String, _ name: String, value: String = "", hint: String? = nil, _ attributes: Markup = ""
+    ) -> Markup {
+        labelled(label, hint, #"<input name="\#(name)" value="\#(value)" dir="auto" \#(markup: attributes)>"#)
+    }
+
+    static func descriptionField(_ value: String = "") -> Markup {
+        labelled(
+            "Description", nil,
+            """
+            <textarea name="description" rows="4" dir="auto" maxlength="\(PublishingOptions.summaryLimit)">\
+            \(value)</textarea>
+            """)
+    }
+
+    static func imageField(has image: Bool, hint: String) -> Markup {
+        let input: Markup = #"<input type="file" name="image" accept="image/png,image/jpeg">"#
+        return """
+            \(markup: labelled(image ? "Replace the image" : "Image", hint, input))\
+            \(if: image, checkbox("Remove the image", "removeImage", isOn: false))
+            """
+    }
+
+    static func choice(
+        _ label: String, _ name: String, _ options: [(value: String, text: String)], chosen: String = ""
+    ) -> Markup {
+        let options: [Markup] = options.map {
+            #"<option value="\#($0.value)"\#(if: $0.value == chosen, " selected")>\#($0.text)</option>"#
+        }
+        return labelled(label, nil, #"<select name="\#(name)">\#(each: options)</select>"#)
+    }
+
+    static func checkbox(_ label: String, _ name: String, isOn: Bool) -> Markup {
+        #"<label class="check"><input type="checkbox" name="\#(name)"\#(if: isOn, " checked")> \#(label)</label>"#
+    }
+
+    static func hidden(_ name: String, _ value: String) -> Markup {
+        #"<input type="hidden" name="\#(name)" value="\#(value)">"#
+    }
+
+    /// A text that can be selected, with a button that copies it. The page's script shows the button.
+    static func copyable(_ label: String, _ text: String) -> Markup {
+        """
+        <div class="copy"><label>\(label)<input readonly value="\(text)"></label>\
+        <button type="button" class="plain" hidden aria-label="Copy: \(label)">Copy</button></div>
+        """
+    }
+
+    private static func labelled(_ label: String, _ hint: String?, _ input: Markup) -> Markup {
+        "<label>\(label)\(markup: input)\(markup: hint.map { "<small>\($0)</small>" })</label>"
+    }
+}
+
+extension Visit {
+    /// A form that changes something, with the session's token.
+    func postForm(to path: String, hasFiles: Bool = false, _ fields: Markup, button: String) -> Markup {
+        """
+        <form method="post" action="\(path)"\(if: hasFiles, #" enctype="multipart/form-data""#)>\(markup: tokenField)
+        \(markup: fields)<p><button>\(button)</button></p></form>
+        """
+    }
+
+    /// A form that consists of a button.
+    /// - Parameter question: the page's script asks this before it sends the form.
+    func button(_ label: String, to path: String, _ fields: [(String, String)] = [], asking question: String? = nil)
+        -> Markup
+    {
+        """
+        <form class="inline" method="post" action="\(path)"\(markup: question.map { #" data-question="\#($0)""# })>\
+        \(markup: tokenField)\(each: fields.map(Markup.hidden))<button class="plain">\(label)</button></form>
+        """
+    }
+
+    /// The part of a long list that the query asks for, and the links to the parts before and after it.
+    func paginate<Item>(_ items: [Item], in language: any ReaderLanguage = English()) -> (items: [Item], links: Markup)
+    {
+        let size = 50
+        let count = max(1, (items.count + size - 1) / size)
+        let number = min(max(Int(form["page"]) ?? 1, 1), count)
+        let links: Markup = """
+            <nav class="pages" aria-label="\(language.word(.pages))">\
+            \(if: number > 1, #"<a rel="prev" href="?page=\#(number - 1)">\#(language.word(.newer))</a>"#)\
+            <span>\(number) / \(count)</span>\
+            \(if: number < count, #"<a rel="next" href="?page=\#(number + 1)">\#(language.word(.older))</a>"#)</nav>
+            """
+        return (Array(items.dropFirst((number - 1) * size).prefix(size)), count > 1 ? links : "")
+    }
+}
+
+extension WallTime {
+    /// `"26 December 2026"`
+    var shownDate: String { English().date(self) }
+
+    /// `"26 Dec"`
+    var shortDate: String {
+        let date = CalendarDate(self)
+        return "\(date.day) \(English.months[date.month - 1].prefix(3))"
+    }
+
+    /// `"26 Dec, 14:05 UTC"`
+    var shownTime: String { "\(shortDate), \(iso8601.dropFirst(11).prefix(5)) UTC" }
+}
+
+extension PlotAxis {
+    /// An axis on which day `n` lies between `n` and `n + 1`.
+    static func days(_ days: ClosedRange<Int>) -> PlotAxis {
+        let ticks = stride(from: days.lowerBound, through: days.upperBound, by: days.count > 8 ? 7 : 2).map {
+            Tick(value: Double($0) + 0.5, label: WallTime(day: $0).shortDate)
+        }
+        return PlotAxis(range: Double(days.lowerBound)...Double(days.upperBound + 1), ticks: ticks)
+    }
+
+    static func bytes(upTo largest: ByteCount) -> PlotAxis {
+        numbers(upTo: Double(max(largest.bytes, 1000))) { $0 == 0 ? "0" : ByteCount(Int64($0)).shown }
+    }
+}

@@ -1,0 +1,32 @@
+import Primitives
+
+extension String {
+    /// The text as HTML, with URLs and e-mail addresses turned into links.
+    var linkedHTML: String {
+        split(separator: " ", omittingEmptySubsequences: false).map { Self.link($0) }.joined(separator: " ")
+    }
+
+    private static func link(_ word: Substring) -> String {
+        // Punctuation around an address does not belong to it.
+        let start = word.drop { "(<".contains($0) }
+        guard let end = start.lastIndex(where: { !".,;:!?)>".contains($0) }) else { return word.escapedForHTML }
+        let address = start[...end]
+        guard let target = target(of: address) else { return word.escapedForHTML }
+        return word[..<address.startIndex].escapedForHTML
+            + "<a href=\"\(target.escapedForHTML)\">\(address.escapedForHTML)</a>"
+            + word[address.endIndex...].escapedForHTML
+    }
+
+    /// The URL that an address leads to; nil if the text is neither a URL nor an e-mail address.
+    private static func target(of address: Substring) -> String? {
+        let isURL = ["http://", "https://"].contains { address.lowercased().hasPrefix($0) && address.count > $0.count }
+        if isURL { return String(address) }
+        let parts = address.split(separator: "@", omittingEmptySubsequences: false)
+        let isMail =
+            parts.count == 2 && parts[1].contains(".")
+            && parts.allSatisfy { part in
+                !part.isEmpty && part.allSatisfy { $0.isLetter || $0.isNumber || ".-_+".contains($0) }
+            }
+        return isMail ? "mailto:\(address)" : nil
+    }
+}

@@ -1,0 +1,90 @@
+import Drawing
+import Edge
+
+/// A page of the website, without the frame that all pages share.
+struct Page {
+    var title: String
+    /// A sentence below the title.
+    var lead: Markup?
+    var content: Markup
+    var language: any ReaderLanguage = English()
+    var navigation: Markup?
+    /// Confirms a change.
+    var notice: Markup?
+    /// Further elements for the head.
+    var head: Markup?
+    /// Whether search engines may list the page.
+    var isListed = false
+    var hasScript = false
+
+    /// Posted files have the same origin as the pages. So the policy names the one script by its hash, and not by its
+    /// origin. Images and media may be redirected to any node.
+    private static let policy = """
+        default-src 'none'; script-src '\(Asset.script.integrity)'; style-src 'self'; connect-src 'self'; \
+        img-src http: https:; media-src http: https:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'
+        """
+
+    func response(_ status: HTTPStatus, at site: Website.Settings) -> WebResponse {
+        WebResponse(
+            status, contentType: "text/html; charset=utf-8", body: Array(markup(at: site).text.utf8),
+            fields: [
+                ("Content-Security-Policy", Self.policy), ("Referrer-Policy", "same-origin"),
+                ("Cache-Control", "private, no-cache"), ("Vary", "Accept, Accept-Language, Cookie"),
+            ])
+    }
+
+    private func markup(at site: Website.Settings) -> Markup {
+        let script: Markup = """
+            <script src="\(Asset.script.path)" integrity="\(Asset.script.integrity)" defer></script>
+            """
+        return """
+            <!doctype html>
+            <html lang="\(language.tag)"><meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>\(title == site.name ? title : "\(title) – \(site.name)")</title>
+            <link rel="stylesheet" href="\(Asset.style.path)"><link rel="icon" href="\(Asset.icon.path)">
+            \(if: !isListed, #"<meta name="robots" content="noindex">"#)\(if: hasScript, script)\(markup: head)
+            <header><a class="brand" href="/"><b>Potluck</b> · <bdi>\(site.name)</bdi></a>\(markup: navigation)</header>
+            <main>\(markup: notice.map { #"<p class="notice" role="status">\#(markup: $0)</p>"# })
+            <h1\(if: title.count > 60, #" class="long""#)><bdi>\(title)</bdi></h1>
+            \(markup: lead.map { #"<p class="lead">\#(markup: $0)</p>"# })
+            \(markup: content)
+            </main>
+            \(markup: footer(site.details))
+            </html>
+
+            """
+    }
+
+    private func footer(_ details: OperatorDetails) -> Markup? {
+        let lines: [Markup] = [(ReaderWord.contact, details.contact), (.legalNotice, details.notice)].compactMap {
+            word, text in
+            text.map { "<p>\(language.word(word)): \(markup: Markup(trusted: $0.linkedHTML))</p>" }
+        }
+        return lines.isEmpty ? nil : "<footer>\(each: lines)</footer>"
+    }
+}
+
+extension Page {
+    init(explaining error: HTTPError, in language: any ReaderLanguage) {
+        let problem = ReaderProblem(error)
+        let (headline, advice) = language.explanation(of: problem)
+        let retry = error.pause.map { language.retry(after: $0) } ?? ""
+        // The other kinds of errors have only one sentence each, which the headline says already.
+        let hasDetails = [.tooManyRequests, .unavailable, .forbidden, .unusable, .failed].contains(problem)
+        let details: Markup = """
+            <p class="quiet">\(language.word(.details)): <span lang="en">\(error.sentence)</span></p>
+            """
+        self.init(
+            title: headline, lead: "\(advice) \(retry)",
+            content: #"\#(if: hasDetails, details)<p><a href="/">\#(language.word(.frontPage))</a></p>"#,
+            language: language)
+    }
+
+    /// Tells somebody who has signed in why a change was refused.
+    init(failure sentence: String) {
+        self.init(
+            title: "That did not work",
+            content: #"<p class="problem">\#(sentence)</p><p>Go back in your browser to change your entries.</p>"#)
+    }
+}

@@ -1,0 +1,105 @@
+import Catalogue
+import Console
+import Drawing
+import Edge
+import Primitives
+import Storage
+
+// The first page after signing in: the form for uploads, and the account's files.
+extension Visit {
+    func filesPage() async throws -> WebResponse {
+        let snapshot = try await site.node.recent()
+        let all = records.offered(by: account.name, snapshot).filter { $0.role != .image }
+        let (publications, pages) = paginate(all)
+        let files = publications.map(\.file)
+        let totals = try await site.store.database.perform { try $0.downloadTotals(of: files) }
+        let items = publications.map { item(for: $0, totals[$0.file] ?? .zero, snapshot) }
+        let list = Markup.section(
+            English().files(all.count), nil, #"<ul class="items">\#(each: items)</ul>\#(markup: pages)"#)
+        let troubles = snapshot.facts.troubles.count
+        let warning: Markup = """
+            <p class="problem"><a href="/-/node">\(NumberFormat.count(troubles, "problem needs", "problems need")) \
+            your attention.</a></p>
+            """
+        return respond(
+            .ok,
+            Page(
+                title: "Your files",
+                lead: all.isEmpty ? "Publish your first file. You get a link, and other nodes make copies." : nil,
+                content: """
+                    \(if: troubles > 0 && account.role == .owner, warning)
+                    \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(if: !all.isEmpty, list)
+                    """, hasScript: true))
+    }
+
+    private func item(for publication: Publication, _ totals: DownloadTotals, _ snapshot: NodeSnapshot) -> Markup {
+        let facts = [
+            publication.postedAt.shownDate, publication.length.shown,
+            NumberFormat.count(totals.count, "download", "downloads"),
+            publication.file.isPrivate ? "private" : publication.role == .unlisted ? "not listed" : nil,
+        ]
+        return """
+            <li><a href="/-/files/\(publication.id)" dir="auto">\(publication.shownTitle)</a>\
+            <small>\(facts.compactMap(\.self).joined(separator: " · "))</small></li>
+            """
+    }
+
+    /// The script computes the cost of the chosen files from the form's data attributes.
+    private func uploadFields(_ snapshot: NodeSnapshot) -> Markup {
+        let estimate = snapshot.estimate(length: .zero, replicas: nil)
+        let view = site.view(of: account, records, snapshot)
+        let room = max(.zero, min(estimate.freeDisk / 2, account.limits.disk.map { $0 - view.stored } ?? .max))
+        let left = max(
+            .zero, min(estimate.remainingForReplication, account.limits.allowance.map { $0 - view.sent } ?? .max))
+        let lists = account.role == .owner ? snapshot.facts.lists.keys.sorted() : []
+        let audiences =
+            [("everybody", "Everybody: on your page and in your feed"), ("private", "Only people with the link")]
+            + lists.map { (PublishingOptions.listPrefix + $0, "People with the link; copies only at “\($0)”") }
+        let lifetimes = [
+            ("", "Never"), ("1", "After a day"), ("7", "After a week"), ("30", "After 30 days"),
+            ("365", "After a year"),
+        ]
+        let most = PublishingOptions.replicasLimit(for: account)
+        return """
+            <form id="upload" class="wide" method="post" action="/-/files" enctype="multipart/form-data" \
+            data-room="\(room.bytes)" data-left="\(left.bytes)">\(markup: tokenField)
+            <label class="drop"><b>Choose files</b><span class="scripted" hidden>or drop them here</span>\
+            <input type="file" name="files" multiple></label>
+            <p id="cost" class="take" role="status">To make copies, this node sends each file about once. \
+            \(left.shown) of the allowance are left for that until \(estimate.periodEnds.shownDate), and there is room \
+            for \(room.shown).</p>
+            <ul id="queue" class="items"></ul>
+            <details><summary>Title, audience and other options</summary><div class="fields">
+            \(markup: .field("Title", "title", #"maxlength="\#(PublishingOptions.titleLimit)""#))
+            <div class="unscripted">\(markup: .field("Name in the link", "name", hint: "If you upload one file."))</div>
+            \(markup: .descriptionField())
+            \(markup: collectionField(of: account.name, chosen: nil))
+            \(markup: .choice("Audience", "audience", audiences))
+            \(markup: .choice("The link expires", "days", lifetimes))
+            \(markup: .field("Copies on other nodes", "copies", value: "\(min(estimate.replicas, most))", #"type="number" min="0" max="\#(most)""#))
+            </div></details>
+            <p><button id="publish">Upload and publish</button></p></form>
+            """
+    }
+
+    func collectionField(of account: String, chosen: String?) -> Markup? {
+        let collections = records.collections(of: account).map { ($0.collection ?? "", $0.title) }
+        guard !collections.isEmpty else { return nil }
+        return .choice("Collection", "collection", [("", "None")] + collections, chosen: chosen ?? "")
+    }
+
+    private var unfinishedUploads: Markup? {
+        let uploads = records.unfinishedUploads(of: account.name).sorted { ($0.expires, $0.id) > ($1.expires, $1.id) }
+        let items: [Markup] = uploads.map { upload in
+            """
+            <li data-upload="/-/uploads/\(upload.id)" data-fingerprint="\(upload.fingerprint)">\
+            <bdi>\(upload.options.name)</bdi><small>\(ByteCount(upload.offset).shown) of \(upload.length.shown)</small>\
+            \(markup: button("Discard", to: "/-/uploads/\(upload.id)/discard"))</li>
+            """
+        }
+        guard !items.isEmpty else { return nil }
+        return .section(
+            "Unfinished uploads", "Choose the same file again, and its upload continues where it stopped.",
+            #"<ul id="unfinished" class="items">\#(each: items)</ul>"#)
+    }
+}

@@ -1,0 +1,76 @@
+import Console
+import Crypto
+import Foundation
+import Primitives
+
+/// A page for readers with its feed: of all files of an account, or of one of its collections.
+struct Channel: StoredRecord {
+    static let kind = "channel"
+    /// The most collections of an account.
+    static let collectionLimit = 50
+
+    /// The top-level categories of Apple Podcasts, which other directories use too.
+    static let categories = [
+        "Arts", "Business", "Comedy", "Education", "Fiction", "Government", "Health & Fitness", "History",
+        "Kids & Family", "Leisure", "Music", "News", "Religion & Spirituality", "Science", "Society & Culture",
+        "Sports", "Technology", "True Crime", "TV & Film",
+    ]
+
+    var account: String
+    /// The collection's name in links; nil for the account's own channel.
+    var collection: String?
+    var title: String
+    var summary = ""
+    var author = ""
+    /// Podcast directories send their confirmation to this address. It is public.
+    var email = ""
+    var language = "en"
+    var category = "Society & Culture"
+    var isExplicit = false
+    /// The ID of the image's publication.
+    var image: String?
+    /// Identifies the podcast even after its feed has moved.
+    private(set) var guid = ""
+
+    /// - Parameter site: the URL that the channel's links begin with.
+    init(account: String, collection: String?, title: String, at site: String) {
+        self.account = account
+        self.collection = collection
+        self.title = title
+        guid = Self.guid(ofFeed: site + feedPath)
+    }
+
+    static func key(account: String, collection: String?) -> String { account + (collection.map { "/" + $0 } ?? "") }
+
+    var key: String { Self.key(account: account, collection: collection) }
+    var path: String { "/\(key)/" }
+    var feedPath: String { path + StableName.feed }
+
+    /// The name in links for a collection with this title: its letters from a to z and its digits, with hyphens between
+    /// words. Empty if the title has none.
+    static func collectionName(for title: String) -> String {
+        let plain = title.folding(options: [.diacriticInsensitive, .caseInsensitive], locale: nil)
+        let words = plain.split { !$0.isASCII || !$0.isLetter && !$0.isNumber }
+        return String(words.joined(separator: "-").prefix(40))
+    }
+
+    /// The UUID of version 5 (RFC 9562) of a feed's URL without its scheme, as `<podcast:guid>` requires.
+    static func guid(ofFeed url: String) -> String {
+        let namespace: [UInt8] = [
+            0xEA, 0xD4, 0xC2, 0x36, 0xBF, 0x58, 0x58, 0xC6, 0xA2, 0xC6, 0xA6, 0xB2, 0x8D, 0x12, 0x8C, 0xB6,
+        ]
+        let name = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
+        var bytes = Array(Insecure.SHA1.hash(data: namespace + name.utf8).prefix(16))
+        bytes[6] = bytes[6] & 0x0F | 0x50
+        bytes[8] = bytes[8] & 0x3F | 0x80
+        return bytes.withUnsafeBytes { UUID(uuid: $0.loadUnaligned(as: uuid_t.self)) }.uuidString.lowercased()
+    }
+}
+
+extension Records {
+    /// An account's collections, ordered by title.
+    func collections(of account: String) -> [Channel] {
+        channels.all.filter { $0.account == account && $0.collection != nil }
+            .sorted { ($0.title, $0.key) < ($1.title, $1.key) }
+    }
+}

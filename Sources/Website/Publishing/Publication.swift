@@ -1,0 +1,77 @@
+import Catalogue
+import Console
+import Primitives
+
+/// A file as an account has published it. The node has one posting for each content, so several publications can share
+/// a posting.
+struct Publication: StoredRecord {
+    static let kind = "publication"
+    /// The most publications of an account that are not withdrawn. All records are kept in memory.
+    static let limit = 5000
+    /// The most withdrawn publications that are kept for an account, so that their names still explain what happened.
+    static let withdrawnLimit = 1000
+
+    enum Role: String, Codable, Sendable {
+        /// It has a stable name, and is on the account's page and in its feed.
+        case listed
+        /// It is private, or only some nodes may hold it.
+        case unlisted
+        /// It is the image of a channel or of another publication.
+        case image
+    }
+
+    /// Also identifies the item in feeds.
+    var id = Secret.make(byteCount: 10)
+    var account: String
+    var file: FileID
+    var name: String
+    var mediaType: String
+    var length: ByteCount
+    var role: Role
+    var postedAt: WallTime
+    var title = ""
+    var summary = ""
+    var collection: String?
+    /// The ID of the image's publication.
+    var image: String?
+    var isWithdrawn = false
+    /// Whether the node's operator had posted the content before. The posting then outlasts its publications.
+    var isOperatorsFile = false
+
+    init(of posting: Posting, by account: String, named name: String, role: Role, at now: WallTime) {
+        self.account = account
+        file = posting.file
+        self.name = name
+        mediaType = posting.mediaType
+        length = posting.length
+        self.role = role
+        postedAt = now
+    }
+
+    var key: String { id }
+    var shownTitle: String { title.isEmpty ? name : title }
+    var stableName: StableName? { role == .listed ? StableName(account: account, name: name) : nil }
+
+    /// Nil if the file is no longer offered: it may have expired, or the operator may have withdrawn it.
+    func posting(in snapshot: NodeSnapshot) -> Posting? { isWithdrawn ? nil : snapshot.posting(here: file) }
+
+    /// The link to this version of the file; nil if it is no longer offered.
+    func link(in snapshot: NodeSnapshot) -> FileLink? {
+        var link = posting(in: snapshot).flatMap { FileLink(snapshot.link(to: $0)) }
+        link?.name = name
+        return link
+    }
+}
+
+extension Posting {
+    /// Whether everybody may learn of the file.
+    var isPublic: Bool { !file.isPrivate && audience == .network }
+}
+
+extension FileLink {
+    /// The link to the file's page for readers.
+    var page: String { FileLink(node: node, file: file, name: "", key: key).description }
+    /// The link without its node, so that it leads to the node that has sent the page.
+    var path: String { FileLink(node: "", file: file, name: name, key: key).description }
+    var pagePath: String { FileLink(node: "", file: file, name: "", key: key).description }
+}

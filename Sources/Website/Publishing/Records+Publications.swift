@@ -1,0 +1,68 @@
+import Catalogue
+import Console
+import Primitives
+
+// The rules for publications.
+extension Records {
+    /// An account's publications whose files are offered, the newest first.
+    func offered(by account: String, _ snapshot: NodeSnapshot) -> [Publication] {
+        (index.byAccount[account] ?? []).filter { $0.posting(in: snapshot) != nil }
+    }
+
+    /// The publications that readers see on a channel's page and in its feed, the newest first.
+    func listed(in channel: Channel, _ snapshot: NodeSnapshot) -> [Publication] {
+        (index.byAccount[channel.account] ?? []).filter { publication in
+            publication.role == .listed && (channel.collection == nil || publication.collection == channel.collection)
+                && publication.posting(in: snapshot)?.isPublic == true
+        }
+    }
+
+    /// The disk space of an account's files and unfinished uploads.
+    func stored(by account: String, _ snapshot: NodeSnapshot) -> ByteCount {
+        let files = Dictionary(offered(by: account, snapshot).map { ($0.file, $0.length) }) { first, _ in first }
+        return files.values.reduce(.zero, +) + unfinishedUploads(of: account).reduce(.zero) { $0 + $1.length }
+    }
+
+    func unfinishedUploads(of account: String) -> [Upload] {
+        uploads.all.filter { $0.account == account && $0.publication == nil }
+    }
+
+    /// The link to the image with this ID; nil if there is none, or if it is no longer offered.
+    func imageLink(_ id: String?, _ snapshot: NodeSnapshot) -> FileLink? {
+        id.flatMap { publications[$0] }?.link(in: snapshot)
+    }
+
+    /// Adds a publication. If it is the same as the account's latest one of this name, that one is updated instead, so
+    /// that feeds do not list the file twice.
+    /// - Parameter wasPosted: whether the node had offered the content before it was posted for this publication.
+    @discardableResult
+    mutating func add(_ new: Publication, wasPosted: Bool) throws(AdminError) -> Publication {
+        let own = index.byAccount[new.account] ?? []
+        let latest = own.first { $0.name == new.name && $0.role == new.role }
+        if var same = latest, same.file == new.file, !same.isWithdrawn, new.role != .image {
+            if !new.title.isEmpty { same.title = new.title }
+            if !new.summary.isEmpty { same.summary = new.summary }
+            same.collection = new.collection ?? same.collection
+            publications.save(same)
+            return same
+        }
+        try checkRoomForPublication(by: new.account)
+        var new = new
+        // The order of publications decides where a stable name leads, so it must survive a clock that goes back.
+        if let newest = own.first { new.postedAt = max(new.postedAt, newest.postedAt + .milliseconds(2)) }
+        new.isOperatorsFile = wasPosted && index.byFile[new.file]?.first?.isOperatorsFile ?? true
+        publications.save(new)
+        for old in own.filter(\.isWithdrawn).dropFirst(Publication.withdrawnLimit) { publications[old.id] = nil }
+        return new
+    }
+
+    func checkRoomForPublication(by account: String) throws(AdminError) {
+        guard (index.byAccount[account] ?? []).count(where: { !$0.isWithdrawn }) >= Publication.limit else { return }
+        throw AdminError(.conflict, "An account can have \(Publication.limit) files; withdraw some first.")
+    }
+
+    /// Whether the posting has to stay when this publication is withdrawn, because somebody else relies on it.
+    func isShared(_ publication: Publication) -> Bool {
+        publication.isOperatorsFile || index.byFile[publication.file]?.contains { $0.id != publication.id } == true
+    }
+}

@@ -1,0 +1,116 @@
+import Catalogue
+import Console
+import Primitives
+
+/// A file that a browser is sending. Its bytes are in the `UploadFolder`, under its ID.
+struct Upload: StoredRecord {
+    static let kind = "upload"
+    /// How long an upload is kept after its last bytes arrived.
+    static let lifetime = Duration.seconds(7 * 86_400)
+    /// The most unfinished uploads of an account.
+    static let limit = 100
+
+    var id = Secret.make(byteCount: 10)
+    var account: String
+    var options: PublishingOptions
+    var length: ByteCount
+    /// How many bytes are safely on the disk.
+    var offset: Int64 = 0
+    /// Identifies the file on the browser's disk, so that the upload can continue when the same file is chosen again.
+    var fingerprint = ""
+    var expires: WallTime
+    /// The ID of the publication, once the file is posted. The record is kept, since the browser may have missed the
+    /// last response.
+    var publication: String?
+
+    var key: String { id }
+}
+
+/// How an uploaded file is to be published.
+struct PublishingOptions: Codable, Equatable, Sendable {
+    var name: String
+    var title = ""
+    var summary = ""
+    var collection: String?
+    var replicas: Int?
+    /// For how many days the file is offered; nil for ever.
+    var days: Int?
+    var isPrivate = false
+    /// The list of the nodes that may hold the file; nil for all members.
+    var list: String?
+    var isImage = false
+
+    static let titleLimit = 300
+    /// Apple Podcasts accepts descriptions of this many characters.
+    static let summaryLimit = 4000
+    /// Copies cost other members disk and allowance, so only an owner may ask for more.
+    static let publisherReplicasLimit = 10
+
+    var role: Publication.Role { isImage ? .image : isPrivate || list != nil ? .unlisted : .listed }
+
+    static func replicasLimit(for account: Account) -> Int {
+        account.role == .owner ? PostRequest.replicasLimit : publisherReplicasLimit
+    }
+}
+
+extension PublishingOptions {
+    /// Reads the fields of the upload form.
+    init(_ form: Form, name: String, by account: Account, _ records: Records, _ snapshot: NodeSnapshot) throws {
+        guard (try? FileNameCheck.check(name)) != nil, name != StableName.feed else {
+            throw AdminError(
+                .unusable,
+                "A file cannot be called “\(name.excerpt)”: a name has 1 to \(FileNameCheck.limit) bytes, no slashes "
+                    + "and no control characters, and is not \(StableName.feed).")
+        }
+        self.init(
+            name: name, title: try form.line("title", limit: Self.titleLimit),
+            summary: try form.text("description", limit: Self.summaryLimit),
+            collection: try form.collection(of: account.name, in: records),
+            replicas: try form.number("copies", in: 0...Self.replicasLimit(for: account)),
+            days: try form.number("days", in: 1...36_500))
+        switch form["audience"] {
+        case "", "everybody": break
+        case "private": isPrivate = true
+        case let choice where choice.hasPrefix(Self.listPrefix) && account.role == .owner:
+            list = String(choice.dropFirst(Self.listPrefix.count))
+            _ = try snapshot.audience(named: list)
+        case let choice: throw AdminError(.unusable, "“\(choice.excerpt)” is not an audience that you can choose.")
+        }
+    }
+
+    static let listPrefix = "list:"
+}
+
+extension Records {
+    /// Adds an upload, if the account and the disk have room for it.
+    /// - Parameter sent: how much of its allowance the account has used.
+    mutating func add(_ upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {
+        let (account, length) = (try account(named: upload.account), upload.length)
+        try checkRoomForPublication(by: account.name)
+        guard unfinishedUploads(of: account.name).count < Upload.limit else {
+            throw AdminError(.conflict, "You have \(Upload.limit) unfinished uploads; finish or discard some first.")
+        }
+        guard length <= PieceGeometry.lengthLimit else {
+            throw AdminError(.tooLarge, "A file can have at most \(PieceGeometry.lengthLimit).")
+        }
+        if let limit = account.limits.disk, case let left = limit - stored(by: account.name, snapshot), length > left {
+            throw AdminError(
+                .tooLarge,
+                "This file has \(length), and only \(max(.zero, left)) of your \(limit) are free; withdraw other "
+                    + "files, or ask the node's owner for more.")
+        }
+        if let limit = account.limits.allowance, upload.options.replicas != 0, length > limit - sent {
+            throw AdminError(
+                .tooLarge,
+                "Making copies of this file takes \(length), and only \(max(.zero, limit - sent)) of your allowance "
+                    + "are left in this period; wait for the next one, or ask the node's owner for more.")
+        }
+        // While a file is being posted, it is on the disk twice.
+        let promised = uploads.all.reduce(0) { $0 + ($1.publication == nil ? $1.length.bytes - $1.offset : 0) }
+        guard length * 2 + ByteCount(promised) <= snapshot.facts.freeDisk else {
+            throw AdminError(
+                .noRoom, "The node's disk has no room for this file: an upload needs twice the file's \(length).")
+        }
+        uploads.save(upload)
+    }
+}

@@ -1,0 +1,69 @@
+import Catalogue
+import Console
+import Drawing
+import Edge
+import Primitives
+import Routing
+
+extension Visit {
+    /// Images up to this size are shown on their page. Larger ones would cost allowance without being asked for.
+    private static let previewLimit = ByteCount.megabytes(2)
+
+    /// Every node shows this page for every file of the network. Only the publisher's node knows the file's title,
+    /// description and image.
+    func readersFilePage() async throws -> WebResponse {
+        guard let file = request.file else { throw HTTPError.notFound }
+        var snapshot = try await site.node.recent()
+        if snapshot.posting(of: file.id) == nil { snapshot = try await site.node.current() }
+        let (text, posting) = (language, snapshot.posting(of: file.id))
+        let publication = records.index.byFile[file.id]?.first.flatMap { $0.isOperatorsFile ? nil : $0 }
+        let channel = publication.flatMap { records.channels[$0.account] }
+        let name = publication?.name ?? file.name
+        let path = "/f/\(PercentEncoding.encode(parameters[0]))/\(PercentEncoding.encode(name))"
+
+        let copies =
+            file.holders.count { $0.isComplete && $0.id != snapshot.facts.id } + (file.own == .complete ? 1 : 0)
+        var figures = [
+            (text.size(file.length), text.word(.size)),
+            (channel?.title ?? snapshot.name(of: file.publisher).shown, text.word(.publisher)),
+        ]
+        if let time = file.postedAt { figures.append((text.date(time), text.word(.published))) }
+        if let time = posting?.expires { figures.append((text.date(time), text.word(.expires))) }
+        figures.append((text.copies(copies), text.word(.copies)))
+
+        let isPicture = ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"].contains(file.mediaType)
+        let image =
+            records.imageLink(publication?.image, snapshot)?.path
+            ?? (isPicture && file.length <= Self.previewLimit ? path : nil)
+        let more: Markup? = channel.map { #"<a class="button plain" href="\#($0.path)" dir="auto">\#($0.title)</a>"# }
+        let summary = publication?.summary ?? ""
+        let page = Page(
+            title: publication?.shownTitle ?? name, lead: file.id.isPrivate ? "\(text.word(.privateLink))" : nil,
+            content: """
+                \(markup: image.map { #"<img class="cover" src="\#($0)" alt="">"# })
+                \(if: !summary.isEmpty, #"<p class="prose" dir="auto">\#(markup: .prose(summary))</p>"#)
+                \(markup: .player(for: file.mediaType, at: path))
+                <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\(markup: more)</p>
+                \(markup: .figures(figures))
+                \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: name, at: snapshot.siteURL + path) })
+                """, language: text, isListed: publication?.role == .listed)
+        return page.response(.ok, at: site.settings)
+    }
+
+    private func checking(_ digest: Bytes32, of name: String, at link: String) -> Markup {
+        // People paste these commands. So the publisher's name for the file is used only if no shell gives it a meaning.
+        let isPlain = name.allSatisfy { $0.isLetter || $0.isNumber || " ._-".contains($0) } && !name.hasPrefix("-")
+        let file = isPlain ? "\"\(name)\"" : "FILE"
+        return .section(
+            language.word(.checkHeading), language.word(.checkAdvice),
+            """
+            <dl class="facts"><dt>SHA-256</dt><dd><code>\(digest.hexadecimal)</code></dd>
+            <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>
+            <dt>macOS</dt><dd><code>shasum -a 256 <bdi>\(file)</bdi></code></dd>
+            <dt>Windows</dt><dd><code>certutil -hashfile <bdi>\(file)</bdi> SHA256</code></dd>
+            <dt>\(language.word(.fileID))</dt><dd><code>\(String(parameters[0].prefix(52)))</code></dd></dl>
+            <p class="take">\(language.word(.checkCommandAdvice))</p>
+            <p><code>potluck get \(FileLink(link)?.page ?? link)</code></p>
+            """)
+    }
+}

@@ -1,0 +1,107 @@
+import Edge
+
+/// A method and a path that the website answers, and who may use them.
+struct Route: Sendable {
+    enum Access: String, Sendable {
+        case anyone
+        /// Anyone, but only on a connection that is safe for passwords.
+        case signingIn
+        case publisher
+        case owner
+    }
+
+    /// The kind of a request's body. It decides where the session's token is.
+    enum Body: Sendable {
+        case none
+        /// The token is a field.
+        case form
+        /// The token is the first part.
+        case multipart
+        /// The bytes of an upload, if there are any. The token is in the header field `Potluck-Token`.
+        case bytes
+    }
+
+    let method: String
+    /// A segment that begins with a colon stands for any text.
+    let path: String
+    let access: Access
+    let body: Body
+    let respond: @Sendable (Visit) async throws -> WebResponse
+    private let segments: [String]
+
+    init(
+        _ method: String, _ path: String, _ access: Access, _ body: Body = .none,
+        _ respond: @escaping @Sendable (Visit) async throws -> WebResponse
+    ) {
+        self.method = method
+        self.path = path
+        self.access = access
+        self.body = body
+        self.respond = respond
+        segments = path.split(separator: "/").map(String.init)
+    }
+
+    /// The segments that take the place of the variables; nil if the path is another one.
+    func parameters(in path: [String]) -> [String]? {
+        guard path.count == segments.count else { return nil }
+        var parameters: [String] = []
+        for (own, given) in zip(segments, path) {
+            if own.utf8.first == UInt8(ascii: ":") {
+                guard given != "-" || own != ":account" else { return nil }
+                parameters.append(given)
+            } else if own != given {
+                return nil
+            }
+        }
+        return parameters
+    }
+
+    /// All routes; the first that matches applies. `deploy/website.md` has the same table, and a test compares them.
+    static let all: [Route] = [
+        Route("GET", "/", .anyone) { try await $0.frontPage() },
+        Route("GET", "/f/:file", .anyone) { try await $0.readersFilePage() },
+        Route("GET", "/-/assets/:name", .anyone) { try Asset.response(named: $0.parameters[0]) },
+
+        Route("GET", "/-/sign-in", .signingIn) { $0.signInPage() },
+        Route("POST", "/-/sign-in", .signingIn, .form) { try await $0.signIn() },
+        Route("GET", "/-/register", .signingIn) { try $0.welcomePage() },
+        Route("POST", "/-/register", .signingIn, .form) { try await $0.welcome() },
+        Route("GET", "/-/welcome/:secret", .signingIn) { try $0.welcomePage() },
+        Route("POST", "/-/welcome/:secret", .signingIn, .form) { try await $0.welcome() },
+        Route("POST", "/-/sign-out", .publisher, .form) { try await $0.signOut() },
+        Route("GET", "/-/account", .publisher) { try await $0.ownAccountPage() },
+        Route("POST", "/-/account", .publisher, .form) { try await $0.changePassword() },
+
+        Route("POST", "/-/uploads", .publisher, .bytes) { try await $0.createUpload() },
+        Route("HEAD", "/-/uploads/:id", .publisher) { try await $0.uploadOffset() },
+        Route("PATCH", "/-/uploads/:id", .publisher, .bytes) { try await $0.continueUpload() },
+        Route("POST", "/-/uploads/:id", .publisher, .form) { try await $0.describeUpload() },
+        Route("DELETE", "/-/uploads/:id", .publisher, .bytes) { try await $0.discardUpload() },
+        Route("POST", "/-/uploads/:id/discard", .publisher, .form) { try await $0.discardUpload() },
+        Route("POST", "/-/files", .publisher, .multipart) { try await $0.uploadForm() },
+        Route("GET", "/-/files/:id", .publisher) { try await $0.publicationPage() },
+        Route("POST", "/-/files/:id", .publisher, .multipart) { try await $0.changePublication() },
+        Route("GET", "/-/files/:id/events", .publisher) { try await $0.publicationEvents() },
+        Route("GET", "/-/files/:id/downloads.csv", .publisher) { try await $0.downloadsTable() },
+        Route("POST", "/-/files/:id/withdraw", .publisher, .form) { try await $0.withdrawPublication() },
+        Route("GET", "/-/feeds", .publisher) { try await $0.feedsPage() },
+        Route("POST", "/-/feeds", .publisher, .form) { try await $0.addCollection() },
+        Route("GET", "/-/feeds/:name", .publisher) { try await $0.feedPage() },
+        Route("POST", "/-/feeds/:name", .publisher, .multipart) { try await $0.changeFeed() },
+        Route("POST", "/-/feeds/:name/remove", .publisher, .form) { try await $0.removeCollection() },
+
+        Route("GET", "/-/node", .owner) { try await $0.dashboardPage() },
+        Route("GET", "/-/node/events", .owner) { try await $0.dashboardEvents() },
+        Route("GET", "/-/network", .owner) { try await $0.networkPage() },
+        Route("POST", "/-/network", .owner, .form) { try await $0.changeNetwork() },
+        Route("GET", "/-/accounts", .owner) { try await $0.accountsPage() },
+        Route("POST", "/-/accounts", .owner, .form) { try await $0.changeAccounts() },
+        Route("GET", "/-/settings", .owner) { try await $0.settingsPage() },
+        Route("POST", "/-/settings", .owner, .form) { try await $0.changeSettings() },
+
+        Route("GET", "/:account", .anyone) { try await $0.channelPage() },
+        Route("GET", "/:account/feed.xml", .anyone) { try await $0.feed() },
+        Route("GET", "/:account/:name", .anyone) { try await $0.followName() },
+        Route("GET", "/:account/:collection/feed.xml", .anyone) { try await $0.feed() },
+    ]
+}

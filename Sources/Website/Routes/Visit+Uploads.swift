@@ -1,0 +1,186 @@
+import Console
+import Edge
+import Foundation
+import Primitives
+
+// Resumable uploads (draft-ietf-httpbis-resumable-upload), and forms with files for browsers without JavaScript.
+extension Visit {
+    /// The length has to be known in advance, so that a file without room is refused before it is sent.
+    func createUpload() async throws -> WebResponse {
+        let head = request.head
+        let stated = try number(in: "Upload-Length") ?? (try isComplete() ? Int64(head.contentLength) : nil)
+        guard let length = stated else { throw HTTPError(.badRequest, "An upload needs the field Upload-Length.") }
+        let snapshot = try await site.node.recent()
+        var upload = newUpload(
+            try PublishingOptions(form, name: form["name"], by: account, records, snapshot), length: length)
+        upload.fingerprint = try form.line("fingerprint", limit: 400)
+        try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), snapshot)
+        var response = try await append(in: site.uploads.takeTurn(at: upload.id))
+        response.status = .created
+        response.fields.append(("Location", "/-/uploads/\(upload.id)"))
+        return response
+    }
+
+    func uploadOffset() async throws -> WebResponse {
+        let upload = try await site.uploads.takeTurn(at: ownUpload().id).upload
+        return progress(.noContent, of: upload, at: upload.offset, isComplete: upload.publication != nil)
+    }
+
+    func continueUpload() async throws -> WebResponse {
+        let id = try ownUpload().id
+        guard request.head.value(of: "content-type") == "application/partial-upload" else {
+            throw HTTPError(.unsupportedMediaType, "A part of an upload has the type application/partial-upload.")
+        }
+        guard let offset = try number(in: "Upload-Offset") else {
+            throw HTTPError(.badRequest, "A part of an upload needs the field Upload-Offset.")
+        }
+        let turn = try await site.uploads.takeTurn(at: id)
+        guard offset == turn.upload.offset else {
+            return progress(.conflict, of: turn.upload, at: turn.upload.offset, isComplete: false)
+        }
+        return try await append(in: turn)
+    }
+
+    /// Sets the description, which may be too long for the URL that creates the upload.
+    func describeUpload() async throws -> WebResponse {
+        let (id, summary) = (try ownUpload().id, try form.text("description", limit: PublishingOptions.summaryLimit))
+        try await site.store.change { $0.uploads[id]?.options.summary = summary }
+        return WebResponse(.noContent)
+    }
+
+    func discardUpload() async throws -> WebResponse {
+        try await site.uploads.discard(ownUpload().id)
+        return request.head.method == .delete ? WebResponse(.noContent) : .redirect(to: "/", .removed)
+    }
+
+    private func append(in turn: UploadReceiver.Turn) async throws -> WebResponse {
+        let (upload, isComplete) = (turn.upload, try isComplete())
+        let end = upload.offset + Int64(request.head.contentLength)
+        guard isComplete ? end == upload.length.bytes : end <= upload.length.bytes else {
+            throw HTTPError(.badRequest, "The parts of this upload do not add up to its Upload-Length.")
+        }
+        let offset = try await site.uploads.append(in: turn) { try await request.body.next() }
+        guard isComplete else { return progress(.noContent, of: upload, at: offset, isComplete: false) }
+        let publication = try await site.publish(upload: upload.id)
+        let link = publication.link(in: try await site.node.recent())?.description ?? ""
+        var response = progress(.ok, of: upload, at: offset, isComplete: true)
+        response.contentType = "application/json"
+        response.body = Array(try JSONEncoder().encode(["page": "/-/files/\(publication.id)", "link": link]))
+        return response
+    }
+
+    private func progress(_ status: HTTPStatus, of upload: Upload, at offset: Int64, isComplete: Bool) -> WebResponse {
+        WebResponse(
+            status,
+            fields: [
+                ("Upload-Offset", "\(offset)"), ("Upload-Length", "\(upload.length.bytes)"),
+                ("Upload-Complete", isComplete ? "?1" : "?0"), ("Cache-Control", "no-store"),
+            ])
+    }
+
+    private func newUpload(_ options: PublishingOptions, length: Int64) -> Upload {
+        Upload(
+            account: account.name, options: options, length: ByteCount(length), expires: site.now() + Upload.lifetime)
+    }
+
+    private func ownUpload() throws(HTTPError) -> Upload {
+        guard let upload = records.uploads[parameters[0]], upload.account == account.name else { throw .notFound }
+        return upload
+    }
+
+    private func isComplete() throws(HTTPError) -> Bool {
+        switch request.head.value(of: "upload-complete") {
+        case "?1", nil: true
+        case "?0": false
+        default: throw HTTPError(.badRequest, "The field Upload-Complete is neither ?0 nor ?1.")
+        }
+    }
+
+    private func number(in field: String) throws(HTTPError) -> Int64? {
+        guard let text = request.head.value(of: field) else { return nil }
+        guard text.utf8.count <= 15, let number = Int64(text), number >= 0 else {
+            throw HTTPError(.badRequest, "The field \(field) is not a number of bytes.")
+        }
+        return number
+    }
+
+    // MARK: Forms with files
+
+    /// Large enough for the 3000 × 3000 pixels that podcast directories accept.
+    static let imageLimit = ByteCount.megabytes(5)
+
+    func uploadForm() async throws -> WebResponse {
+        try await withFiles(limit: Upload.limit, each: .max) { form, files in
+            guard !files.isEmpty else { throw AdminError(.unusable, "Choose at least one file.") }
+            let snapshot = try await site.node.recent()
+            let options = try files.map { file in
+                let name = files.count == 1 && !form["name"].isEmpty ? form["name"] : file.options.name
+                return try PublishingOptions(form, name: name, by: account, records, snapshot)
+            }
+            var published: [Publication] = []
+            for (file, options) in zip(files, options) { published.append(try await publish(file, with: options)) }
+            return .redirect(to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", .posted)
+        }
+    }
+
+    /// Posts a received file as an image of this account. Only PNG and JPEG are accepted, as by podcast directories.
+    /// - Returns: the ID of its publication.
+    func publish(image file: Upload, isPrivate: Bool = false) async throws -> String {
+        let start = try await site.uploads.read(file, at: 0) ?? []
+        let signatures: [(ending: String, start: [UInt8])] = [
+            ("png", [0x89, 0x50, 0x4E, 0x47]), ("jpg", [0xFF, 0xD8, 0xFF]),
+        ]
+        guard let ending = signatures.first(where: { start.starts(with: $0.start) })?.ending else {
+            throw AdminError(.unusable, "“\(file.options.name.excerpt)” is not a PNG or JPEG image.")
+        }
+        let options = PublishingOptions(name: "image.\(ending)", isPrivate: isPrivate, isImage: true)
+        return try await publish(file, with: options).id
+    }
+
+    private func publish(_ file: Upload, with options: PublishingOptions) async throws -> Publication {
+        try await site.store.change { $0.uploads[file.id]?.options = options }
+        return try await site.publish(upload: file.id)
+    }
+
+    /// Receives a form with files, and passes its fields and files on. The files are then removed, unless they were
+    /// posted.
+    func withFiles(
+        limit: Int, each sizeLimit: ByteCount, _ body: (Form, [Upload]) async throws -> WebResponse
+    ) async throws -> WebResponse {
+        var files: [Upload] = []
+        let result: Result<WebResponse, any Error>
+        do {
+            let form = try await receive(into: &files, limit: limit, each: sizeLimit)
+            result = .success(try await body(form, files))
+        } catch {
+            result = .failure(error)
+        }
+        for file in files { try? await site.uploads.discard(file.id) }
+        return try result.get()
+    }
+
+    private func receive(into files: inout [Upload], limit: Int, each sizeLimit: ByteCount) async throws -> Form {
+        guard var parts else { preconditionFailure("the route reads a form with files") }
+        var form = Form()
+        for _ in 0...Form.fieldLimit + limit {
+            guard let part = try await parts.nextPart() else { return form }
+            guard let name = part.fileName else {
+                try form.add(await parts.text(), as: part.name)
+                continue
+            }
+            // Browsers send a file without a name if none was chosen.
+            guard !name.isEmpty else { continue }
+            guard files.count < limit else { break }
+            // The file's length is known only at its end. Until then, the rest of the request counts as its length.
+            var upload = newUpload(PublishingOptions(name: name), length: min(Int64(parts.remaining), sizeLimit.bytes))
+            upload.expires = site.now() + .seconds(3600)
+            try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), site.node.recent())
+            files.append(upload)
+            let turn = try await site.uploads.takeTurn(at: upload.id)
+            let length = try await site.uploads.append(in: turn) { try await parts.nextBytes() }
+            try await site.store.change { [id = upload.id] in $0.uploads[id]?.length = ByteCount(length) }
+            files[files.count - 1].offset = length
+        }
+        throw AdminError(.tooLarge, "The form has too many files or fields.")
+    }
+}

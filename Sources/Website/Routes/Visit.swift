@@ -1,0 +1,97 @@
+import Console
+import Drawing
+import Edge
+
+/// A request that may use its route. The handlers of the routes are its methods.
+struct Visit {
+    struct User: Sendable {
+        let account: Account
+        let session: Session
+    }
+
+    let site: Website
+    let request: WebRequest
+    /// The records when the request arrived.
+    let records: Records
+    /// The segments of the path that take the place of the route's variables.
+    let parameters: [String]
+    /// The fields of the form; if the request has no such body, those of the query.
+    var form: Form
+    /// The rest of a form with files, after its token.
+    var parts: MultipartReader?
+    let user: User?
+
+    /// The account that has signed in. Only for routes that require one.
+    var account: Account {
+        guard let user else { preconditionFailure("the route requires an account") }
+        return user.account
+    }
+
+    var language: any ReaderLanguage { preferredLanguage(in: request.head.value(of: "accept-language")) }
+
+    /// The field that each form needs, before all others.
+    var tokenField: Markup { #"<input type="hidden" name="token" value="\#(user?.session.token ?? "")">"# }
+
+    /// A page that no cache may keep, with the navigation of the user, if there is one.
+    func respond(_ status: HTTPStatus = .ok, _ page: Page) -> WebResponse {
+        var page = page
+        if user != nil {
+            page.navigation = navigation
+            page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
+        }
+        return page.response(status, at: site.settings)
+    }
+
+    /// A page that is the same for all visitors with the same language.
+    func respondToVisitor(_ make: (NodeSnapshot) throws -> Page) async throws -> WebResponse {
+        let key = "\(language.tag) \(request.head.pathText) \(form["page"])"
+        return try await site.cache.response(for: key, version: records.version) {
+            try make(await site.node.recent()).response(.ok, at: site.settings)
+        }
+    }
+
+    private var navigation: Markup {
+        var links = [("/", "Files"), ("/-/feeds", "Feeds")]
+        if account.role == .owner {
+            links += [
+                ("/-/node", "Node"), ("/-/network", "Network"), ("/-/accounts", "Accounts"),
+                ("/-/settings", "Settings"),
+            ]
+        }
+        links.append(("/-/account", account.name))
+        let section = request.segments.dropFirst().first.flatMap { $0 == "files" ? nil : "/-/\($0)" } ?? "/"
+        let items: [Markup] = links.map { path, name in
+            #"<a href="\#(path)"\#(if: path == section, #" aria-current="page""#)>\#(name)</a>"#
+        }
+        return #"<nav aria-label="Main">\#(each: items)</nav>"#
+    }
+}
+
+/// The confirmation on the page that follows a change. The link names it, so that no text from a link is ever shown.
+enum Notice: String {
+    case saved, posted, withdrawn, shared, removed
+
+    var markup: Markup {
+        switch self {
+        case .saved: "Your changes are saved."
+        case .posted: "Your upload is published."
+        case .withdrawn: "The file is withdrawn. Other nodes delete their copies."
+        case .shared: "The file is off your pages. Its link still works, since the same content is also published here."
+        case .removed: "It is removed."
+        }
+    }
+}
+
+extension WebResponse {
+    static func redirect(to path: String, _ notice: Notice? = nil) -> WebResponse {
+        let query = notice.map { "?done=\($0.rawValue)" } ?? ""
+        return WebResponse(.seeOther, fields: [("Location", path + query), ("Cache-Control", "no-store")])
+    }
+
+    static func methodNotAllowed(allowing methods: [String]) -> WebResponse {
+        let allowed = Set(methods + (methods.contains("GET") ? ["HEAD"] : [])).sorted().joined(separator: ", ")
+        return WebResponse(
+            .methodNotAllowed, contentType: "text/plain; charset=utf-8",
+            body: Array("This address supports only \(allowed).\n".utf8), fields: [("Allow", allowed)])
+    }
+}

@@ -1,0 +1,131 @@
+import Console
+import Edge
+import Primitives
+
+// Finds the route of a request, and checks who may use it. No handler is reached in another way.
+extension Website {
+    func dispatch(_ request: WebRequest) async throws -> WebResponse {
+        let method = request.head.methodText
+        let matches = Route.all.compactMap { route in route.parameters(in: request.segments).map { (route, $0) } }
+        guard !matches.isEmpty else { throw HTTPError.notFound }
+        guard
+            let (route, parameters) = matches.first(where: {
+                $0.0.method == method || $0.0.method == "GET" && method == "HEAD"
+            })
+        else { return .methodNotAllowed(allowing: matches.map(\.0.method)) }
+
+        let records = store.current
+        var visit = Visit(
+            site: self, request: request, records: records, parameters: parameters,
+            form: try Form(encoded: request.head.queryText ?? ""), user: user(of: request, in: records))
+        let account = visit.user?.account.name
+        // A stable name is a link to a file. Like other links, it is limited only by the connections of a prefix.
+        if route.path != "/:account/:name" { try limits.admit(request, by: account) }
+        var response: WebResponse
+        if let refusal = try await refusal(of: visit, at: route) {
+            response = refusal
+        } else {
+            try await readBody(of: &visit, as: route)
+            response = try await respond(to: visit, at: route)
+        }
+        try limits.admit(response, to: request, by: account)
+        response.isEssential = response.isEssential || account != nil || route.access == .signingIn
+        return response
+    }
+
+    /// People who have signed in see errors with their navigation, and with a way back to their form.
+    private func respond(to visit: Visit, at route: Route) async throws -> WebResponse {
+        do {
+            return try await route.respond(visit)
+        } catch let error as AdminError where visit.user != nil && visit.request.head.acceptsHTML {
+            return visit.respond(HTTPStatus(error.kind), Page(failure: error.sentence))
+        }
+    }
+
+    // MARK: Who asks
+
+    /// Whether passwords and cookies are safe on this connection. They are not at the network's name, since any member
+    /// may answer there.
+    func allowsSigningIn(_ request: WebRequest) -> Bool {
+        let host = request.head.hostName.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 }
+        return request.protection != .none && (host == nil || host != settings.networkName?.lowercased())
+    }
+
+    /// Cookies belong to a host and not to a port, so the name is different for each node. With the prefix, other hosts
+    /// of the same domain cannot set the cookie.
+    func cookieName(for request: WebRequest) -> String {
+        (request.protection == .encrypted ? "__Host-" : "") + "potluck-\(settings.node.description.prefix(8))"
+    }
+
+    private func user(of request: WebRequest, in records: Records) -> Visit.User? {
+        guard let cookies = request.head.value(of: "cookie"), allowsSigningIn(request) else { return nil }
+        let prefix = cookieName(for: request) + "="
+        guard let cookie = cookies.split(whereSeparator: { "; ,".contains($0) }).first(where: { $0.hasPrefix(prefix) }),
+            let session = records.sessions[Secret.hash(String(cookie.dropFirst(prefix.count)))],
+            session.expires > now(), let account = records.accounts[session.account]
+        else { return nil }
+        return Visit.User(account: account, session: session)
+    }
+
+    /// The response for somebody who may not use the route; nil for those who may.
+    private func refusal(of visit: Visit, at route: Route) async throws -> WebResponse? {
+        if route.body != .none, isFromOtherSite(visit.request.head) {
+            throw HTTPError(.forbidden, "Another site has sent this request; use the forms on this node's own pages.")
+        }
+        switch route.access {
+        case .anyone: return nil
+        case .signingIn:
+            guard !allowsSigningIn(visit.request) else { return nil }
+            return visit.respond(.forbidden, Page(signingInOnlyAt: try await node.recent().signInURL))
+        case .publisher, .owner:
+            guard let user = visit.user else {
+                guard route.method == "GET", visit.request.head.acceptsHTML else {
+                    throw HTTPError(.forbidden, "You are not signed in; sign in, and try again.")
+                }
+                return .redirect(to: "/-/sign-in")
+            }
+            guard route.access == .owner, user.account.role != .owner else { return nil }
+            throw HTTPError(.forbidden, "Only the owner of this node may do this.")
+        }
+    }
+
+    /// Browsers say where a request comes from. This also protects the forms for signing in, which have no token yet.
+    private func isFromOtherSite(_ head: HTTPRequestHead) -> Bool {
+        if let site = head.value(of: "sec-fetch-site") { return site != "same-origin" && site != "none" }
+        guard let origin = head.value(of: "origin")?.lowercased() else { return false }
+        // Proxies often leave the port out of `Host`.
+        let host = origin.split(separator: "//").last ?? ""
+        let name = host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" }
+        return String(name) != head.hostName
+    }
+
+    // MARK: The body
+
+    /// Reads a form, or the beginning of one with files, and checks the session's token.
+    private func readBody(of visit: inout Visit, as route: Route) async throws(HTTPError) {
+        let (head, body) = (visit.request.head, visit.request.body)
+        let token: String
+        switch route.body {
+        case .none: return
+        case .bytes: token = head.value(of: "potluck-token") ?? ""
+        case .form:
+            guard head.contentLength <= Form.byteLimit else {
+                throw HTTPError(.contentTooLarge, "The form is longer than \(ByteCount(Form.byteLimit)).")
+            }
+            var bytes: [UInt8] = []
+            while let part = try await body.next() { bytes += part }
+            guard let text = String(validating: bytes, as: UTF8.self) else { throw Form.notUTF8 }
+            visit.form = try Form(encoded: text)
+            token = visit.form["token"]
+        case .multipart:
+            var parts = try MultipartReader(
+                body, length: head.contentLength, contentType: head.value(of: "content-type"))
+            token = try await parts.nextPart()?.name == "token" ? try await parts.text() : ""
+            visit.parts = parts
+        }
+        guard route.access != .signingIn else { return }
+        guard let user = visit.user, Secret.isEqual(token, user.session.token) else {
+            throw HTTPError(.forbidden, "This page is out of date; reload it, and try again.")
+        }
+    }
+}

@@ -1,0 +1,118 @@
+import Edge
+import Primitives
+import Routing
+import Storage
+
+/// Turns responses into downloads, following the IAB's Podcast Measurement Technical Guidelines, version 2.2.
+///
+/// All requests of one address and user agent for a file on one day are one download. It is partial once a minute of
+/// audio was sent, and complete once every byte was. Robots and short probes do not count. Readers are told apart by a
+/// hash whose key is random and only in memory.
+struct DownloadCounter {
+    /// A minute of audio at 128 kbit/s.
+    static let leastBytes: Int64 = 960_000
+    /// The most downloads that are remembered. They take about 10 MB. Beyond this, a reader who returns on the same day
+    /// may count twice.
+    static let readerLimit = 100_000
+    /// The most separate ranges that are remembered for a download. Beyond this, the shortest is forgotten.
+    private static let rangeLimit = 16
+    /// The most rows that wait to be saved. Further downloads are not counted until then.
+    private static let pendingLimit = 50_000
+
+    private enum Stage { case begun, partial, complete }
+
+    private struct Progress {
+        var stage = Stage.begun
+        var ranges: [Range<Int64>] = []
+    }
+
+    private struct Row: Hashable {
+        let file: FileID
+        let publisher: NodeID
+        let day: Int
+        let country: String
+    }
+
+    private var day = 0
+    /// The downloads by their hash. When `recent` is half of the limit, it replaces `older`.
+    private var recent: [Int: Progress] = [:]
+    private var older: [Int: Progress] = [:]
+    private var pending: [Row: DownloadTotals] = [:]
+
+    /// - Parameter sent: how many of the requested bytes were sent.
+    mutating func add(_ download: ReaderDownload, sent: Int64, from country: String, on today: Int) {
+        let row = Row(file: download.file.id, publisher: download.file.publisher, day: today, country: country)
+        guard sent > 0, pending.count < Self.pendingLimit || pending[row] != nil else { return }
+        if today != day { (day, recent, older) = (today, [:], [:]) }
+        var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
+        if !Self.isRobot(download.userAgent) {
+            let (before, after) = advance(download, sent: sent)
+            totals.complete = before != .complete && after == .complete ? 1 : 0
+            totals.partial = (after == .partial ? 1 : 0) - (before == .partial ? 1 : 0)
+        }
+        pending[row] = (pending[row] ?? .zero) + totals
+    }
+
+    /// The changes since the last call. A partial download that has become complete is a negative change.
+    mutating func take() -> [(count: DownloadCount, publisher: NodeID)] {
+        defer { pending = [:] }
+        return pending.map { row, totals in
+            (DownloadCount(file: row.file, day: row.day, country: row.country, totals: totals), row.publisher)
+        }
+    }
+
+    private mutating func advance(_ download: ReaderDownload, sent: Int64) -> (before: Stage, after: Stage) {
+        var hasher = Hasher()
+        hasher.combine(download.file.id)
+        hasher.combine(download.household)
+        hasher.combine(download.userAgent)
+        let key = hasher.finalize()
+        var progress = recent[key] ?? older.removeValue(forKey: key) ?? Progress()
+        let before = progress.stage
+        if before != .complete {
+            let start = download.bytes.lowerBound
+            progress.ranges = Self.merging(start..<start + sent, into: progress.ranges)
+            let received = progress.ranges.reduce(0) { $0 + $1.upperBound - $1.lowerBound }
+            if received >= Self.leastBytes { progress.stage = .partial }
+            if received >= download.file.length.bytes { progress = Progress(stage: .complete) }
+        }
+        if recent.count >= Self.readerLimit / 2 { (recent, older) = ([:], recent) }
+        recent[key] = progress
+        return (before, progress.stage)
+    }
+
+    private static func merging(_ new: Range<Int64>, into ranges: [Range<Int64>]) -> [Range<Int64>] {
+        var merged = new
+        var others: [Range<Int64>] = []
+        for range in ranges {
+            if range.upperBound < merged.lowerBound || range.lowerBound > merged.upperBound {
+                others.append(range)
+            } else {
+                merged = min(range.lowerBound, merged.lowerBound)..<max(range.upperBound, merged.upperBound)
+            }
+        }
+        return Array((others + [merged]).sorted { $0.count > $1.count }.prefix(rangeLimit))
+    }
+
+    /// Whether the user agent is a crawler, a link preview, or an Apple Watch, which repeats its phone's downloads.
+    static func isRobot(_ userAgent: String) -> Bool {
+        let agent = userAgent.prefix(300).lowercased()
+        let words = agent.utf8.split { $0 < UInt8(ascii: "a") || $0 > UInt8(ascii: "z") }
+        return agent.hasPrefix("atc/") || agent.hasPrefix("(null)/(null) watchos")
+            || words.contains { word in
+                let word = String(decoding: word, as: UTF8.self)
+                // Cubot makes phones.
+                return word != "cubot" && robotEndings.contains(where: word.hasSuffix)
+            }
+    }
+
+    private static let robotEndings = ["bot", "crawler", "spider", "preview", "facebookexternalhit"]
+}
+
+extension WallTime {
+    /// Days since 1970, in UTC.
+    var day: Int { Int(milliseconds / 86_400_000) }
+
+    /// The beginning of a day.
+    init(day: Int) { self.init(milliseconds: Int64(day) * 86_400_000) }
+}

@@ -1,0 +1,70 @@
+import Console
+import Drawing
+import Foundation
+import Primitives
+import Storage
+
+/// The downloads of one file, as a plot, as tables and as CSV.
+struct FileStatistics {
+    private static let plottedDays = 30
+
+    private let counts: [DownloadCount]
+    private let days: ClosedRange<Int>
+    let totals: DownloadTotals
+
+    init(_ counts: [DownloadCount], today: Int) {
+        self.counts = counts
+        days = today - Self.plottedDays + 1...today
+        totals = counts.reduce(.zero) { $0 + $1.totals }
+    }
+
+    /// - Parameter path: the path of the CSV file.
+    func markup(csv path: String) -> Markup {
+        guard totals.count > 0 else { return #"<p class="quiet">There are no downloads yet.</p>"# }
+        let byDay = Dictionary(counts.filter { days.contains($0.day) }.map { ($0.day, $0.totals) }, uniquingKeysWith: +)
+        let all: [String: DownloadTotals] = Dictionary(counts.map { ($0.country, $0.totals) }, uniquingKeysWith: +)
+        let countries = all.filter { $0.value.count > 0 }.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+        let english = Locale(identifier: "en")
+        var byCountry = Markup()
+        table("Country", countries.map { (english.localizedString(forRegionCode: $0.key) ?? "Unknown", $0.value) })
+            .write(to: &byCountry)
+        let dayTable = table(
+            "Day", byDay.sorted { $0.key > $1.key }.map { (WallTime(day: $0.key).shownDate, $0.value) })
+        return """
+            <div class="columns"><figure>\(markup: plot(byDay))\
+            \(markup: .key([(.swatch("blue"), "complete"), (.swatch("orange"), "partial")]))\
+            \(markup: .details("The days as a table", dayTable))</figure>
+            <div>\(markup: byCountry)<p><a href="\(path)">All days and countries as CSV</a></p></div></div>
+            """
+    }
+
+    private func table(_ head: String, _ rows: [(String, DownloadTotals)]) -> MarkupTable {
+        MarkupTable(
+            heads: [head, "Complete", "Partial"],
+            rows: rows.map { [$0, NumberFormat.count($1.complete), NumberFormat.count($1.partial)] })
+    }
+
+    private func plot(_ byDay: [Int: DownloadTotals]) -> Markup {
+        let most = byDay.values.map(\.count).max() ?? 0
+        var plot = Plot(x: .days(days), y: .numbers(upTo: Double(max(most, 5))) { NumberFormat.count(Int($0)) })
+        for (day, totals) in byDay.sorted(by: { $0.key < $1.key }) {
+            let (span, complete) = (Double(day)...Double(day + 1), Double(totals.complete))
+            let title = "\(WallTime(day: day).shortDate): \(totals.complete) complete, \(totals.partial) partial"
+            plot.bar(span, from: 0, to: complete, "blue", title: title)
+            plot.bar(span, from: complete, to: complete + Double(totals.partial), "orange", title: title)
+        }
+        return Markup(trusted: plot.svg(label: "Downloads on each of the last \(days.count) days", unit: "downloads"))
+    }
+
+    /// The byte order mark tells spreadsheets that the text is UTF-8.
+    func csv(of name: String) -> String {
+        // Spreadsheets would read such a name as a formula.
+        let isFormula = name.unicodeScalars.first { $0 != " " }.map("=+-@".unicodeScalars.contains) == true
+        let escaped = name.unicodeScalars.map { $0 == "\"" ? "\"\"" : "\($0)" }.joined()
+        let cell = "\"\(isFormula ? "'" : "")\(escaped)\""
+        return counts.reduce(into: "\u{FEFF}file,day,country,complete,partial,bytes\r\n") { text, count in
+            let (day, totals) = (WallTime(day: count.day).iso8601.prefix(10), count.totals)
+            text += "\(cell),\(day),\(count.country),\(totals.complete),\(totals.partial),\(totals.bytes.bytes)\r\n"
+        }
+    }
+}

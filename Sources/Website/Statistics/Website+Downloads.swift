@@ -1,0 +1,56 @@
+import Console
+public import Edge
+public import Primitives
+import Routing
+import Storage
+import Synchronization
+
+extension Website: DownloadObserver {
+    /// A file's bytes count against the allowance of the account that has published it first. If that is used up, this
+    /// node only redirects the file's readers.
+    public func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)? {
+        let size = ByteCount(download.bytes.count)
+        let account: Account? = store.read { records in
+            guard let first = records.index.byFile[download.file.id]?.first, !first.isOperatorsFile else { return nil }
+            return records.accounts[first.account]
+        }
+        if let account, !allowances.take(size, for: account.name, limit: account.limits.allowance) { return nil }
+        return { sent in
+            if let account { self.allowances.giveBack(size - ByteCount(sent), to: account.name) }
+            let (country, day) = (Self.known(self.settings.country(download.client)), self.now().day)
+            self.counter.withLock { $0.add(download, sent: sent, from: country, on: day) }
+        }
+    }
+
+    /// Ignores counts for files that are not posted here, and for days that cannot be right.
+    public func accept(counts body: [UInt8], from member: NodeID) async throws(HTTPError) {
+        guard let report = try? DownloadReport(wireBytes: body) else {
+            throw HTTPError(.badRequest, "The counts cannot be read; update the older of the two nodes.")
+        }
+        try limits.admitCounts(report.counts.count, from: member)
+        let (snapshot, today) = (try await node.recent(), now().day)
+        let counts = report.counts.filter { count in
+            (today - DownloadReport.days...today + 1).contains(count.day) && count.country == Self.known(count.country)
+                && (snapshot.posting(here: count.file) != nil || snapshot.facts.withdrawnNames[count.file] != nil)
+        }
+        do {
+            try await store.database.perform { try $0.replace(downloads: counts, servedBy: member) }
+        } catch {
+            throw HTTPError(.unavailable, "This node cannot save the counts now.")
+        }
+    }
+
+    /// The code of a country in capitals; empty for anything else.
+    private static func known(_ country: String?) -> String {
+        country.flatMap { CountryPlaces.place(of: $0) == nil ? nil : $0.uppercased() } ?? ""
+    }
+
+    /// Writes the downloads since the last call to the database. If the disk refuses them, they are lost.
+    func saveDownloads() async throws {
+        let downloads = counter.withLock { $0.take() }.map { count, publisher in
+            (count: count, publisher: publisher == settings.node ? nil : publisher)
+        }
+        guard !downloads.isEmpty else { return }
+        try await store.database.perform { try $0.add(downloads: downloads) }
+    }
+}

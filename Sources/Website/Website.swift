@@ -1,0 +1,95 @@
+import Console
+public import Edge
+public import Primitives
+public import Storage
+import Synchronization
+
+/// The pages of a node: for readers, for the people who publish there, and for its owner.
+public final class Website: Sendable {
+    public struct Settings: Sendable {
+        public var node: NodeID
+        public var name: String
+        public var details = OperatorDetails()
+        /// The host name that several nodes share; nil if there is none.
+        public var networkName: String?
+        /// The two-letter code of an address's country.
+        public var country: @Sendable (IPAddress) -> String? = { _ in nil }
+
+        public init(node: NodeID, name: String) {
+            self.node = node
+            self.name = name
+        }
+    }
+
+    let settings: Settings
+    let now: @Sendable () -> WallTime
+    let node = NodeConnection()
+    let store: RecordStore
+    let uploads: UploadReceiver
+    let allowances: AccountAllowances
+    let counter = Mutex(DownloadCounter())
+    let passwords = PasswordHasher()
+    let limits = RequestLimits()
+    let cache = PageCache()
+    /// Files are posted and withdrawn one at a time. So uploads cannot take all memory, and the postings do not change
+    /// while it is decided who relies on one.
+    let postings = SerialTasks()
+
+    /// - Parameter stored: the result of `Database.websiteRecords`.
+    public init(
+        _ settings: Settings, stored: [WebsiteRecord], database: any DatabaseAccess, uploads folder: UploadFolder,
+        now: @escaping @Sendable () -> WallTime
+    ) {
+        self.settings = settings
+        self.now = now
+        store = RecordStore(stored, database: database)
+        uploads = UploadReceiver(folder: folder, store: store, now: now)
+        allowances = AccountAllowances(store.current.usage.all)
+    }
+}
+
+extension Website: WebsiteBackend {
+    public func answers(below segment: String) -> Bool {
+        segment == "-" || store.read { $0.accounts[segment] != nil }
+    }
+
+    public func respond(to request: WebRequest) async throws(HTTPError) -> WebResponse {
+        do {
+            return try await dispatch(request)
+        } catch {
+            throw HTTPError(describing: error)
+        }
+    }
+
+    public func page(explaining error: HTTPError, languages: String?) -> WebResponse {
+        let text = preferredLanguage(in: languages)
+        return Page(explaining: error, in: text).response(error.status, at: settings)
+    }
+}
+
+extension HTTPError {
+    static let notFound = HTTPError(.notFound, "There is nothing at this address.")
+
+    init(describing error: any Error) {
+        switch error {
+        case let error as HTTPError: self = error
+        case let error as AdminError: self.init(HTTPStatus(error.kind), error.sentence)
+        // The errors of the disk contain paths, which concern only the owner.
+        default: self.init(.internalError, "This node cannot use its disk now; its owner has to check it.")
+        }
+    }
+}
+
+extension HTTPStatus {
+    init(_ kind: AdminError.Kind) {
+        self =
+            switch kind {
+            case .unusable: .badRequest
+            case .unknown: .notFound
+            case .gone: .gone
+            case .conflict: .conflict
+            case .tooLarge, .noRoom: .contentTooLarge
+            case .failed: .internalError
+            }
+    }
+}

@@ -1,0 +1,48 @@
+import Console
+import Foundation
+import Primitives
+import Transport
+
+/// Finds the file that a stable name or a stable link leads to, so that commands accept them like other links.
+enum StableNameLookup {
+    /// The ID of the file, if the text is a stable name or link of the running node.
+    static func file(named text: String, at daemon: DaemonClient?) async -> FileID? {
+        let (name, isLink) = ((try? StableName(checking: text))?.description, StableName(link: text) != nil)
+        guard name != nil || isLink, let names: [StableNameView] = try? await daemon?.ask(AdminAPI.Path.names) else {
+            return nil
+        }
+        return names.first { view in
+            view.name == name
+                || isLink && StableName(link: view.link) == StableName(link: text) && host(view.link) == host(text)
+        }?.file
+    }
+
+    /// The link that a stable link of any node redirects to; nil if the text is no stable link.
+    /// - Parameter authority: a PEM file with a certificate authority to trust as well.
+    static func link(behind text: String, trusting authority: String? = nil) async throws -> FileLink? {
+        guard FileLink(text) == nil, let name = StableName(link: text) else { return nil }
+        let node = text.prefix { $0 != ":" } + "://" + host(text)
+        var request = HTTPClientRequest("GET", node + name.path)
+        request.authority = authority ?? ProcessInfo.processInfo.environment["NODE_TLS_AUTHORITY"]
+        request.timeLimit = FileMetadataClient.timeLimit
+        guard let answer = try? await HTTPClient().send(request) else {
+            throw CommandError("The server \(node.printable) does not answer as a node does; check the link.")
+        }
+        guard answer.status == 302, let link = answer.head.fields.value(of: "location").flatMap({ FileLink(node + $0) })
+        else {
+            throw CommandError(
+                answer.status == 410
+                    ? "The latest file named “\(name.description.excerpt)” was withdrawn; ask its publisher for another link."
+                    : "The server \(node.printable) knows no file named “\(name.description.excerpt)”; check the link.")
+        }
+        return link
+    }
+
+    /// The ID of the file that the text leads to, if it is a stable name or link. Otherwise the text itself.
+    static func resolve(_ text: String, at daemon: DaemonClient?) async throws -> String {
+        if let file = await file(named: text, at: daemon) { return file.description }
+        return try await link(behind: text)?.description ?? text
+    }
+
+    private static func host(_ link: String) -> String { link.split(separator: "/")[1].lowercased() }
+}

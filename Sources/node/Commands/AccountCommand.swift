@@ -1,0 +1,130 @@
+import ArgumentParser
+import Console
+import Primitives
+
+struct AccountCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "account",
+        abstract: "Manage the accounts with which people publish from their browser.",
+        discussion: """
+            Your node has a website at its own address. With an account, you can upload files there, offer podcast feeds, \
+            and see download counts. An owner can also watch and operate the node, and invite publishers. People can \
+            sign in over https, and on the node's own machine also over http.
+
+            Examples:
+              \(program) account add anna                 prints a link at which Anna chooses her password
+              \(program) account add ben --disk 5GB --allowance 10GB
+              \(program) account list
+              \(program) account reset anna               if she has forgotten her password
+              \(program) account remove ben
+            """, subcommands: [List.self, Add.self, Reset.self, Remove.self], defaultSubcommand: List.self)
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the accounts, and what they use.")
+
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let option = try commonOptions.data.option()
+            try await commonOptions.show(AdminAPI.Path.accounts) { (accounts: [AccountView]) in
+                guard !accounts.isEmpty else {
+                    return Terminal.remark(
+                        "This node has no accounts; create yours with `\(program) account add\(option) <name>`.")
+                }
+                Terminal.print(AccountCommand.table(accounts))
+            }
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create an account, and print a link at which its password can be set once.",
+            discussion: "The first account owns the node. Later ones are publishers, unless you add --owner.")
+
+        @Argument(help: "The account's name, which is part of its links: letters from a to z, digits and hyphens.")
+        var name: String
+
+        @Flag(help: "Let the account operate the node.")
+        var owner = false
+
+        @Option(help: ArgumentHelp("How large its files may be together. Default: unlimited.", valueName: "bytes"))
+        var disk = ""
+
+        @Option(
+            help: ArgumentHelp(
+                "How much this node may send for its files in a period. Default: unlimited.", valueName: "bytes"))
+        var allowance = ""
+
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let limits = AccountLimits(
+                disk: try AccountLimits.limit(in: disk), allowance: try AccountLimits.limit(in: allowance))
+            try await perform(
+                AccountRequest(.add, name: name, role: owner ? .owner : nil, limits: limits), commonOptions)
+        }
+    }
+
+    struct Reset: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "End an account's password and sessions, and print a link for a new password.")
+
+        @Argument(help: "The account's name.")
+        var name: String
+
+        @Flag(help: "Also let the account operate the node.")
+        var owner = false
+
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            try await perform(AccountRequest(.reset, name: name, role: owner ? .owner : nil), commonOptions)
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove an account with its pages, feeds and stable names. Its files stay posted.")
+
+        @Argument(help: "The account's name.")
+        var name: String
+
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws { try await perform(AccountRequest(.remove, name: name), commonOptions) }
+    }
+
+    private static func perform(_ request: AccountRequest, _ options: CommonOptions) async throws {
+        let daemon = try options.data.daemon()
+        let account: AccountView = try await daemon.tell(AdminAPI.Path.accounts, request)
+        try options.show(account) { account in
+            guard let link = account.link, let expires = account.linkExpires else {
+                let files = HumanReadable.count(account.files, "file stays", "files stay")
+                let advice = " Its \(files) posted until you use `\(program) unpost\(daemon.option)`."
+                return Terminal.print("The account “\(account.name)” is removed." + (account.files > 0 ? advice : ""))
+            }
+            Terminal.print(link)
+            Terminal.remark(
+                "With this link, the \(account.role.rawValue) “\(account.name)” chooses a password. It works once, "
+                    + "until \(HumanReadable.time(expires)).")
+            guard link.hasPrefix("http:"), let port = link.split(separator: "/")[1].split(separator: ":").last else {
+                return
+            }
+            Terminal.remark(
+                "The node has no certificate for https, so the link works only on this machine. From another one, "
+                    + "first run `ssh -L \(port):localhost:\(port) <this machine>`.")
+        }
+    }
+
+    static func table(_ accounts: [AccountView]) -> Table {
+        func amount(_ used: ByteCount, of limit: ByteCount?) -> String { "\(used)" + (limit.map { " of \($0)" } ?? "") }
+        return Table(
+            [.flexible("NAME"), "ROLE", "PASSWORD", .right("FILES"), .right("STORED"), .right("SENT")],
+            rows: accounts.map { account in
+                [
+                    account.name, account.role.rawValue, account.hasPassword ? "set" : "not set", "\(account.files)",
+                    amount(account.stored, of: account.limits.disk), amount(account.sent, of: account.limits.allowance),
+                ]
+            })
+    }
+}

@@ -1,0 +1,172 @@
+"""A podcaster's first day, in Chromium and in Firefox: from an invite to a withdrawn episode."""
+
+import functools
+import http.server
+import importlib
+import io
+import secrets
+import ssl
+import threading
+import wave
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.parse import quote, urlsplit
+
+from harness import browsers
+from harness.authorities import Authority
+from harness.browser_window import Window, window
+from harness.clients import download
+from harness.figures import Figures
+from harness.network import WORLD, Folder, Network, Node, sha256, until
+from harness.visitors import PASSWORD, Visitor, account, secure_nodes
+
+LARGE = 300_000_000
+SECONDS = 120
+PROGRESS = "[...document.querySelectorAll('progress')].at(-1).value"
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    figures.title("Publishing from the browser")
+    browsers.install()
+    authority = Authority(folder.path)
+    with Network(program, WORLD[:2], folder.path, secure_nodes(authority), patience=60) as network:
+        node = network.nodes[0]
+        owner = account(node, "owner", authority=authority.certificate)
+        for name in browsers.BROWSERS:
+            with window(name, folder.folder(f"{name}-home"), authority.certificate) as browser:
+                figures.heading(browser.version)
+                Day(browser, name, node, owner, folder.folder(name), authority, figures).live()
+
+
+class Day:
+    def __init__(
+        self, browser: Window, name: str, node: Node, owner: Visitor, folder: Path, authority: Authority,
+        figures: Figures,
+    ) -> None:  # fmt: skip
+        self.browser, self.name, self.node, self.owner = browser, name, node, owner
+        self.folder, self.authority, self.figures = folder, authority, figures
+        self.site = f"https://127.0.0.1:{node.port}"
+        self.reader = Visitor(node, authority=authority.certificate)
+        self.files = [folder / "Folge 1 – Grüße.wav", folder / "notes.txt", folder / "film.bin"]
+
+    def check(self, name: str, value, wanted) -> None:
+        self.figures.promise(name, str(value), str(wanted), value == wanted)
+
+    def live(self) -> None:
+        self.join()
+        self.upload()
+        self.browser.press(self.files[0].name)
+        self.browser.wait_for_text("HTML player")
+        page = self.browser.run("return location.href")
+        player = self.browser.run("return [...document.querySelectorAll('.copy input')].map(i => i.value)")[3]
+        self.play(player)
+        link = self.read_feed()
+        self.count(page, link)
+        self.withdraw(link)
+
+    def join(self) -> None:
+        self.browser.open(self.owner.submit("/-/accounts", action="invite").find(r'readonly value="([^"]+)"'))
+        self.browser.type("[name=name]", self.name)
+        self.browser.type("[name=password]", PASSWORD)
+        self.browser.press("Continue")
+        self.browser.wait_for_text("Your files")
+
+    def upload(self) -> None:
+        browser, (episode, notes, film) = self.browser, self.files
+        with wave.open(str(episode), "wb") as sound:
+            sound.setparams((1, 2, 16_000, 0, "NONE", ""))
+            sound.writeframes(secrets.token_bytes(SECONDS * 32_000))
+        notes.write_text(f"Notes of {self.name}\n")
+        with film.open("wb") as file:
+            file.writelines(secrets.token_bytes(LARGE // 100) for _ in range(100))
+
+        browser.type("[name=files]", "\n".join(map(str, self.files)))
+        browser.wait_for_text("Making the copies costs about 304\xa0MB")
+        browser.press("Upload and publish")
+        self.pause_at(0.1)
+        browser.open(self.site)
+        browser.wait_for_text("Unfinished uploads")
+        browser.type("[name=files]", str(film))
+        self.pause_at(0.35)
+        browser.press("Continue")
+        browser.wait(f"{PROGRESS} >= {LARGE / 2}", "half of the film is sent", 120)
+        self.node.kill()
+        browser.wait_for_text("Trying again")
+        sent = browser.run(f"return {PROGRESS}")
+        self.figures.promise("the node was killed at", f"{sent / 1e6:.0f} MB", "below 300 MB", sent < LARGE)
+        self.node.start()
+        until(60, self.node.is_up, "the node answers again")
+        browser.wait_for_text("3 files", 300)
+        for file in self.files:
+            link = self.site + self.reader.request("GET", f"/{self.name}/{quote(file.name)}").fields["Location"]
+            answer = download(link, authorities=self.authority.certificate)
+            self.check(f"“{file.name}” has the right bytes", answer.sha256 == sha256(file), True)
+        self.check("files left in uploads/", len(list((self.node.data / "uploads").iterdir())), 0)
+
+    def pause_at(self, part: float) -> None:
+        """Pauses the last upload. The page's own timer does that, since a driver's commands may be slow."""
+        self.browser.run(f"""
+            const timer = setInterval(() => {{
+                if ({PROGRESS} < {LARGE * part}) return;
+                clearInterval(timer);
+                [...document.querySelectorAll("#queue button")].at(-2).click();
+            }}, 5)""")
+        self.browser.wait_for_text("Paused at", 120)
+
+    def play(self, player: str) -> None:
+        (self.folder / "index.html").write_text(f"<!doctype html><meta charset=utf-8><title>Blog</title>{player}")
+        audio = "document.querySelector('audio')"
+        with blog(self.folder, self.authority.certify("localhost")) as url:
+            self.browser.open(url)
+            self.browser.run(f"{audio}.muted = true; document.body.onclick = () => {audio}.play()")
+            self.browser.run("document.body.append(Object.assign(document.createElement('button'), {textContent: 'Play'}))")
+            self.browser.press("Play")
+            self.browser.wait(f"{audio}.currentTime > 0.2", "the episode plays")
+            self.browser.run(f"{audio}.currentTime = 90")
+            self.browser.wait(f"!{audio}.seeking && {audio}.currentTime > 90.2", "it plays on after seeking")
+            self.check("seconds of the episode on an https page", self.browser.run(f"return {audio}.duration"), SECONDS)
+
+    def read_feed(self) -> str:
+        """Returns the episode's link."""
+        feed = self.reader.request("GET", f"/{self.name}/feed.xml").body
+        wanted = sorted((file.name, file.stat().st_size) for file in self.files)
+        parsed = importlib.import_module("feedparser").parse(feed)
+        found = sorted((entry.title, int(entry.enclosures[0].length)) for entry in parsed.entries)
+        self.check("feedparser reads all files, without an error", found == wanted and not parsed.bozo, True)
+        episodes = importlib.import_module("podcastparser").parse(self.site, io.BytesIO(feed))["episodes"]
+        found = sorted((episode["title"], episode["enclosures"][0]["file_size"]) for episode in episodes)
+        self.check("podcastparser reads all files", found == wanted, True)
+        return next(one["enclosures"][0]["url"] for one in episodes if one["title"] == self.files[0].name)
+
+    def count(self, page: str, link: str) -> None:
+        """The browser and curl have downloaded the episode. The page then updates itself for one more reader."""
+        counted = "[...document.querySelectorAll('#figures dd')].slice(0, 2).reduce((n, dd) => n + +dd.innerText, 0)"
+        self.browser.open(page)
+        self.browser.wait(f"{counted} === 2", "two downloads are counted")
+        download(link, "1.178.10.1", authorities=self.authority.certificate)
+        self.browser.wait_for_text("Germany")
+        self.check("downloads, without a reload", self.browser.run(f"return {counted}"), 3)
+
+    def withdraw(self, link: str) -> None:
+        self.browser.press("Withdraw this file")
+        self.browser.confirm()
+        self.browser.wait_for_text("2 files")
+        self.browser.open(link)
+        self.check("its link shows", self.browser.run("return document.querySelector('h1').innerText"), "This file was withdrawn")
+        self.check("the feed has it", urlsplit(link).path in self.reader.request("GET", f"/{self.name}/feed.xml").text, False)
+
+
+@contextmanager
+def blog(folder: Path, certificate: tuple[Path, Path]) -> Iterator[str]:
+    """Serves a folder over https, as another site than the nodes."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*certificate)
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(browsers.PageHandler, directory=folder))
+    server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    try:
+        yield f"https://localhost:{server.server_port}/"
+    finally:
+        server.shutdown()
+        server.server_close()

@@ -1,0 +1,239 @@
+"""What the website promises, at real nodes: safe sign-in, uploads that survive, limits, stable names and counts."""
+
+import csv
+import io
+import re
+import secrets
+import time
+import xml.etree.ElementTree as XML
+from urllib.parse import urlsplit
+
+from harness.clients import download
+from harness.figures import Broken, Figures
+from harness.network import WORLD, Folder, Network, Node, Plan, until
+from harness.visitors import PASSWORD, Visitor, account
+
+GERMANY, AMERICA = "1.178.10.1", "1.32.237.1"
+PNG = b"\x89PNG\r\n\x1a\n"
+MARKUP = "<img src=x onerror=alert(1)>\"'&]]>"
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    figures.title("The website")
+
+    def check(name: str, value, wanted) -> None:
+        figures.promise(name, str(value), str(wanted), value == wanted)
+
+    with Network(program, WORLD[:3], folder.path, patience=60) as network:
+        node = network.nodes[0]
+        owner = account(node, "olga")
+        for part in signing_in, uploads, users_text, shared_content, readers, limits, stable_names, counts:
+            figures.heading(part.__doc__)
+            part(check, node, owner, folder)
+    with Network(program, [Plan("small", "DE", "5MB/month")], folder.path, patience=60) as network:
+        figures.heading(allowance.__doc__)
+        allowance(check, network.nodes[0])
+
+
+def path(link: str) -> str:
+    return urlsplit(link).path
+
+
+def signing_in(check, node: Node, owner: Visitor, _) -> None:
+    """Signing in"""
+    link = node.succeed("account", "add", "Anna")
+    anna = Visitor(node).enter(link)
+    check("roles", [(one["name"], one["role"]) for one in node.ask("account", "list")], [("anna", "publisher"), ("olga", "owner")])
+    check("a link used again", Visitor(node).submit(path(link), password=PASSWORD).status, 410)
+    check("the cookie", anna.cookie.split("; ")[3:], ["HttpOnly", "SameSite=Lax"])
+    check("registration while it is closed", Visitor(node).submit("/-/register", name="eve", password=PASSWORD).status, 404)
+    for name, fields in ("through a proxy", {"X-Forwarded-For": GERMANY}), ("at a host name", {"Host": "example.org"}):
+        check(f"signing in over http {name}", Visitor(node, fields).submit("/-/sign-in", name="anna", password=PASSWORD).status, 403)
+        check("  with the cookie", anna.page("/-/feeds", fields).status, 303)
+    secure = {"X-Forwarded-Proto": "https", "X-Forwarded-For": GERMANY}
+    cookie = Visitor(node, secure).enter("/-/sign-in", " Anna ").cookie
+    check("behind https, the cookie is secure", cookie.startswith("__Host-") and cookie.endswith("; Secure"), True)
+    guesses = [Visitor(node, secure).submit("/-/sign-in", name="anna", password="guess").status for _ in range(6)]
+    check("six wrong passwords", guesses, [403] * 5 + [429])
+    elsewhere = Visitor(node, secure | {"X-Forwarded-For": AMERICA}).submit("/-/sign-in", name="anna", password=PASSWORD)
+    check("the right one from elsewhere", elsewhere.status, 303)
+    node.succeed("account", "reset", "anna")
+    check("a session after a reset", anna.page("/-/feeds").status, 303)
+    stored = b"".join(file.read_bytes() for file in node.data.glob("potluck.sqlite*"))
+    check("secrets in the database", PASSWORD.encode() in stored or owner.fields["Cookie"].split("=")[1].encode() in stored, False)
+
+
+def uploads(check, node: Node, owner: Visitor, _) -> None:
+    """Uploads"""
+    content = secrets.token_bytes(3_000_000)
+    upload = owner.create_upload("parts.bin", len(content)).fields["Location"]
+    owner.append(upload, 0, content[:1_000_000], False)
+    wrong = owner.append(upload, 5, b"x", False)
+    check("a wrong offset", (wrong.status, wrong.fields["Upload-Offset"]), (409, "1000000"))
+    check("an early end", owner.append(upload, 1_000_000, b"x", True).status, 400)
+    # This request hangs, as on a connection that the client has lost.
+    lost = owner.connect()
+    lost.request("PATCH", upload, b"?" * 300_000, owner.fields | owner.part_fields(1_000_000, True) | {"Content-Length": "2000000"})
+    time.sleep(0.5)
+    check("the offset beside a hanging request", owner.request("HEAD", upload).fields["Upload-Offset"], "1000000")
+    owner.append(upload, 1_000_000, content[1_000_000:2_000_000], False)
+    lost.send(b"?" * 100_000)
+    lost.close()
+    node.kill()
+    node.start()
+    until(60, lambda: node.is_up() and owner.page("/").status == 200, "the node answers again")
+    check("the offset after a kill", owner.request("HEAD", upload).fields["Upload-Offset"], "2000000")
+    last = owner.append(upload, 2_000_000, content[2_000_000:], True)
+    check("the last answer again", owner.append(upload, len(content), b"", True).body == last.body, True)
+    link = last.find(r'"link":"([^"]+)"').replace("\\/", "/")
+    check("the file has the right bytes", Visitor(node).request("GET", path(link)).body == content, True)
+    reply = owner.submit_files("/-/files", [("empty", b""), ("日本語.bin", content[::-1])], days="7", copies="1")
+    posted = {file["name"]: (file["length"], file["replicasWanted"], "expires" in file) for file in node.ask("list")}
+    check("a form without JavaScript", (reply.status, posted["empty"], posted["日本語.bin"]), (303, (0, 1, True), (3_000_000, 1, True)))
+    check("names that cannot be used", [owner.create_upload(name, 1).status for name in ("", "a/b", "..", "a\r\nb", "feed.xml", "ü" * 128)], [400] * 6)
+    check("a file larger than the disk", owner.create_upload("huge", 10**14).status, 413)
+    check("files left in uploads/", list((node.data / "uploads").iterdir()), [])
+
+
+def users_text(check, node: Node, owner: Visitor, _) -> None:
+    """Text and files from users"""
+    name = "=1+1 " + MARKUP + ".html"
+    file = owner.publish(name, b"<script>alert(1)</script>")
+    owner.submit_files(file["page"], [("cover.png", PNG)], title=MARKUP, description=MARKUP + "\r\n\x00\uffff")
+    owner.submit_files("/-/feeds/-", title=MARKUP, description=MARKUP, author=MARKUP, language="pt_BR", category="TV & Film")
+    page = path(file["link"]).rpartition("/")[0] + "/"
+    pages = [owner.page(one) for one in ("/", file["page"], page, "/olga/", "/-/feeds", "/-/feeds/-", "/-/network")]
+    pages.append(Visitor(node).page("/"))
+    check("pages that show it as text", sum("&lt;img src=x" in one.text and "<img src=x" not in one.text for one in pages), len(pages))
+    channel = XML.fromstring(Visitor(node).request("GET", "/olga/feed.xml").body).find("channel")
+    check("the feed keeps the titles", (channel.findtext("title"), channel.findtext("item/title")) == (MARKUP, MARKUP), True)
+    check("its descriptions are text in HTML", channel.findtext("item/description").startswith("&lt;img"), True)
+    fields = Visitor(node).page(path(file["link"])).fields
+    check("an HTML file", (fields["Content-Disposition"].split(";")[0], fields["Content-Security-Policy"]), ("attachment", "sandbox"))
+    until(30, lambda: name in owner.request("GET", file["page"] + "/downloads.csv").text.replace('""', '"'), "it is counted")
+    rows = list(csv.reader(io.StringIO(owner.request("GET", file["page"] + "/downloads.csv").text)))
+    check("its name in CSV is no formula", rows[1][0] == "'" + name, True)
+    check("an SVG file as an image", owner.submit_files(file["page"], [("cover.png", b"<svg/>")]).status, 400)
+    private = owner.publish("secret.mp3", b"secret", audience="private")
+    public = Visitor(node).request("GET", "/olga/feed.xml").text + Visitor(node).page("/olga/").text
+    check("a private file is listed, or has a stable name", ("secret" in public, Visitor(node).page("/olga/secret.mp3").status), (False, 404))
+    keyless = re.sub(r"-\w+/secret.mp3", "/", path(private["link"]))
+    check("its page with and without the key", [Visitor(node).page(one).status for one in (path(private["link"])[:-10], keyless)], [200, 404])
+
+
+def shared_content(check, node: Node, owner: Visitor, folder: Folder) -> None:
+    """The same content from two people"""
+    ben = account(node, "ben")
+    first, second = owner.publish("one.bin", b"both", copies="2"), ben.publish("two.bin", b"both", copies="0")
+    check("copies wanted", node.ask("show", first["link"])["file"]["replicasWanted"], 2)
+    ben.submit(second["page"] + "/withdraw")
+    check("after one has withdrawn it", [download(first["link"]).status, download(f"{node.url}/ben/two.bin").status], [200, 410])
+    owner.submit(first["page"] + "/withdraw")
+    check("after both have", download(first["link"]).status, 410)
+    file = folder.file("operator.bin", 100)
+    link = node.succeed("post", str(file))
+    ben.submit(ben.publish("mine.bin", file.read_bytes())["page"] + "/withdraw")
+    check("the operator's file after a publisher withdrew it", download(link).status, 200)
+
+
+def readers(check, node: Node, owner: Visitor, _) -> None:
+    """Pages for readers"""
+    file = owner.publish("song.mp3", b"la la la")
+    page, reader = path(file["link"]).removesuffix("song.mp3"), Visitor(node)
+    german = {"Accept-Language": "fr, de-CH;q=0.9, en;q=0.8"}
+    check("the page, in German", reader.page(page, german).find(r"download>(\w+)"), "Herunterladen")
+    java = "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"
+    check("programs get the file", {reader.request("GET", page, fields={"Accept": one}).text for one in ("*/*", java)}, {"la la la"})
+    check("and the text at /", reader.request("GET", "/").text.split("\n")[0], node.name)
+    feed = reader.request("GET", "/olga/feed.xml")
+    check("an unchanged feed", reader.request("GET", "/olga/feed.xml", fields={"If-None-Match": feed.fields["ETag"]}).status, 304)
+    owner.submit(file["page"] + "/withdraw")
+    gone = reader.page(page, german)
+    check("a withdrawn file", (gone.status, gone.find("<h1><bdi>([^<]+)")), (410, "Diese Datei wurde zurückgezogen"))
+    check("  for programs", reader.request("GET", page).text.strip(), "The publisher has withdrawn this file.")
+    check("a wrong link", reader.page("/f/abc/song.mp3").find("<h1><bdi>([^<]+)"), "This link leads nowhere")
+
+
+def limits(check, node: Node, owner: Visitor, _) -> None:
+    """Limits of accounts"""
+    carl = account(node, "carl", "--disk", "3MB", "--allowance", "2.5MB")
+    link = carl.publish("alone.bin", secrets.token_bytes(1_000_000), copies="0")["link"]
+    carl.create_upload("begun.bin", 1_500_000, copies="0")
+    check("an upload beyond the disk limit", carl.create_upload("more.bin", 600_000, copies="0").status, 413)
+    check("three downloads of 1 MB with 2.5 MB", [download(link).status for _ in range(3)], [200, 200, 503])
+    owner.submit("/-/accounts", action="limits", name="carl", disk="3 MB", allowance="")
+    check("after the owner has lifted the limit", download(link).status, 200)
+    node.succeed("account", "remove", "carl")
+    check("a removed account's page, and its file", [download(one).status for one in (f"{node.url}/carl/", link)], [404, 200])
+    owner.submit("/-/accounts", action="registration", open="on")
+    check("a stranger takes its name", Visitor(node).submit("/-/register", name="carl", password=PASSWORD).status, 400)
+    owner.submit("/-/settings", daily="7GB", replicas="2")
+    check("settings from the page", (node.ask("allowance")["today"]["limit"], "replicas: 2" in (node.data / "node.yaml").read_text()), (7 * 10**9, True))
+    owner.submit("/-/settings", daily="unlimited")
+
+
+def stable_names(check, node: Node, _, folder: Folder) -> None:
+    """Stable names on the command line"""
+    old, new = folder.file("episode-1.mp3", 1000), folder.file("episode-2.mp3", 2000)
+    first = node.ask("post", "--as", "podcast/latest.mp3", str(old))[0]
+    second = node.ask("post", "--as", "podcast/latest.mp3", str(new))[0]
+    stable = second["stableLink"]
+    check("bytes at the stable link, and at the old one", [download(one).bytes for one in (stable, first["link"])], [2000, 1000])
+    check("show takes the name and the link", {node.ask("show", one)["file"]["id"] for one in ("podcast/latest.mp3", stable)} == {second["id"]}, True)
+    node.succeed("get", stable, "-o", str(folder.path / "got"))
+    check("get takes the link", (folder.path / "got").read_bytes() == new.read_bytes(), True)
+    node.succeed("unpost", "podcast/latest.mp3")
+    check("after unpost with the name", [download(one).status for one in (stable, first["link"])], [410, 200])
+
+
+def counts(check, node: Node, owner: Visitor, _) -> None:
+    """Counts from all nodes"""
+    file = owner.publish("counted.mp3", secrets.token_bytes(3_000_000), copies="2")
+    link = file["link"]
+    until(90, lambda: len(node.holders(link)) == 3, "both other nodes have a copy")
+    until(60, lambda: not download(link, GERMANY).url.startswith(node.url), "another node serves Germany")
+    until(60, lambda: not download(link, AMERICA).url.startswith(node.url), "another node serves America")
+
+    holder = urlsplit(download(link, GERMANY).url)
+
+    def totals() -> dict:
+        found = {}
+        for row in csv.DictReader(io.StringIO(owner.request("GET", file["page"] + "/downloads.csv").text)):
+            complete, partial = found.get(row["country"], (0, 0))
+            found[row["country"]] = (complete + int(row["complete"]), partial + int(row["partial"]))
+        return found
+
+    def fetch(agent: str, ranges: str) -> None:
+        fields = {"X-Forwarded-For": GERMANY, "User-Agent": agent, "Range": f"bytes={ranges}"}
+        if (status := Visitor(holder).request("GET", path(link), fields=fields).status) != 206:
+            raise Broken(f"the nearest holder answers {status}")
+
+    until(60, lambda: totals().keys() == {"DE", "US"}, "both countries are counted")
+    time.sleep(3)
+    complete, partial = totals()["DE"]
+    for agent, ranges in [
+        ("probe", "0-1"), ("Googlebot/2.1", "0-"), ("leaves", "0-1500000"), ("leaves", "0-1500000"),
+        ("resumes", "0-1999999"), ("resumes", "2000000-"),
+    ]:  # fmt: skip
+        fetch(agent, ranges)
+    until(90, lambda: totals()["DE"] == (complete + 1, partial + 1), "one more complete and one more partial download")
+    check("a probe, a robot, a leaver and a resumer add", (totals()["DE"][0] - complete, totals()["DE"][1] - partial), (1, 1))
+    received = owner.page("/-/node").find(r"received: [^<]+</dt><dd><bdi>([\d.]+)\sMB")
+    check("the owner has received more than 12 MB", float(received) > 12, True)
+    stored = b"".join(one.read_bytes() for one in node.data.parent.glob("*/potluck.sqlite*"))
+    check("addresses in the databases", GERMANY.encode() in stored or bytes(map(int, GERMANY.split("."))) in stored, False)
+
+
+def allowance(check, node: Node) -> None:
+    """A node with a share of 4 MB"""
+    owner = account(node, "olga")
+    style = owner.page("/").find(r'stylesheet" href="([^"]+)"')
+    first = Visitor(node, {"X-Forwarded-For": GERMANY})
+    until(120, lambda: any(first.request("GET", style).status != 200 for _ in range(20)), "pages are refused")
+    until(120, lambda: any(first.page("/").status != 200 for _ in range(20)), "small pages are refused")
+    state = node.ask("allowance")
+    check("pages have stayed within the share", state["spent"] <= state["share"], True)
+    check("programs still get answers", Visitor(node).request("GET", "/").status, 200)
+    check("an upload", owner.append(owner.create_upload("a", 20_000, copies="0").fields["Location"], 0, b"a" * 20_000, True).status, 503)
+    check("the owner can still raise the limits", owner.submit("/-/settings", allowance="1GB/month").status, 303)
+    check("pages work again", Visitor(node).page("/").status, 200)
