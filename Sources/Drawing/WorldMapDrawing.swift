@@ -109,7 +109,9 @@ public struct WorldMapDrawing {
     }
 
     private func words(for circle: Circle) -> String {
-        let spent = "\(ByteCount(Int64(circle.spent))) of \(ByteCount(Int64(circle.share))) sent"
+        // A member may claim the largest possible share, and as a `Double` that is too large for a `ByteCount`.
+        let (sent, share) = (ByteCount(Int64(min(circle.spent, 9e18))), ByteCount(Int64(min(circle.share, 9e18))))
+        let spent = "\(sent) of \(share) sent"
         return circle.count == 1 ? "\(circle.names[0]): \(circle.note ?? spent)" : "\(circle.count) nodes: \(spent)"
     }
 

@@ -60,7 +60,10 @@ extension Website {
                 try $0.unreportedDownloads(of: publisher, limit: DownloadReport.limit)
             }
             let isDelivered = await deliver(DownloadReport(counts: counts), publisher)
-            schedule.reported(to: publisher, isDelivered: isDelivered, at: limits.now)
+            // After a full report, the rest follows at the next turn.
+            if !isDelivered || counts.count < DownloadReport.limit {
+                schedule.reported(to: publisher, isDelivered: isDelivered, at: limits.now)
+            }
             if isDelivered { try await database.perform { try $0.markReported(counts) } }
         }
     }
@@ -69,6 +72,7 @@ extension Website {
         let now = now()
         try await store.change { $0.removeExpired(at: now) }
         try await uploads.removeStrayFiles(isStarting: false)
+        try await endLapsedPublications()
         try await store.database.perform {
             try $0.deleteDownloads(ofOthersBefore: now.day - DownloadReport.days, ownBefore: now.day - Self.keptDays)
         }

@@ -9,6 +9,9 @@ public protocol AccountAdministration: Sendable {
     func stableNames() async throws -> [StableNameView]
     /// Lets a stable name lead to a file that was posted here. Creates the account if there is none of that name.
     func assign(_ request: StableNameRequest) async throws -> StableNameView
+    /// Notes that the operator has posted a file, so that a publisher of the same content cannot withdraw it.
+    /// - Parameter wasPosted: whether the node offered the file before.
+    func operatorPosted(_ file: FileID, wasPosted: Bool) async throws
 }
 
 public enum AccountRole: String, Codable, Sendable {

@@ -162,6 +162,7 @@ struct AdminRoutes: Sendable {
         }
         let body = PostedFileBody(body: request.body, length: length)
         let posting = try await node.post(question, body: body).value.posting
+        try await accounts?.operatorPosted(posting.file, wasPosted: reading.posting(here: posting.file) != nil)
         // A private file gets its link only when it is posted.
         let after = await self.reading()
         var view = PostedView(

@@ -11,6 +11,9 @@ final class WebExchange {
     /// The website takes a body in parts of this size: large enough that passing them between threads costs little, and
     /// small enough that a hundred uploads need little memory.
     static let partSize = 128 << 10
+    /// The most reads for one part: more than its packets, even if they have only 536 bytes. A client that sends still
+    /// smaller packets would cause more acknowledgements than were paid for.
+    static let readLimit = 300
     static let brokenOff = HTTPError(.requestTimeout, "The request was not complete in time.")
 
     /// Whether the request changes nothing, so that it can be cancelled at any time.
@@ -18,6 +21,8 @@ final class WebExchange {
     /// The bytes of the body that the website has not taken yet.
     var unread: Int
     var owesContinue: Bool
+    /// The reads for the current part.
+    var reads = 0
     /// Set while the website waits for a part of the body.
     var waiting: CheckedContinuation<Part, Never>?
     var task: Task<Void, Never>?
@@ -79,7 +84,8 @@ extension Connection {
             _ = settleUsage()
             usage?.pay(price, for: .serving)
         }
-        exchange.waiting = continuation
+        (exchange.waiting, exchange.reads) = (continuation, 0)
+        expect(within: settings.bodyTimeLimit)
         if exchange.owesContinue {
             exchange.owesContinue = false
             guard askForBody(paying: .answers) else { return close() }
@@ -91,10 +97,10 @@ extension Connection {
     func deliverPart(of exchange: WebExchange) {
         guard exchange.waiting != nil else { return }
         guard let bytes = reader.takeBody(min(exchange.unread, WebExchange.partSize)) else {
-            guard !reader.inputEnded else { return close() }
+            exchange.reads += 1
+            guard !reader.inputEnded, exchange.reads <= WebExchange.readLimit else { return close() }
             // While the connection waits for its client, another one may take its slot.
             slot?.report(.slow)
-            expect(within: settings.bodyTimeLimit)
             context?.read()
             return
         }

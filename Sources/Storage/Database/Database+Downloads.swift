@@ -19,10 +19,11 @@ public struct DownloadTotals: Hashable, Sendable {
     /// Complete and partial downloads together.
     public var count: Int { complete + partial }
 
+    /// The bytes stop at an exbibyte, since members can report any number.
     public static func + (left: Self, right: Self) -> Self {
         Self(
             complete: left.complete + right.complete, partial: left.partial + right.partial,
-            bytes: left.bytes + right.bytes)
+            bytes: min(left.bytes + right.bytes, ByteCount(1 << 60 as Int64)))
     }
 }
 

@@ -1,6 +1,6 @@
 import Catalogue
 public import Console
-import Primitives
+public import Primitives
 
 extension Website: AccountAdministration {
     public func accounts() async throws -> [AccountView] {
@@ -62,8 +62,19 @@ extension Website: AccountAdministration {
                 view.isNewAccount = true
             }
             try records.add(
-                Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), wasPosted: false)
+                Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), .own)
             return view
+        }
+    }
+
+    public func operatorPosted(_ file: FileID, wasPosted: Bool) async throws {
+        node.forgetSnapshot()
+        guard store.read({ $0.index.byFile[file] != nil }) else { return }
+        try await store.change { records in
+            for publication in records.index.byFile[file] ?? [] {
+                records.publications[publication.id]?.isOperatorsFile = true
+                records.publications[publication.id]?.isWithdrawn = !wasPosted
+            }
         }
     }
 

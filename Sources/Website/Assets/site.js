@@ -87,15 +87,21 @@ class Upload {
         if (!earlier) return;
         this.url = earlier.dataset.upload;
         this.name.value = earlier.firstChild.textContent;
+        // The upload keeps its earlier options, so it goes on only when its audience has been shown.
+        this.fix(new FormData());
+        this.stop("paused");
+        this.status.textContent = `Begun earlier, for ${earlier.dataset.audience}`;
         if (all("#unfinished li").length === 1) earlier.closest("section").remove(); else earlier.remove();
     }
 
-    // Fixes the name and the options, and waits for its turn.
+    // From now on, the name and the options cannot be changed.
+    fix(options) {
+        this.options = options;
+        this.row.firstChild.replaceChildren(element("bdi", {textContent: this.name.value}));
+    }
+
     enqueue() {
-        if (!this.options) {
-            this.options = new FormData(this.form);
-            this.name.replaceWith(element("bdi", {textContent: this.name.value}));
-        }
+        if (!this.options) this.fix(new FormData(this.form));
         this.state = "waiting";
         this.row.className = "";
         this.status.textContent = "Waiting";
@@ -108,14 +114,18 @@ class Upload {
         this.state = state;
         this.request?.abort();
         this.pause.textContent = "Continue";
+        this.pause.hidden = false;
         this.status.textContent = `Paused at ${size(this.bar.value)} of ${size(this.file.size)}`;
     }
 
     discard() {
         this.stop("removed");
         this.row.remove();
-        if (this.url) this.ask("DELETE", this.url).catch(() => {});
         showCost();
+        if (!this.url) return;
+        this.ask("DELETE", this.url).then(response => this.check(response)).catch(error => {
+            document.getElementById("cost").textContent = `“${this.name.value}” was not removed. ${error.message}`;
+        });
     }
 
     // Resolves with the request once it has a response. Rejects if it fails, or if its body stops moving.
@@ -221,6 +231,10 @@ class Upload {
     fail(reason) {
         this.stop("paused");
         this.row.className = "failed";
+        if (!this.url) {
+            this.options = null;
+            this.row.firstChild.replaceChildren(this.name);
+        }
         this.status.textContent = reason;
         this.pause.textContent = "Try again";
         document.getElementById("cost").textContent = `“${this.name.value}” was not published. ${reason}`;
@@ -272,7 +286,6 @@ function prepareUploads(form) {
             const upload = new Upload(file, form);
             uploads.push(upload);
             document.getElementById("queue").append(upload.row);
-            if (upload.url) upload.enqueue();
         }
         showCost();
     }
@@ -291,8 +304,8 @@ function prepareUploads(form) {
     }
     form.addEventListener("submit", event => {
         event.preventDefault();
-        if (inState("chosen").length === 0) return form.elements.files.click();
-        for (const upload of inState("chosen")) upload.enqueue();
+        if (inState("chosen", "paused").length === 0) return form.elements.files.click();
+        for (const upload of inState("chosen", "paused")) upload.enqueue();
     });
     addEventListener("beforeunload", event => inState("waiting", "sending").length > 0 && event.preventDefault());
 }

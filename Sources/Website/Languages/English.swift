@@ -38,6 +38,7 @@ struct English: ReaderLanguage {
         case .checkAdvice:
             "The publisher states this SHA-256 digest. Your copy is intact if the command for your system prints the "
                 + "same digest."
+        case .placeholder: "Replace FILE with the name of your download."
         case .checkCommandAdvice: "If you have Potluck, this command checks every piece while it downloads:"
         case .fileID: "File ID"
         case .feed: "RSS feed"

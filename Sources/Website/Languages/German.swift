@@ -38,6 +38,7 @@ struct German: ReaderLanguage {
         case .checkAdvice:
             "Der Herausgeber nennt diese SHA-256-Prüfsumme. Ihre Kopie ist unverändert, wenn der Befehl für Ihr "
                 + "System dieselbe Prüfsumme ausgibt."
+        case .placeholder: "Ersetzen Sie FILE durch den Namen Ihrer Datei."
         case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
         case .fileID: "Datei-ID"
         case .feed: "RSS-Feed"

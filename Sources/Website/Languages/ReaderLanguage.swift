@@ -23,7 +23,7 @@ protocol ReaderLanguage: Sendable {
 enum ReaderWord: CaseIterable {
     case introduction, publishers, signIn, register, contact, legalNotice, node, network, version
     case download, size, publisher, published, expires, copies, privateLink
-    case checkHeading, checkAdvice, checkCommandAdvice, fileID
+    case checkHeading, checkAdvice, placeholder, checkCommandAdvice, fileID
     case feed, noFiles, newer, older, pages, frontPage, details
 }
 

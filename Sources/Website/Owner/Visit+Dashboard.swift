@@ -42,13 +42,13 @@ extension Visit {
             try $0.exchangedBytes(since: allowance.periodStarts.day)
         }
         let figures = [
-            (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shortDate)"),
+            (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shownDate)"),
             (allowance.spent.shown, "sent in this period, of a share of \(allowance.share.shown)"),
-            (exchange.given.shown, "given: sent from here to the readers of other nodes’ files"),
-            (exchange.received.shown, "received: sent by other nodes to the readers of your files"),
+            (exchange.given.shown, "given to the readers of other nodes’ files"),
+            (exchange.received.shown, "received by your readers from other nodes"),
             (
                 status.stored.shown,
-                "stored: \(status.files.own) own, \(NumberFormat.count(status.files.held, "copy", "copies"))"
+                "stored: \(English().files(status.files.own)) posted here, and \(NumberFormat.count(status.files.held, "copy", "copies"))"
             ),
         ]
         let plots = TrafficPlots(allowance, samples: site.store.current.trafficSamples(until: allowance))

@@ -58,12 +58,16 @@ extension Visit {
                 snapshot.posting(here: file.id) != nil
                 ? action("Withdraw", "withdraw", on: "\(file.id)", asking: "Withdraw “\(file.name)” for good?")
                 : action("Deny", "deny", on: "\(file.id)", asking: "Stop holding and serving “\(file.name)”?")
+            let question = "Add “\(file.name)” to your files? Unless it is restricted, your page and feed then list it."
+            let adoption =
+                publication == nil && file.isOwn
+                ? action("Add to my files", "adopt", on: "\(file.id)", asking: question) : nil
             let complaints: [Markup] = (reports[file.id] ?? []).prefix(3).map {
                 #"<p class="problem"><bdi>\#($0.reporter.shown)</bdi> reports: <bdi>\#($0.reason)</bdi></p>"#
             }
             return """
-                <li>\(markup: name)<small>\(file.length.shown) · by <bdi>\(publisher)</bdi></small>\(markup: change)\
-                \(each: complaints)</li>
+                <li>\(markup: name)<small>\(file.length.shown) · by <bdi>\(publisher)</bdi></small>\
+                \(markup: adoption)\(markup: change)\(each: complaints)</li>
                 """
         }
         return .section(
@@ -105,6 +109,7 @@ extension Visit {
             let reason: DenialReason = form["legal"].isEmpty ? .unwanted : .legal
             try await node.deny(site.node.current().denial(of: what, for: reason), for: reason)
         case "allow": try await node.allow(site.node.current().denial(undoing: what))
+        case "adopt": return .redirect(to: "/-/files/\(try await adopt(FileID(what)).id)", .saved)
         case "withdraw":
             guard let file = FileID(what) else { throw HTTPError.notFound }
             for publication in records.index.byFile[file] ?? [] { try await site.withdraw(publication: publication.id) }
@@ -113,6 +118,16 @@ extension Visit {
         default: throw HTTPError.unknownAction
         }
         return .redirect(to: Self.networkPath, .saved)
+    }
+
+    /// Gives a file that was posted on the command line its pages and statistics.
+    private func adopt(_ file: FileID?) async throws -> Publication {
+        guard let file, let posting = try await site.node.current().posting(here: file) else {
+            throw HTTPError.notFound
+        }
+        let role: Publication.Role = posting.isPublic ? .listed : .unlisted
+        let new = Publication(of: posting, by: account.name, named: posting.name, role: role, at: posting.postedAt)
+        return try await site.store.change { try $0.add(new, .own) }
     }
 }
 

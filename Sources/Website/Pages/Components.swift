@@ -19,8 +19,8 @@ extension Markup {
     }
 
     static func figures(_ figures: [(value: String, meaning: String)]) -> Markup {
-        let items: [Markup] = figures.map { #"<div><dt>\#($0.meaning)</dt><dd><bdi>\#($0.value)</bdi></dd></div>"# }
-        return #"<dl class="figures">\#(each: items)</dl>"#
+        let items: [Markup] = figures.map { #"<dl><dt>\#($0.meaning)</dt><dd><bdi>\#($0.value)</bdi></dd></dl>"# }
+        return #"<div class="figures">\#(each: items)</div>"#
     }
 
     /// A table whose first column names the rows.

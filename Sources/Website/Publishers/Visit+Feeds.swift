@@ -83,10 +83,11 @@ extension Visit {
         let old = try ownChannel()
         return try await withFiles(limit: 1, each: Self.imageLimit) { form, files in
             let changed = try Self.channel(old, changedBy: form)
-            try await replaceImage(old.image, form, files) { records, image in
-                guard records.channels[old.key] != nil else { return }
+            try await replaceImage(form, files) { records, replace in
+                guard let current = records.channels[old.key] else { return }
                 var new = changed
-                new.image = image
+                new.image = current.image
+                replace(&new.image)
                 records.channels.save(new)
             }
             return .redirect(to: "/-/feeds/\(parameters[0])", .saved)
@@ -125,7 +126,9 @@ extension Visit {
         guard channel.collection != nil else {
             throw AdminError(.conflict, "Your account’s own feed cannot be removed.")
         }
-        try await replaceImage(channel.image, Form(encoded: "removeImage=on"), []) { records, _ in
+        try await replaceImage(Form(encoded: "removeImage=on"), []) { records, replace in
+            var image = records.channels[channel.key]?.image
+            replace(&image)
             records.channels[channel.key] = nil
             for publication in records.index.byAccount[channel.account] ?? []
             where publication.collection == channel.collection {

@@ -92,7 +92,8 @@ extension Visit {
         let uploads = records.unfinishedUploads(of: account.name).sorted { ($0.expires, $0.id) > ($1.expires, $1.id) }
         let items: [Markup] = uploads.map { upload in
             """
-            <li data-upload="/-/uploads/\(upload.id)" data-fingerprint="\(upload.fingerprint)">\
+            <li data-upload="/-/uploads/\(upload.id)" data-fingerprint="\(upload.fingerprint)" \
+            data-audience="\(upload.options.role == .listed ? "everybody" : "people with the link")">\
             <bdi>\(upload.options.name)</bdi><small>\(ByteCount(upload.offset).shown) of \(upload.length.shown)</small>\
             \(markup: button("Discard", to: "/-/uploads/\(upload.id)/discard"))</li>
             """

@@ -140,25 +140,30 @@ extension Visit {
             let title = try form.line("title", limit: PublishingOptions.titleLimit)
             let summary = try form.text("description", limit: PublishingOptions.summaryLimit)
             let collection = try form.collection(of: old.account, in: records)
-            try await replaceImage(old.image, form, files, isPrivate: old.role != .listed) { records, image in
-                guard var new = records.publications[old.id] else { return }
-                (new.title, new.summary, new.collection, new.image) = (title, summary, collection, image)
+            try await replaceImage(form, files, isPrivate: old.role != .listed) { records, replace in
+                guard var new = records.publications[old.id], !new.isWithdrawn else { return }
+                (new.title, new.summary, new.collection) = (title, summary, collection)
+                replace(&new.image)
                 records.publications.save(new)
             }
             return .redirect(to: "/-/files/\(old.id)", .saved)
         }
     }
 
-    /// Posts the form's image if it has one, saves a change, and withdraws the old image if it is no longer used.
-    /// - Parameter change: gets the image that applies from now on.
+    /// Posts the form's image if it has one, saves a change, and withdraws the image that is then unused.
+    /// - Parameter change: calls its second argument with the place where the image's ID is stored.
     func replaceImage(
-        _ old: String?, _ form: Form, _ files: [Upload], isPrivate: Bool = false,
-        change: @escaping @Sendable (inout Records, String?) -> Void
+        _ form: Form, _ files: [Upload], isPrivate: Bool = false,
+        change: @escaping @Sendable (inout Records, _ replace: (inout String?) -> Void) -> Void
     ) async throws {
-        var image = form["removeImage"].isEmpty ? old : nil
-        if let file = files.first { image = try await publish(image: file, isPrivate: isPrivate) }
-        try await site.store.change { [image] in change(&$0, image) }
-        if let old, old != image { try await site.withdraw(publication: old) }
+        let new = files.isEmpty ? nil : try await publish(image: files[0], isPrivate: isPrivate)
+        let isReplaced = new != nil || !form["removeImage"].isEmpty
+        let unused = try await site.store.change { records in
+            var other = new
+            change(&records) { image in if isReplaced { swap(&image, &other) } }
+            return other
+        }
+        if let unused { try await site.withdraw(publication: unused) }
     }
 
     func withdrawPublication() async throws -> WebResponse {

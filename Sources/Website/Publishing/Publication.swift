@@ -20,6 +20,16 @@ struct Publication: StoredRecord {
         case image
     }
 
+    /// Where the posting of a new publication comes from.
+    enum Origin {
+        /// The node did not offer the content before.
+        case new
+        /// The node offered it already, for another publication or for its operator.
+        case postedBefore
+        /// It was posted for this publication: with `node post --as`, or by an attempt that a crash has interrupted.
+        case own
+    }
+
     /// Also identifies the item in feeds.
     var id = Secret.make(byteCount: 10)
     var account: String
@@ -29,13 +39,14 @@ struct Publication: StoredRecord {
     var length: ByteCount
     var role: Role
     var postedAt: WallTime
+    var expires: WallTime?
     var title = ""
     var summary = ""
     var collection: String?
     /// The ID of the image's publication.
     var image: String?
     var isWithdrawn = false
-    /// Whether the node's operator had posted the content before. The posting then outlasts its publications.
+    /// Whether the node's operator has posted the content too. The posting then outlasts its publications.
     var isOperatorsFile = false
 
     init(of posting: Posting, by account: String, named name: String, role: Role, at now: WallTime) {
@@ -46,6 +57,7 @@ struct Publication: StoredRecord {
         length = posting.length
         self.role = role
         postedAt = now
+        expires = posting.expires
     }
 
     var key: String { id }

@@ -34,23 +34,25 @@ extension Records {
 
     /// Adds a publication. If it is the same as the account's latest one of this name, that one is updated instead, so
     /// that feeds do not list the file twice.
-    /// - Parameter wasPosted: whether the node had offered the content before it was posted for this publication.
     @discardableResult
-    mutating func add(_ new: Publication, wasPosted: Bool) throws(AdminError) -> Publication {
+    mutating func add(_ new: Publication, _ origin: Publication.Origin) throws(AdminError) -> Publication {
+        // Earlier publications of the content ended with its earlier posting, and must not come back.
+        if origin == .new { for old in index.byFile[new.file] ?? [] { publications[old.id]?.isWithdrawn = true } }
         let own = index.byAccount[new.account] ?? []
         let latest = own.first { $0.name == new.name && $0.role == new.role }
-        if var same = latest, same.file == new.file, !same.isWithdrawn, new.role != .image {
+        if var same = latest, origin != .new, same.file == new.file, !same.isWithdrawn, new.role != .image {
             if !new.title.isEmpty { same.title = new.title }
             if !new.summary.isEmpty { same.summary = new.summary }
             same.collection = new.collection ?? same.collection
+            if origin == .own { same.isOperatorsFile = false }
             publications.save(same)
             return same
         }
         try checkRoomForPublication(by: new.account)
         var new = new
         // The order of publications decides where a stable name leads, so it must survive a clock that goes back.
-        if let newest = own.first { new.postedAt = max(new.postedAt, newest.postedAt + .milliseconds(2)) }
-        new.isOperatorsFile = wasPosted && index.byFile[new.file]?.first?.isOperatorsFile ?? true
+        if let latest { new.postedAt = max(new.postedAt, latest.postedAt + .milliseconds(2)) }
+        new.isOperatorsFile = origin == .postedBefore && index.byFile[new.file]?.first?.isOperatorsFile ?? true
         publications.save(new)
         for old in own.filter(\.isWithdrawn).dropFirst(Publication.withdrawnLimit) { publications[old.id] = nil }
         return new

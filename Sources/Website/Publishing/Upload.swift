@@ -7,7 +7,7 @@ struct Upload: StoredRecord {
     static let kind = "upload"
     /// How long an upload is kept after its last bytes arrived.
     static let lifetime = Duration.seconds(7 * 86_400)
-    /// The most unfinished uploads of an account.
+    /// The most unfinished uploads of an account, and the most finished ones that are remembered.
     static let limit = 100
 
     var id = Secret.make(byteCount: 10)
@@ -19,6 +19,8 @@ struct Upload: StoredRecord {
     /// Identifies the file on the browser's disk, so that the upload can continue when the same file is chosen again.
     var fingerprint = ""
     var expires: WallTime
+    /// When the node first began to post the file. After a crash, this shows that the posting belongs to this upload.
+    var postingBegan: WallTime?
     /// The ID of the publication, once the file is posted. The record is kept, since the browser may have missed the
     /// last response.
     var publication: String?
@@ -82,6 +84,15 @@ extension PublishingOptions {
 }
 
 extension Records {
+    mutating func finish(_ upload: Upload, as publication: Publication) {
+        let finished = uploads.all.filter { $0.account == upload.account && $0.publication != nil }
+        for old in finished.sorted(by: { $0.expires > $1.expires }).dropFirst(Upload.limit - 1) {
+            uploads[old.id] = nil
+        }
+        uploads[upload.id]?.publication = publication.id
+        uploads[upload.id]?.options.summary = ""
+    }
+
     /// Adds an upload, if the account and the disk have room for it.
     /// - Parameter sent: how much of its allowance the account has used.
     mutating func add(_ upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {

@@ -17,28 +17,62 @@ extension Website {
     }
 
     private func post(_ upload: Upload) async throws -> Publication {
-        let (options, before) = (upload.options, try await node.current())
+        let (options, before, began) = (upload.options, try await node.current(), upload.postingBegan ?? now())
+        try await store.change { records in
+            try records.checkRoomForPublication(by: upload.account)
+            records.uploads[upload.id]?.postingBegan = began
+        }
+        // Each private file gets a key of its own, so that two people with the same content learn nothing of each other.
         var request = PostRequest(
             name: options.name, mediaType: MediaType.of(name: options.name), length: ByteCount(upload.offset),
             replicas: options.replicas, audience: try options.list.map { try before.audience(named: $0) },
-            expires: options.days.map { now() + .seconds($0 * 86_400) }, isPrivate: options.isPrivate)
+            expires: options.days.map { now() + .seconds($0 * 86_400) }, isReplacing: options.isPrivate,
+            isPrivate: options.isPrivate)
         request.keepsCopies = true
         let body = UploadedBytes(upload: upload, receiver: uploads)
         let posting = try await node.administration.post(request, body: body).value.posting
-        let wasPosted = before.posting(here: posting.file) != nil
+        node.forgetSnapshot()
+        let earlier = before.posting(here: posting.file)
         // The node sends about one copy to the members.
-        if !wasPosted, posting.replicas > 0 { _ = allowances.take(posting.length, for: upload.account, limit: nil) }
+        if posting.replicas > 0, earlier?.replicas ?? 0 == 0 {
+            _ = allowances.take(posting.length, for: upload.account, limit: nil)
+        }
+        let origin: Publication.Origin = earlier == nil ? .new : posting.postedAt < began ? .postedBefore : .own
         var new = Publication(of: posting, by: upload.account, named: options.name, role: options.role, at: now())
         (new.title, new.summary, new.collection) = (options.title, options.summary, options.collection)
-        node.forgetSnapshot()
-        let publication = try await store.change { [new] records in
-            _ = try records.account(named: new.account)
-            let publication = try records.add(new, wasPosted: wasPosted)
-            records.uploads[upload.id]?.publication = publication.id
+        do {
+            let publication = try await store.change { [new] records in
+                _ = try records.account(named: new.account)
+                let publication = try records.add(new, origin)
+                records.finish(upload, as: publication)
+                return publication
+            }
+            try? await uploads.removeBytes(of: upload.id)
             return publication
+        } catch {
+            if origin == .new { try? await node.administration.withdraw(posting.file) }
+            throw error
         }
-        try? await uploads.removeBytes(of: upload.id)
-        return publication
+    }
+
+    /// Discards an upload, unless its file is published already.
+    func discard(upload id: String) async throws {
+        try await postings.perform {
+            guard self.store.current.uploads[id]?.publication == nil else {
+                throw AdminError(.conflict, "This file is published already; withdraw it on its page.")
+            }
+            try await self.uploads.discard(id)
+        }
+    }
+
+    /// Ends the publications of files that have expired or that the operator has withdrawn, and withdraws their images.
+    func endLapsedPublications() async throws {
+        let (records, snapshot, now) = (store.current, try await node.current(), now())
+        for publication in records.publications.all where !publication.isWithdrawn {
+            let hasEnded =
+                publication.expires ?? .latest < now || snapshot.facts.withdrawnNames[publication.file] != nil
+            if hasEnded, publication.posting(in: snapshot) == nil { try await withdraw(publication: publication.id) }
+        }
     }
 
     /// Withdraws a publication with its image.

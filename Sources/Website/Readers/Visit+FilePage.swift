@@ -37,8 +37,10 @@ extension Visit {
             ?? (isPicture && file.length <= Self.previewLimit ? path : nil)
         let more: Markup? = channel.map { #"<a class="button plain" href="\#($0.path)" dir="auto">\#($0.title)</a>"# }
         let summary = publication?.summary ?? ""
+        var notes: [Markup] = publication?.title.isEmpty == false ? ["<bdi>\(name)</bdi><br>"] : []
+        if file.id.isPrivate { notes.append("\(text.word(.privateLink))") }
         let page = Page(
-            title: publication?.shownTitle ?? name, lead: file.id.isPrivate ? "\(text.word(.privateLink))" : nil,
+            title: publication?.shownTitle ?? name, lead: notes.isEmpty ? nil : "\(each: notes)",
             content: """
                 \(markup: image.map { #"<img class="cover" src="\#($0)" alt="">"# })
                 \(if: !summary.isEmpty, #"<p class="prose" dir="auto">\#(markup: .prose(summary))</p>"#)
@@ -50,12 +52,21 @@ extension Visit {
         return page.response(.ok, at: site.settings)
     }
 
+    /// People paste the commands on this page. So the publisher's name for the file is used only if no shell gives it a
+    /// meaning. Scalars are tested, since some letters form one character with whatever follows them.
+    static func shellWord(for name: String) -> String {
+        let isPlain = name.unicodeScalars.allSatisfy {
+            $0.properties.isAlphabetic || $0.properties.generalCategory == .decimalNumber
+                || " ._-".unicodeScalars.contains($0)
+        }
+        return isPlain && name.unicodeScalars.first != "-" ? "\"\(name)\"" : "FILE"
+    }
+
     private func checking(_ digest: Bytes32, of name: String, at link: String) -> Markup {
-        // People paste these commands. So the publisher's name for the file is used only if no shell gives it a meaning.
-        let isPlain = name.allSatisfy { $0.isLetter || $0.isNumber || " ._-".contains($0) } && !name.hasPrefix("-")
-        let file = isPlain ? "\"\(name)\"" : "FILE"
+        let file = Self.shellWord(for: name)
         return .section(
-            language.word(.checkHeading), language.word(.checkAdvice),
+            language.word(.checkHeading),
+            language.word(.checkAdvice) + (file == "FILE" ? " " + language.word(.placeholder) : ""),
             """
             <dl class="facts"><dt>SHA-256</dt><dd><code>\(digest.hexadecimal)</code></dd>
             <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>

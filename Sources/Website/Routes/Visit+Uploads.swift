@@ -49,7 +49,7 @@ extension Visit {
     }
 
     func discardUpload() async throws -> WebResponse {
-        try await site.uploads.discard(ownUpload().id)
+        try await site.discard(upload: ownUpload().id)
         return request.head.method == .delete ? WebResponse(.noContent) : .redirect(to: "/", .removed)
     }
 
