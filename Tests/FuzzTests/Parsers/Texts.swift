@@ -4,6 +4,7 @@ import Foundation
 import Primitives
 
 @testable import Transport
+@testable import Website
 
 extension Subject {
     /// Text that people type or paste, and text in links, with the canonical form of each.
@@ -69,6 +70,17 @@ extension Subject {
                 try claimPrintable(error.sentence, "the error")
                 return false
             }
+        },
+        text("form", "name=a+b&title=%C3%BC%0D%0A&copies=3", "a&b=&=c") { text in
+            guard let form = try? Form(encoded: text) else { return false }
+            try claimPrintable((try? form.line("title", limit: 300)) ?? "", "a title")
+            _ = (try? form.number("copies", in: 0...10), try? form.limits(), preferredLanguage(in: text))
+            return true
+        },
+        text("stable-name", "podcast/latest.mp3", "https://a.example/podcast/a%20b") { text in
+            guard let name = StableName(link: text) ?? (try? StableName(checking: text)) else { return false }
+            try claim(StableName(link: "http://a" + name.path) == name, "a name whose link leads elsewhere")
+            return true
         },
         text("media-type", "video/mp4", "text/html; charset=utf-8") { text in
             _ = MediaType.of(name: text)

@@ -2,8 +2,10 @@ import Catalogue
 import Membership
 import Overlay
 import Primitives
+import Storage
 
 @testable import Transport
+@testable import Website
 
 extension Subject {
     /// Everything in wire format. The parsers accept each value in only one form, the one that this code writes.
@@ -57,6 +59,7 @@ extension Subject {
         ) { answer in
             try claimPrintable(answer.text, "the answer to a check")
         },
+        wire("download-report", Samples.downloadReport, limit: 600),
         wire(
             "file-report", all: [FileReport(of: Samples.file, reason: "Das ist verboten. 🚫")].compactMap(\.self),
             limit: 600
@@ -95,4 +98,13 @@ extension Subject {
             return true
         }
     }
+}
+
+extension Samples {
+    fileprivate static let downloadReport = DownloadReport(
+        counts: ["DE", ""].map {
+            DownloadCount(
+                file: file, day: 20_000, country: $0,
+                totals: DownloadTotals(complete: 3, partial: 1, bytes: .megabytes(9)))
+        })
 }

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from . import browsers
+from .figures import Broken
 from .network import ENVIRONMENT, until
 
 
@@ -39,7 +40,10 @@ class Window:
             except Exception:  # noqa: BLE001 - Each driver has its own errors for a page that is just being left.
                 return False
 
-        until(patience, is_true, what)
+        try:
+            until(patience, is_true, what)
+        except Broken as reason:
+            raise Broken(f"{reason}; the page shows {self.run('return document.body.innerText')[:600]!r}") from None
 
     def wait_for_text(self, text: str, patience: float = 60) -> None:
         self.wait(f"document.body.innerText.includes({text!r})", f"the page says “{text}”", patience)

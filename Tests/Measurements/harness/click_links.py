@@ -98,7 +98,8 @@ class Firefox:
         trust(authorities, profile)
         self.process = subprocess.Popen(
             ["firefox-esr", "--headless", "--marionette", "--profile", profile],
-            env=os.environ | {"MOZ_REMOTE_ALLOW_SYSTEM_ACCESS": "1"}, stdout=sys.stderr,
+            env=os.environ | {"MOZ_REMOTE_ALLOW_SYSTEM_ACCESS": "1"}, stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
         )  # fmt: skip
         self.client = Marionette()
         self.client.start_session()

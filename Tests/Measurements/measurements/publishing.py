@@ -88,6 +88,8 @@ class Day:
         browser.open(self.site)
         browser.wait_for_text("Unfinished uploads")
         browser.type("[name=files]", str(film))
+        browser.wait_for_text("Begun earlier, for everybody")
+        browser.press("Continue")
         self.pause_at(0.35)
         browser.press("Continue")
         browser.wait(f"{PROGRESS} >= {LARGE / 2}", "half of the film is sent", 120)
@@ -97,7 +99,9 @@ class Day:
         self.figures.promise("the node was killed at", f"{sent / 1e6:.0f} MB", "below 300 MB", sent < LARGE)
         self.node.start()
         until(60, self.node.is_up, "the node answers again")
-        browser.wait_for_text("3 files", 300)
+        browser.wait_for_text("Your upload is published.", 180)
+        browser.press("Files")
+        browser.wait_for_text("3 files")
         for file in self.files:
             link = self.site + self.reader.request("GET", f"/{self.name}/{quote(file.name)}").fields["Location"]
             answer = download(link, authorities=self.authority.certificate)

@@ -4,13 +4,14 @@ import csv
 import io
 import re
 import secrets
+import tarfile
 import time
 import xml.etree.ElementTree as XML
 from urllib.parse import urlsplit
 
 from harness.clients import download
 from harness.figures import Broken, Figures
-from harness.network import WORLD, Folder, Network, Node, Plan, until
+from harness.network import ROOT, WORLD, Folder, Network, Node, Plan, free_ports, until
 from harness.visitors import PASSWORD, Visitor, account
 
 GERMANY, AMERICA = "1.178.10.1", "1.32.237.1"
@@ -33,6 +34,8 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     with Network(program, [Plan("small", "DE", "5MB/month")], folder.path, patience=60) as network:
         figures.heading(allowance.__doc__)
         allowance(check, network.nodes[0])
+    figures.heading(upgrade.__doc__)
+    upgrade(check, program, folder)
 
 
 def path(link: str) -> str:
@@ -85,6 +88,7 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     check("the offset after a kill", owner.request("HEAD", upload).fields["Upload-Offset"], "2000000")
     last = owner.append(upload, 2_000_000, content[2_000_000:], True)
     check("the last answer again", owner.append(upload, len(content), b"", True).body == last.body, True)
+    check("discarding it now", owner.request("DELETE", upload, fields={"Potluck-Token": owner.token}).status, 409)
     link = last.find(r'"link":"([^"]+)"').replace("\\/", "/")
     check("the file has the right bytes", Visitor(node).request("GET", path(link)).body == content, True)
     reply = owner.submit_files("/-/files", [("empty", b""), ("日本語.bin", content[::-1])], days="7", copies="1")
@@ -134,6 +138,22 @@ def shared_content(check, node: Node, owner: Visitor, folder: Folder) -> None:
     link = node.succeed("post", str(file))
     ben.submit(ben.publish("mine.bin", file.read_bytes())["page"] + "/withdraw")
     check("the operator's file after a publisher withdrew it", download(link).status, 200)
+    file = folder.file("later.bin", 100)
+    page = ben.publish("earlier.bin", file.read_bytes())["page"]
+    link = node.succeed("post", str(file))
+    ben.submit(page + "/withdraw")
+    check("  also if the publisher was first", download(link).status, 200)
+    node.succeed("unpost", ben.publish("ended.bin", b"ended")["link"])
+    again = owner.publish("again.bin", b"ended")
+    check("an ended file returns with another's upload", "ended.bin" in Visitor(node).page("/ben/").text, False)
+    owner.submit(again["page"] + "/withdraw")
+    check("  and that one after its withdrawal", download(again["link"]).status, 410)
+    links = {one.publish("contract.pdf", b"contract", audience="private")["link"] for one in (owner, ben)}
+    check("links to the same private content", len(links), 2)
+    content, sent = secrets.token_bytes(100_000), node.ask("account", "list")[1]["sent"]
+    for copies in "0", "2":
+        ben.publish("free.bin", content, copies=copies)
+    check("copies that are asked for later cost", node.ask("account", "list")[1]["sent"] - sent, len(content))
 
 
 def readers(check, node: Node, owner: Visitor, _) -> None:
@@ -218,7 +238,7 @@ def counts(check, node: Node, owner: Visitor, _) -> None:
         fetch(agent, ranges)
     until(90, lambda: totals()["DE"] == (complete + 1, partial + 1), "one more complete and one more partial download")
     check("a probe, a robot, a leaver and a resumer add", (totals()["DE"][0] - complete, totals()["DE"][1] - partial), (1, 1))
-    received = owner.page("/-/node").find(r"received: [^<]+</dt><dd><bdi>([\d.]+)\sMB")
+    received = owner.page("/-/node").find(r"received by [^<]+</dt><dd><bdi>([\d.]+)\sMB")
     check("the owner has received more than 12 MB", float(received) > 12, True)
     stored = b"".join(one.read_bytes() for one in node.data.parent.glob("*/potluck.sqlite*"))
     check("addresses in the databases", GERMANY.encode() in stored or bytes(map(int, GERMANY.split("."))) in stored, False)
@@ -237,3 +257,24 @@ def allowance(check, node: Node) -> None:
     check("an upload", owner.append(owner.create_upload("a", 20_000, copies="0").fields["Location"], 0, b"a" * 20_000, True).status, 503)
     check("the owner can still raise the limits", owner.submit("/-/settings", allowance="1GB/month").status, 303)
     check("pages work again", Visitor(node).page("/").status, 200)
+
+
+def upgrade(check, program: str, folder: Folder) -> None:
+    """A node with the data of the first release"""
+    with tarfile.open(ROOT / "Tests/Released/format-1.tar.gz") as archive:
+        archive.extractall(folder.path / "released", filter="tar")
+    data = min((folder.path / "released").rglob("identity.key")).parent
+    node = Node(program, Plan(data.name, "DE"), data.parent, free_ports(1)[0])
+    node.start("run", "--listen", f"127.0.0.1:{node.port}")
+    try:
+        until(60, node.is_up, "the node answers")
+        before = {file["id"]: file["name"] for file in node.ask("list") if file["isOwn"] and file["standing"] == "offered"}
+        owner = account(node, "olga")
+        pages = [owner.submit("/-/network", action="adopt", what=file).fields["Location"] for file in before]
+        check("its files get pages", [owner.page(page).status for page in pages], [200] * max(1, len(before)))
+        items = XML.fromstring(Visitor(node).request("GET", "/olga/feed.xml").body).findall("channel/item")
+        check("and are in the feed", sorted(item.findtext("title") for item in items) == sorted(before.values()), True)
+        check("with their bytes", all(download(item.find("enclosure").get("url")).bytes == int(item.find("enclosure").get("length")) for item in items), True)
+        check("the dashboard", owner.page("/-/node").status, 200)
+    finally:
+        node.stop()

@@ -1,0 +1,131 @@
+"""Opens every page in Chromium, on a phone and a desktop, light and dark, with 0, 3 and 500 files. Checks each with axe,
+and saves a screenshot. `--keep` keeps them."""
+
+import base64
+import importlib
+import secrets
+import sqlite3
+import struct
+import time
+import zlib
+from contextlib import closing
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from harness import browsers
+from harness.authorities import Authority
+from harness.browser_window import Window, window
+from harness.figures import Figures
+from harness.network import WORLD, Folder, Network, Node, Plan, until
+from harness.visitors import Visitor, account
+
+SCREENS = {"phone": (375, 740), "desktop": (1280, 800)}
+NAMES = ["حلقة ١٢ – مقابلة مع ليلى.mp3", "第十二回・冬の音楽祭.mp4", "W" * 196 + ".pdf"]
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    figures.title("The pages of the website")
+    browsers.install("fonts-noto-core", "fonts-noto-cjk")
+    plans = [Plan(plan.name, plan.country, f"{size}GB/month") for plan, size in zip(WORLD, (1, 50, 20), strict=False)]
+    with (
+        Network(program, plans, folder.path, patience=60) as network,
+        window("chromium", folder.folder("home"), Authority(folder.path).certificate) as browser,
+    ):
+        node = network.nodes[0]
+        owner = account(node, "anna")
+        camera = Camera(browser, node, owner, folder.folder("screenshots"))
+        welcome = urlsplit(node.succeed("account", "add", "ben", "--disk", "5GB")).path
+        camera.visit("0", {"front": "/", "sign-in": "/-/sign-in", "welcome": welcome, "account-page": "/anna/"})
+        camera.visit("0", {"files": "/", "feeds": "/-/feeds", "node": "/-/node", "network": "/-/network"}, owner)
+
+        owner.submit("/-/feeds", title="Night Radio")
+        files = [owner.publish(name, secrets.token_bytes(2_000_000), collection="night-radio") for name in NAMES]
+        summary = "Conversations after midnight, recorded in a kitchen.\nWrite to us: https://example.org/radio"
+        owner.submit_files(files[0]["page"], [("cover.png", cover())], description=summary, collection="night-radio")
+        owner.submit_files("/-/feeds/-", [("cover.png", cover())], title="Anna’s Kitchen", description=summary, language="en", category="Arts")
+        owner.create_upload("interview.wav", 700_000_000)
+        gone = owner.publish("old.mp3", b"old")
+        owner.submit(gone["page"] + "/withdraw")
+        until(90, lambda: len(node.holders(files[0]["link"])) == 3, "the copies are made")
+        invent_downloads(node, files[0]["link"])
+        readers = {f"reader-{number}": urlsplit(file["link"]).path.rpartition("/")[0] + "/" for number, file in enumerate(files)}
+        errors = {"withdrawn": urlsplit(gone["link"]).path, "unknown": "/f/abc"}
+        camera.visit("3", {"front": "/", "account-page": "/anna/", "collection": "/anna/night-radio/"} | readers | errors)
+        camera.visit("3-german", {"reader": readers["reader-1"]} | errors, language="de")
+        own = {name: f"/-/{name}" for name in ("feeds", "feeds/-", "node", "network", "accounts", "settings", "account")}
+        camera.visit("3", {"files": "/", "file": files[0]["page"], "file-long": files[2]["page"]} | own, owner)
+
+        browser.open(node.url)
+        browser.type("[name=files]", "\n".join(str(folder.file(name, 40_000_000)) for name in NAMES))
+        browser.press("Title, audience and other options")
+        camera.look_at_variants("3-chosen")
+
+        for number in range(497):
+            owner.publish(f"episode-{number}.mp3", b"%d" % number, copies="0")
+        camera.visit("500", {"account-page": "/anna/?page=2"})
+        camera.visit("500", {"files": "/", "network": "/-/network"}, owner)
+        figures.figure("screenshots", f"{camera.count} in {camera.folder}")
+        figures.promise("problems that axe finds, and pages that are too wide", str(len(camera.problems)), "0", not camera.problems)
+        for problem in sorted(camera.problems):
+            figures.note(problem)
+
+
+class Camera:
+    def __init__(self, browser: Window, node: Node, owner: Visitor, folder: Path) -> None:
+        self.browser, self.node, self.owner, self.folder = browser, node, owner, folder
+        self.command = browser.driver.execute_cdp_cmd
+        package = Path(importlib.import_module("axe_selenium_python").__file__).parent
+        self.axe = next(package.rglob("axe.min.js")).read_text()
+        self.count, self.problems = 0, set()
+        self.command("Network.enable", {})
+
+    def visit(self, stage: str, pages: dict, user: Visitor | None = None, language: str = "en") -> None:
+        fields = {"Accept-Language": language} | (user.fields if user else {})
+        self.command("Network.setExtraHTTPHeaders", {"headers": fields})
+        for name, path in pages.items():
+            self.browser.open(self.node.url + path)
+            self.look_at_variants(f"{stage}-{name.replace('/', '')}")
+
+    def look_at_variants(self, name: str) -> None:
+        self.browser.run(self.axe)
+        for screen, (width, height) in SCREENS.items():
+            metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+            self.command("Emulation.setDeviceMetricsOverride", metrics)
+            for scheme in "light", "dark":
+                self.command("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+                self.look(name, f"{screen}-{scheme}", width)
+
+    def look(self, name: str, variant: str, width: int) -> None:
+        script = "axe.run().then(result => arguments[0](result.violations.map(v => `${v.id}: ${v.nodes[0].html}`)))"
+        self.problems |= {f"{name}: {problem[:150]}" for problem in self.browser.driver.execute_async_script(script)}
+        wide, high = self.browser.run("return [document.documentElement.scrollWidth, document.documentElement.scrollHeight]")
+        if wide > width:
+            self.problems.add(f"{name}: {wide} pixels wide on a screen of {width}")
+        clip = {"x": 0, "y": 0, "width": width, "height": high, "scale": 1}
+        picture = self.command("Page.captureScreenshot", {"captureBeyondViewport": True, "clip": clip})
+        (self.folder / f"{name}-{variant}.png").write_bytes(base64.b64decode(picture["data"]))
+        self.count += 1
+
+
+def cover(size: int = 300) -> bytes:
+    """A PNG with a gradient."""
+
+    def chunk(kind: bytes, content: bytes) -> bytes:
+        return struct.pack(">I", len(content)) + kind + content + struct.pack(">I", zlib.crc32(kind + content))
+
+    rows = b"".join(b"\0" + bytes([40 + row // 2, 60, 200 - row // 3]) * size for row in range(size))
+    head = struct.pack(">IIBBBBB", size, size, 8, 2, 0, 0, 0)
+    return b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR", head) + chunk(b"IDAT", zlib.compress(rows)) + chunk(b"IEND", b"")
+
+
+def invent_downloads(node: Node, link: str) -> None:
+    """Writes three weeks of downloads into the database, so that the plot has something to show."""
+    file = base64.b32decode(link.split("/")[4].upper() + "====")
+    today = int(time.time() // 86_400)
+    rows = [
+        (file, today - age, country, count, count // 4, count * 2_200_000)
+        for age in range(21) for weight, country in enumerate(("", "JP", "EG", "US", "DE"), 1)
+        for count in [weight * 60 // (22 - age)]
+    ]  # fmt: skip
+    with closing(sqlite3.connect(node.data / "potluck.sqlite", timeout=10)) as database, database:
+        database.executemany("INSERT OR REPLACE INTO downloads VALUES (?, ?, ?, x'', x'', ?, ?, ?, 0)", rows)
