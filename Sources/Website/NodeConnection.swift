@@ -6,7 +6,7 @@ import Synchronization
 /// The website's access to its running node. The public server starts before the rest of the node, so the node is
 /// attached later.
 final class NodeConnection: Sendable {
-    /// How old a snapshot may be for the pages of visitors. However many there are, the node is asked once in this time.
+    /// Pages share a snapshot for this long, so that a crowd of visitors does not keep the node busy.
     static let longestAge = Duration.seconds(1)
 
     private struct State {

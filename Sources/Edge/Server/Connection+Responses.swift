@@ -206,7 +206,9 @@ extension Connection {
 
     /// Counts a response that has ended.
     func record(_ status: HTTPStatus, _ traffic: TrafficClass, sent: ByteCount, isComplete: Bool) {
-        shared.countResponse(status)
+        // The website refuses people who have not signed in. That is not a fault of a node's signature.
+        let isSignInMissing = status == .forbidden && websiteTarget != nil
+        shared.countResponse(refusedFor: isSignInMissing ? nil : EdgeCounts.Reason(status))
         services.log?(
             ResponseRecord(
                 client: client, status: status.rawValue, traffic: traffic, sent: sent, isComplete: isComplete))

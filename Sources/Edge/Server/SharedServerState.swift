@@ -170,10 +170,10 @@ final class SharedServerState: Sendable {
         state.withLock { $0.limiter.recognise(ticket, as: member) }
     }
 
-    func countResponse(_ status: HTTPStatus) {
+    func countResponse(refusedFor reason: EdgeCounts.Reason?) {
         state.withLock { state in
             state.counts.responses &+= 1
-            if let reason = EdgeCounts.Reason(status) { state.counts[reason] &+= 1 }
+            if let reason { state.counts[reason] &+= 1 }
         }
     }
 

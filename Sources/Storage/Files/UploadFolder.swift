@@ -1,8 +1,8 @@
 import Glibc
 
-/// The folder for the bytes of uploads that are not posted yet. Unlike the files of an `Ingest`, they survive a restart.
-/// The folder is created for the first upload. Names must not come from outside. Calls block until the disk has
-/// finished.
+/// The folder for the bytes of uploads that are not posted yet. Unlike the files of an `Ingest`, they survive a
+/// restart. The folder is created for the first upload. Names must not come from outside. Calls block until the disk
+/// has finished.
 public struct UploadFolder: Sendable {
     private let path: String
 

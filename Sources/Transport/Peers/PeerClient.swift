@@ -188,10 +188,13 @@ public struct PeerClient: Sendable {
         await tell(report, as: PeerProtocol.fileReportName, to: card, within: Self.callLimit)
     }
 
-    /// Sends download counts to a publisher. They are paid for like copies, so that they cannot use up the allowance
-    /// that keeps this node in the network.
+    /// Sends download counts to a publisher. They are paid for like redirects, so that they cannot use up the
+    /// allowance that keeps this node in the network. The last half of the allowance for redirects is kept for readers.
     public func deliver(counts: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
-        await tell(counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .replication)
+        let usage = allowance.usage
+        guard usage.remaining(for: .answers) > usage.limits.guaranteed(.answers) / 2 else { return .failure(.untried) }
+        return await tell(
+            counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .answers)
     }
 
     /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know

@@ -8,12 +8,12 @@ extension Visit {
     func signInPage(problem: String? = nil) -> WebResponse {
         let fields: Markup = """
             \(markup: .field("Name", "name", value: form["name"], Self.nameAttributes))
-            \(markup: .field("Password", "password", #"type="password" required autocomplete="current-password""#))
+            \(markup: .field("Password", "password", Self.passwordAttributes))
             """
         let advice: Markup =
             records.accounts.all.contains { $0.role == .owner }
             ? "If you have forgotten your password, ask the owner of this node for a new link."
-            : "This node has no owner yet. To become it, run <code>potluck account add &lt;name&gt;</code> on its machine."
+            : "There is no owner yet. Run <code>potluck account add &lt;name&gt;</code> on the node’s machine."
         let page = Page(
             title: "Sign in",
             content: """
@@ -139,7 +139,7 @@ extension Visit {
     func ownAccountPage() async throws -> WebResponse {
         let view = site.view(of: account, records, try await site.node.recent())
         let fields: Markup = """
-            \(markup: .field("Current password", "current", #"type="password" required autocomplete="current-password""#))
+            \(markup: .field("Current password", "current", Self.passwordAttributes))
             \(markup: Self.newPasswordField("New password"))
             """
         let password = Markup.section(
@@ -184,6 +184,8 @@ extension Visit {
     private static let nameAttributes: Markup = """
         required maxlength="32" autocomplete="username" autocapitalize="none" spellcheck="false"
         """
+
+    private static let passwordAttributes: Markup = #"type="password" required autocomplete="current-password""#
 
     private static func newPasswordField(_ label: String) -> Markup {
         let least = PasswordHasher.lengths.lowerBound

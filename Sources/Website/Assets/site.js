@@ -133,7 +133,10 @@ class Upload {
         return new Promise((resolve, reject) => {
             const request = this.request = new XMLHttpRequest();
             let timer;
-            const watch = seconds => { clearTimeout(timer); timer = setTimeout(() => request.abort(), seconds * 1000); };
+            const watch = seconds => {
+                clearTimeout(timer);
+                timer = setTimeout(() => request.abort(), seconds * 1000);
+            };
             request.open(method, url);
             request.setRequestHeader("Potluck-Token", this.form.elements.token.value);
             for (const [name, value] of Object.entries(fields)) request.setRequestHeader(name, value);

@@ -23,7 +23,10 @@ extension Visit {
             [("action", "revoke")])
         let invite = Markup.section(
             "Invite a publisher", "The person who opens the link chooses a name and a password.",
-            "\(markup: form("invite", Self.fields(for: AccountLimits()), button: "Make a link"))\(if: waiting > 0, revocation)"
+            """
+            \(markup: form("invite", Self.fields(for: AccountLimits()), button: "Make a link"))\
+            \(if: waiting > 0, revocation)
+            """
         )
         let isOpen = Markup.checkbox("Everybody may create an account", "open", isOn: records.registration.isOpen)
         let registration = Markup.section(
@@ -36,7 +39,7 @@ extension Visit {
             Page(
                 title: "Accounts",
                 content: """
-                    \(markup: new)<ul class="items">\(each: items)</ul>\(markup: pages)
+                    \(markup: new)\(markup: .list(items))\(markup: pages)
                     <div class="columns">\(markup: invite)\(markup: registration)</div>
                     """, hasScript: true))
     }
@@ -51,13 +54,13 @@ extension Visit {
         func action(_ label: String, _ action: String, _ question: String) -> Markup {
             button(label, to: Self.accountsPath, [("action", action), ("name", view.name)], asking: question)
         }
-        let others: Markup = """
-            <div class="actions">\(markup: action("Reset the password", "reset", "End the password and the sessions of \(view.name)?"))\
-            \(markup: action("Remove", "remove", "Remove \(view.name) with its pages and feeds? Its files stay posted."))</div>
-            """
+        let reset = action("Reset the password", "reset", "End the password and the sessions of \(view.name)?")
+        let remove = action("Remove", "remove", "Remove \(view.name) with its pages and feeds? Its files stay posted.")
+        let others: Markup = #"<div class="actions">\#(each: [reset, remove])</div>"#
         let limits: Markup = "\(markup: .hidden("name", view.name))\(markup: Self.fields(for: view.limits))"
         return """
-            <li><a href="/\(view.name)/">\(view.name)</a><small>\(facts.compactMap(\.self).joined(separator: " · "))</small>
+            <li><a href="/\(view.name)/">\(view.name)</a>\
+            <small>\(facts.compactMap(\.self).joined(separator: " · "))</small>
             <details><summary>Change \(view.name)</summary>\(markup: form("limits", limits, button: "Save"))\
             \(if: view.name != account.name, others)</details></li>
             """
@@ -72,10 +75,11 @@ extension Visit {
         func text(_ limit: ByteCount?) -> String {
             limit.map { ByteCount(NumberFormat.size($0)) == $0 ? NumberFormat.size($0) : "\($0.bytes) B" } ?? ""
         }
+        let empty: Markup = #"placeholder="unlimited""#
         let hint = "What this node sends for the account’s files in a period."
         return """
-            \(markup: .field("Disk", "disk", value: text(limits.disk), hint: "For example 5 GB.", #"placeholder="unlimited""#))
-            \(markup: .field("Allowance", "allowance", value: text(limits.allowance), hint: hint, #"placeholder="unlimited""#))
+            \(markup: .field("Disk", "disk", value: text(limits.disk), hint: "For example 5 GB.", empty))
+            \(markup: .field("Allowance", "allowance", value: text(limits.allowance), hint: hint, empty))
             """
     }
 

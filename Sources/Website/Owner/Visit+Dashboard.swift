@@ -41,6 +41,7 @@ extension Visit {
         let exchange = try await site.store.database.perform {
             try $0.exchangedBytes(since: allowance.periodStarts.day)
         }
+        let copies = NumberFormat.count(status.files.held, "copy", "copies")
         let figures = [
             (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shownDate)"),
             (allowance.spent.shown, "sent in this period, of a share of \(allowance.share.shown)"),
@@ -48,7 +49,7 @@ extension Visit {
             (exchange.received.shown, "received by your readers from other nodes"),
             (
                 status.stored.shown,
-                "stored: \(English().files(status.files.own)) posted here, and \(NumberFormat.count(status.files.held, "copy", "copies"))"
+                "stored: \(English().files(status.files.own)) posted here, and \(copies)"
             ),
         ]
         let plots = TrafficPlots(allowance, samples: site.store.current.trafficSamples(until: allowance))

@@ -39,7 +39,7 @@ extension Visit {
         }
         return .section(
             "Invites for other nodes", "Members hold copies of each other’s files, and serve each other’s readers.",
-            #"\#(markup: action("Make an invite", "invite", on: ""))\#(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)"#
+            #"\#(markup: action("Make an invite", "invite", on: ""))\#(markup: .list(items))"#
         )
     }
 
@@ -73,7 +73,7 @@ extension Visit {
         return .section(
             "Files at this node",
             items.isEmpty ? "There are none yet." : "Those posted here, and copies held for others.",
-            #"\#(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)\#(markup: pages)"#)
+            "\(markup: .list(items))\(markup: pages)")
     }
 
     private func denials(_ denials: [DenialView]) -> Markup {
@@ -94,7 +94,7 @@ extension Visit {
         return .section(
             "Denials", "This node neither holds nor serves what you deny. Other nodes decide for themselves.",
             """
-            \(if: !items.isEmpty, #"<ul class="items">\#(each: items)</ul>"#)\
+            \(markup: .list(items))\
             \(markup: postForm(to: Self.networkPath, fields, button: "Deny"))
             """)
     }

@@ -23,6 +23,14 @@ extension Markup {
         return #"<div class="figures">\#(each: items)</div>"#
     }
 
+    /// A list of `<li>` elements; nothing if there are none.
+    static func list(_ items: [Markup]) -> Markup { items.isEmpty ? "" : #"<ul class="items">\#(each: items)</ul>"# }
+
+    /// A description as a paragraph; nothing if it is empty.
+    static func paragraph(_ text: String) -> Markup {
+        text.isEmpty ? "" : #"<p class="prose" dir="auto">\#(markup: prose(text))</p>"#
+    }
+
     /// A table whose first column names the rows.
     static func table(_ heads: [String], _ rows: [[Markup]]) -> Markup {
         let heads: [Markup] = heads.map { #"<th scope="col">\#($0)</th>"# }

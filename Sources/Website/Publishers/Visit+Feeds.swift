@@ -23,7 +23,7 @@ extension Visit {
             .ok,
             Page(
                 title: "Your feeds", lead: "Podcast apps and feed readers can follow what you publish.",
-                content: #"<ul class="items">\#(each: items)</ul>\#(markup: new)"#))
+                content: "\(markup: .list(items))\(markup: new)"))
     }
 
     func addCollection() async throws -> WebResponse {
@@ -50,12 +50,14 @@ extension Visit {
         let limit: Markup = #"maxlength="\#(PublishingOptions.titleLimit)""#
         let imageHint =
             "Podcast directories need a square PNG or JPEG of 1400 to 3000 pixels; at most \(Self.imageLimit.shown)."
+        let emailHint = "Some directories send their confirmation there. Everybody can see it in the feed."
+        let languageHint = "A code such as en, de or pt-BR."
         let fields: Markup = """
             \(markup: .field("Title", "title", value: channel.title, "required \(markup: limit)"))
             \(markup: .descriptionField(channel.summary))
             \(markup: .field("Author", "author", value: channel.author, limit))
-            \(markup: .field("E-mail address", "email", value: channel.email, hint: "Some directories send their confirmation there. Everybody can see it in the feed.", #"type="email""#))
-            \(markup: .field("Language", "language", value: channel.language, hint: "A code such as en, de or pt-BR.", "required"))
+            \(markup: .field("E-mail address", "email", value: channel.email, hint: emailHint, #"type="email""#))
+            \(markup: .field("Language", "language", value: channel.language, hint: languageHint, "required"))
             \(markup: .choice("Category", "category", Channel.categories.map { ($0, $0) }, chosen: channel.category))
             \(markup: .checkbox("Contains explicit content", "explicit", isOn: channel.isExplicit))
             \(markup: image.map { #"<img class="cover small" src="\#($0.path)" alt="The feed’s image">"# })

@@ -15,7 +15,7 @@ extension Visit {
         let totals = try await site.store.database.perform { try $0.downloadTotals(of: files) }
         let items = publications.map { item(for: $0, totals[$0.file] ?? .zero, snapshot) }
         let list = Markup.section(
-            English().files(all.count), nil, #"<ul class="items">\#(each: items)</ul>\#(markup: pages)"#)
+            English().files(all.count), nil, "\(markup: .list(items))\(markup: pages)")
         let troubles = snapshot.facts.troubles.count
         let warning: Markup = """
             <p class="problem"><a href="/-/node">\(NumberFormat.count(troubles, "problem needs", "problems need")) \
@@ -60,6 +60,7 @@ extension Visit {
             ("365", "After a year"),
         ]
         let most = PublishingOptions.replicasLimit(for: account)
+        let range: Markup = #"type="number" min="0" max="\#(most)""#
         return """
             <form id="upload" class="wide" method="post" action="/-/files" enctype="multipart/form-data" \
             data-room="\(room.bytes)" data-left="\(left.bytes)">\(markup: tokenField)
@@ -76,7 +77,7 @@ extension Visit {
             \(markup: collectionField(of: account.name, chosen: nil))
             \(markup: .choice("Audience", "audience", audiences))
             \(markup: .choice("The link expires", "days", lifetimes))
-            \(markup: .field("Copies on other nodes", "copies", value: "\(min(estimate.replicas, most))", #"type="number" min="0" max="\#(most)""#))
+            \(markup: .field("Copies on other nodes", "copies", value: "\(min(estimate.replicas, most))", range))
             </div></details>
             <p><button id="publish">Upload and publish</button></p></form>
             """

@@ -17,7 +17,8 @@ extension Visit {
         let copies = Markup.section(
             "Copies", nil,
             """
-            \(markup: live[1].markup)<figure class="map">\(markup: live[2].map(label: "A map of the nodes that hold this file"))\
+            \(markup: live[1].markup)
+            <figure class="map">\(markup: live[2].map(label: "A map of the nodes that hold this file"))\
             </figure>
             """)
         let withdrawal = Markup.section(
@@ -26,13 +27,13 @@ extension Visit {
         let facts = [
             publication.length.shown, "published on \(publication.postedAt.shownDate)",
             posting.expires.map { "expires on \($0.shownDate)" }, posting.file.isPrivate ? "private" : nil,
-        ]
+        ].compactMap(\.self).joined(separator: " · ")
         return respond(
             .ok,
             Page(
                 title: publication.shownTitle,
                 lead:
-                    #"\#(facts.compactMap(\.self).joined(separator: " · ")) · <a href="\#(link.pagePath)">page for readers</a>"#,
+                    #"\#(facts) · <a href="\#(link.pagePath)">page for readers</a>"#,
                 content: """
                     <div data-events="\(path)/events?state=\(live.state)"></div>
                     \(markup: live[0].markup)\(markup: embedding(publication, link, snapshot))\(markup: copies)

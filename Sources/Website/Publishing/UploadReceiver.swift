@@ -42,7 +42,7 @@ final class UploadReceiver: Sendable {
         }
     }
 
-    /// Stops earlier requests from writing to an upload. The turn's offset then stays as it is, until its holder writes.
+    /// Stops earlier requests from writing to an upload. From then on, only this turn changes the offset.
     func takeTurn(at id: String) async throws -> Turn {
         try await store.change { records in
             guard let upload = records.uploads[id] else { throw HTTPError.notFound }

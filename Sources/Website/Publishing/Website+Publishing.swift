@@ -22,7 +22,7 @@ extension Website {
             try records.checkRoomForPublication(by: upload.account)
             records.uploads[upload.id]?.postingBegan = began
         }
-        // Each private file gets a key of its own, so that two people with the same content learn nothing of each other.
+        // Each private file gets its own key, so two people with the same content learn nothing of each other.
         var request = PostRequest(
             name: options.name, mediaType: MediaType.of(name: options.name), length: ByteCount(upload.offset),
             replicas: options.replicas, audience: try options.list.map { try before.audience(named: $0) },

@@ -21,7 +21,8 @@ struct Feed {
         let publications = records.listed(in: channel, snapshot).prefix(Self.itemLimit)
         let (page, author) = (snapshot.siteURL + channel.path, channel.author.isEmpty ? channel.title : channel.author)
         let owner: Markup = """
-            <itunes:owner><itunes:name>\(author)</itunes:name><itunes:email>\(channel.email)</itunes:email></itunes:owner>
+            <itunes:owner><itunes:name>\(author)</itunes:name>\
+            <itunes:email>\(channel.email)</itunes:email></itunes:owner>
 
             """
         let image: Markup? = records.imageLink(channel.image, snapshot).map {
@@ -34,7 +35,8 @@ struct Feed {
         let xml: Markup = """
             <?xml version="1.0" encoding="UTF-8"?>
             <rss version="2.0" xmlns:atom="http://www.w3.org/2005/Atom" \
-            xmlns:itunes="http://www.itunes.com/dtds/podcast-1.0.dtd" xmlns:podcast="https://podcastindex.org/namespace/1.0">
+            xmlns:itunes="http://www.itunes.com/dtds/podcast-1.0.dtd" \
+            xmlns:podcast="https://podcastindex.org/namespace/1.0">
             <channel>
             <title>\(channel.title)</title>
             <link>\(page)</link>

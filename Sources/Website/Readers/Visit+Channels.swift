@@ -34,10 +34,10 @@ extension Visit {
                 title: channel.title,
                 content: """
                     \(markup: image.map { #"<img class="cover" src="\#($0.path)" alt="">"# })
-                    \(if: !channel.summary.isEmpty, #"<p class="prose" dir="auto">\#(markup: .prose(channel.summary))</p>"#)
+                    \(markup: .paragraph(channel.summary))
                     <p class="actions"><a class="button" href="\(channel.feedPath)">\(text.word(.feed))</a>\
                     \(each: collections)</p>
-                    \(markup: items.isEmpty ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : #"<ul class="items">\#(each: items)</ul>"#)
+                    \(markup: items.isEmpty ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
                     \(markup: pages)
                     """, language: text,
                 head: #"<link rel="alternate" type="application/rss+xml" href="\#(channel.feedPath)">"#, isListed: true)

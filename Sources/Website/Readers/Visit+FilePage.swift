@@ -43,9 +43,10 @@ extension Visit {
             title: publication?.shownTitle ?? name, lead: notes.isEmpty ? nil : "\(each: notes)",
             content: """
                 \(markup: image.map { #"<img class="cover" src="\#($0)" alt="">"# })
-                \(if: !summary.isEmpty, #"<p class="prose" dir="auto">\#(markup: .prose(summary))</p>"#)
+                \(markup: .paragraph(summary))
                 \(markup: .player(for: file.mediaType, at: path))
-                <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\(markup: more)</p>
+                <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\
+                \(markup: more)</p>
                 \(markup: .figures(figures))
                 \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: name, at: snapshot.siteURL + path) })
                 """, language: text, isListed: publication?.role == .listed)

@@ -12,9 +12,11 @@ extension Visit {
                 .map { (channel: $0, count: records.listed(in: $0, snapshot).count) }.filter { $0.count > 0 }
                 .sorted { ($1.count, $0.channel.key) < ($0.count, $1.channel.key) }
             let items: [Markup] = channels.prefix(100).map { channel, count in
-                #"<li><a href="\#(channel.path)" dir="auto">\#(channel.title)</a><small>\#(text.files(count))</small></li>"#
+                """
+                <li><a href="\(channel.path)" dir="auto">\(channel.title)</a><small>\(text.files(count))</small></li>
+                """
             }
-            let list = Markup.section(text.word(.publishers), nil, #"<ul class="items">\#(each: items)</ul>"#)
+            let list = Markup.section(text.word(.publishers), nil, .list(items))
             let register: Markup = #"<a class="button plain" href="/-/register">\#(text.word(.register))</a>"#
             let actions: Markup = """
                 <p class="actions"><a class="button" href="/-/sign-in">\(text.word(.signIn))</a>\

@@ -32,7 +32,7 @@ enum StableNameLookup {
         else {
             throw CommandError(
                 answer.status == 410
-                    ? "The latest file named “\(name.description.excerpt)” was withdrawn; ask its publisher for another link."
+                    ? "The latest file named “\(name.description.excerpt)” was withdrawn; ask for another link."
                     : "The server \(node.printable) knows no file named “\(name.description.excerpt)”; check the link.")
         }
         return link

@@ -7,9 +7,9 @@ struct AccountCommand: AsyncParsableCommand {
         commandName: "account",
         abstract: "Manage the accounts with which people publish from their browser.",
         discussion: """
-            Your node has a website at its own address. With an account, you can upload files there, offer podcast feeds, \
-            and see download counts. An owner can also watch and operate the node, and invite publishers. People can \
-            sign in over https, and on the node's own machine also over http.
+            Your node has a website at its own address. With an account, you can upload files there, offer podcast \
+            feeds, and see download counts. An owner can also watch and operate the node, and invite publishers. \
+            People can sign in over https, and on the node's own machine also over http.
 
             Examples:
               \(program) account add anna                 prints a link at which Anna chooses her password

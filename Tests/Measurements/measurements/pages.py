@@ -1,5 +1,5 @@
-"""Opens every page in Chromium, on a phone and a desktop, light and dark, with 0, 3 and 500 files. Checks each with axe,
-and saves a screenshot. `--keep` keeps them."""
+"""Opens every page in Chromium, on a phone and a desktop, light and dark, with 0, 3 and 500 files. Checks each with
+axe, and saves a screenshot. `--keep` keeps them."""
 
 import base64
 import importlib
@@ -42,17 +42,31 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         files = [owner.publish(name, secrets.token_bytes(2_000_000), collection="night-radio") for name in NAMES]
         summary = "Conversations after midnight, recorded in a kitchen.\nWrite to us: https://example.org/radio"
         owner.submit_files(files[0]["page"], [("cover.png", cover())], description=summary, collection="night-radio")
-        owner.submit_files("/-/feeds/-", [("cover.png", cover())], title="Anna’s Kitchen", description=summary, language="en", category="Arts")
+        owner.submit_files(
+            "/-/feeds/-",
+            [("cover.png", cover())],
+            title="Anna’s Kitchen",
+            description=summary,
+            language="en",
+            category="Arts",
+        )
         owner.create_upload("interview.wav", 700_000_000)
         gone = owner.publish("old.mp3", b"old")
         owner.submit(gone["page"] + "/withdraw")
         until(90, lambda: len(node.holders(files[0]["link"])) == 3, "the copies are made")
         invent_downloads(node, files[0]["link"])
-        readers = {f"reader-{number}": urlsplit(file["link"]).path.rpartition("/")[0] + "/" for number, file in enumerate(files)}
+        readers = {
+            f"reader-{number}": urlsplit(file["link"]).path.rpartition("/")[0] + "/"
+            for number, file in enumerate(files)
+        }
         errors = {"withdrawn": urlsplit(gone["link"]).path, "unknown": "/f/abc"}
-        camera.visit("3", {"front": "/", "account-page": "/anna/", "collection": "/anna/night-radio/"} | readers | errors)
+        camera.visit(
+            "3", {"front": "/", "account-page": "/anna/", "collection": "/anna/night-radio/"} | readers | errors
+        )
         camera.visit("3-german", {"reader": readers["reader-1"]} | errors, language="de")
-        own = {name: f"/-/{name}" for name in ("feeds", "feeds/-", "node", "network", "accounts", "settings", "account")}
+        own = {
+            name: f"/-/{name}" for name in ("feeds", "feeds/-", "node", "network", "accounts", "settings", "account")
+        }
         camera.visit("3", {"files": "/", "file": files[0]["page"], "file-long": files[2]["page"]} | own, owner)
 
         browser.open(node.url)
@@ -65,7 +79,9 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         camera.visit("500", {"account-page": "/anna/?page=2"})
         camera.visit("500", {"files": "/", "network": "/-/network"}, owner)
         figures.figure("screenshots", f"{camera.count} in {camera.folder}")
-        figures.promise("problems that axe finds, and pages that are too wide", str(len(camera.problems)), "0", not camera.problems)
+        figures.promise(
+            "problems that axe finds, and pages that are too wide", str(len(camera.problems)), "0", not camera.problems
+        )
         for problem in sorted(camera.problems):
             figures.note(problem)
 
@@ -92,13 +108,17 @@ class Camera:
             metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
             self.command("Emulation.setDeviceMetricsOverride", metrics)
             for scheme in "light", "dark":
-                self.command("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+                self.command(
+                    "Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]}
+                )
                 self.look(name, f"{screen}-{scheme}", width)
 
     def look(self, name: str, variant: str, width: int) -> None:
         script = "axe.run().then(result => arguments[0](result.violations.map(v => `${v.id}: ${v.nodes[0].html}`)))"
         self.problems |= {f"{name}: {problem[:150]}" for problem in self.browser.driver.execute_async_script(script)}
-        wide, high = self.browser.run("return [document.documentElement.scrollWidth, document.documentElement.scrollHeight]")
+        wide, high = self.browser.run(
+            "return [document.documentElement.scrollWidth, document.documentElement.scrollHeight]"
+        )
         if wide > width:
             self.problems.add(f"{name}: {wide} pixels wide on a screen of {width}")
         clip = {"x": 0, "y": 0, "width": width, "height": high, "scale": 1}

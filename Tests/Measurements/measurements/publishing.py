@@ -81,7 +81,12 @@ class Day:
         with film.open("wb") as file:
             file.writelines(secrets.token_bytes(LARGE // 100) for _ in range(100))
 
-        browser.type("[name=files]", "\n".join(map(str, self.files)))
+        drop = """
+            const dataTransfer = new DataTransfer();
+            dataTransfer.items.add(new File([arguments[1]], arguments[0]));
+            document.querySelector(".drop").dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true}))"""
+        browser.run(drop, notes.name, notes.read_text())
+        browser.type("[name=files]", f"{episode}\n{film}")
         browser.wait_for_text("Making the copies costs about 304\xa0MB")
         browser.press("Upload and publish")
         self.pause_at(0.1)
@@ -100,6 +105,9 @@ class Day:
         self.node.start()
         until(60, self.node.is_up, "the node answers again")
         browser.wait_for_text("Your upload is published.", 180)
+        browser.wait("document.querySelectorAll('#marks .spent')[1] instanceof SVGElement", "the map shows a copy", 240)
+        browser.press("Copy")
+        browser.wait_for_text("Copied")
         browser.press("Files")
         browser.wait_for_text("3 files")
         for file in self.files:
@@ -124,7 +132,9 @@ class Day:
         with blog(self.folder, self.authority.certify("localhost")) as url:
             self.browser.open(url)
             self.browser.run(f"{audio}.muted = true; document.body.onclick = () => {audio}.play()")
-            self.browser.run("document.body.append(Object.assign(document.createElement('button'), {textContent: 'Play'}))")
+            self.browser.run(
+                "document.body.append(Object.assign(document.createElement('button'), {textContent: 'Play'}))"
+            )
             self.browser.press("Play")
             self.browser.wait(f"{audio}.currentTime > 0.2", "the episode plays")
             self.browser.run(f"{audio}.currentTime = 90")
@@ -157,8 +167,14 @@ class Day:
         self.browser.confirm()
         self.browser.wait_for_text("2 files")
         self.browser.open(link)
-        self.check("its link shows", self.browser.run("return document.querySelector('h1').innerText"), "This file was withdrawn")
-        self.check("the feed has it", urlsplit(link).path in self.reader.request("GET", f"/{self.name}/feed.xml").text, False)
+        self.check(
+            "its link shows",
+            self.browser.run("return document.querySelector('h1').innerText"),
+            "This file was withdrawn",
+        )
+        self.check(
+            "the feed has it", urlsplit(link).path in self.reader.request("GET", f"/{self.name}/feed.xml").text, False
+        )
 
 
 @contextmanager
@@ -166,7 +182,9 @@ def blog(folder: Path, certificate: tuple[Path, Path]) -> Iterator[str]:
     """Serves a folder over https, as another site than the nodes."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*certificate)
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(browsers.PageHandler, directory=folder))
+    server = http.server.ThreadingHTTPServer(
+        ("127.0.0.1", 0), functools.partial(browsers.PageHandler, directory=folder)
+    )
     server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     try:

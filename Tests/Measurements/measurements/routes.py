@@ -37,7 +37,9 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
                 if flaw == "another site" or route.split()[1] not in SIGNING_IN
             ]
             wrong = [route for route, role in tried if scene.may(role, route, flaw)]
-            figures.promise(f"changes refused with {flaw}", f"{len(tried) - len(wrong)} {wrong or ''}", str(len(tried)), not wrong)
+            figures.promise(
+                f"changes refused with {flaw}", f"{len(tried) - len(wrong)} {wrong or ''}", str(len(tried)), not wrong
+            )
 
 
 class Scene:
@@ -51,7 +53,7 @@ class Scene:
         self.file = self.people["publisher"].publish("talk.mp3", b"talk", collection="talks")
 
     def may(self, role: str, route: str, flaw: str = "") -> bool:
-        """Whether the route does its work. Each refusal has to be one for lack of rights, and not for another reason."""
+        """Whether the route does its work. A refusal for another reason than lack of rights is an error."""
         method, path = route.split()
         path = self.fill(path)
         person = Visitor(self.node, self.people[role].fields)
@@ -76,12 +78,21 @@ class Scene:
         if path.startswith("/-/files/"):
             return path.replace("/-/files/:id", publisher.publish("b.bin", b"%d" % number)["page"])
         if path.startswith("/-/feeds/"):
-            return path.replace("/-/feeds/:name", publisher.submit("/-/feeds", title=f"c{number}").fields["Location"].split("?")[0])
+            return path.replace(
+                "/-/feeds/:name", publisher.submit("/-/feeds", title=f"c{number}").fields["Location"].split("?")[0]
+            )
         if path.startswith("/-/welcome/"):
-            return urlsplit(self.people["owner"].submit("/-/accounts", action="invite").find(r'readonly value="([^"]+)"')).path
+            return urlsplit(
+                self.people["owner"].submit("/-/accounts", action="invite").find(r'readonly value="([^"]+)"')
+            ).path
         if path.startswith("/-/assets/"):
             return publisher.page("/").find(r'stylesheet" href="([^"]+)"')
-        values = {":file": self.file["link"].split("/")[4], ":account": "paul", ":name": "talk.mp3", ":collection": "talks"}
+        values = {
+            ":file": self.file["link"].split("/")[4],
+            ":account": "paul",
+            ":name": "talk.mp3",
+            ":collection": "talks",
+        }
         return "/".join(values.get(segment, segment) for segment in path.split("/"))
 
     def send(self, person: Visitor, method: str, path: str, route: str) -> Reply:

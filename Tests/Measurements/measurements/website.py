@@ -4,7 +4,6 @@ import csv
 import io
 import re
 import secrets
-import tarfile
 import time
 import xml.etree.ElementTree as XML
 from urllib.parse import urlsplit
@@ -12,6 +11,7 @@ from urllib.parse import urlsplit
 from harness.clients import download
 from harness.figures import Broken, Figures
 from harness.network import ROOT, WORLD, Folder, Network, Node, Plan, free_ports, until
+from harness.tools import output
 from harness.visitors import PASSWORD, Visitor, account
 
 GERMANY, AMERICA = "1.178.10.1", "1.32.237.1"
@@ -46,24 +46,42 @@ def signing_in(check, node: Node, owner: Visitor, _) -> None:
     """Signing in"""
     link = node.succeed("account", "add", "Anna")
     anna = Visitor(node).enter(link)
-    check("roles", [(one["name"], one["role"]) for one in node.ask("account", "list")], [("anna", "publisher"), ("olga", "owner")])
+    check(
+        "roles",
+        [(one["name"], one["role"]) for one in node.ask("account", "list")],
+        [("anna", "publisher"), ("olga", "owner")],
+    )
     check("a link used again", Visitor(node).submit(path(link), password=PASSWORD).status, 410)
     check("the cookie", anna.cookie.split("; ")[3:], ["HttpOnly", "SameSite=Lax"])
-    check("registration while it is closed", Visitor(node).submit("/-/register", name="eve", password=PASSWORD).status, 404)
+    check(
+        "registration while it is closed",
+        Visitor(node).submit("/-/register", name="eve", password=PASSWORD).status,
+        404,
+    )
     for name, fields in ("through a proxy", {"X-Forwarded-For": GERMANY}), ("at a host name", {"Host": "example.org"}):
-        check(f"signing in over http {name}", Visitor(node, fields).submit("/-/sign-in", name="anna", password=PASSWORD).status, 403)
+        check(
+            f"signing in over http {name}",
+            Visitor(node, fields).submit("/-/sign-in", name="anna", password=PASSWORD).status,
+            403,
+        )
         check("  with the cookie", anna.page("/-/feeds", fields).status, 303)
     secure = {"X-Forwarded-Proto": "https", "X-Forwarded-For": GERMANY}
     cookie = Visitor(node, secure).enter("/-/sign-in", " Anna ").cookie
     check("behind https, the cookie is secure", cookie.startswith("__Host-") and cookie.endswith("; Secure"), True)
     guesses = [Visitor(node, secure).submit("/-/sign-in", name="anna", password="guess").status for _ in range(6)]
     check("six wrong passwords", guesses, [403] * 5 + [429])
-    elsewhere = Visitor(node, secure | {"X-Forwarded-For": AMERICA}).submit("/-/sign-in", name="anna", password=PASSWORD)
+    elsewhere = Visitor(node, secure | {"X-Forwarded-For": AMERICA}).submit(
+        "/-/sign-in", name="anna", password=PASSWORD
+    )
     check("the right one from elsewhere", elsewhere.status, 303)
     node.succeed("account", "reset", "anna")
     check("a session after a reset", anna.page("/-/feeds").status, 303)
     stored = b"".join(file.read_bytes() for file in node.data.glob("potluck.sqlite*"))
-    check("secrets in the database", PASSWORD.encode() in stored or owner.fields["Cookie"].split("=")[1].encode() in stored, False)
+    check(
+        "secrets in the database",
+        PASSWORD.encode() in stored or owner.fields["Cookie"].split("=")[1].encode() in stored,
+        False,
+    )
 
 
 def uploads(check, node: Node, owner: Visitor, _) -> None:
@@ -76,7 +94,12 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     check("an early end", owner.append(upload, 1_000_000, b"x", True).status, 400)
     # This request hangs, as on a connection that the client has lost.
     lost = owner.connect()
-    lost.request("PATCH", upload, b"?" * 300_000, owner.fields | owner.part_fields(1_000_000, True) | {"Content-Length": "2000000"})
+    lost.request(
+        "PATCH",
+        upload,
+        b"?" * 300_000,
+        owner.fields | owner.part_fields(1_000_000, True) | {"Content-Length": "2000000"},
+    )
     time.sleep(0.5)
     check("the offset beside a hanging request", owner.request("HEAD", upload).fields["Upload-Offset"], "1000000")
     owner.append(upload, 1_000_000, content[1_000_000:2_000_000], False)
@@ -93,8 +116,16 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     check("the file has the right bytes", Visitor(node).request("GET", path(link)).body == content, True)
     reply = owner.submit_files("/-/files", [("empty", b""), ("日本語.bin", content[::-1])], days="7", copies="1")
     posted = {file["name"]: (file["length"], file["replicasWanted"], "expires" in file) for file in node.ask("list")}
-    check("a form without JavaScript", (reply.status, posted["empty"], posted["日本語.bin"]), (303, (0, 1, True), (3_000_000, 1, True)))
-    check("names that cannot be used", [owner.create_upload(name, 1).status for name in ("", "a/b", "..", "a\r\nb", "feed.xml", "ü" * 128)], [400] * 6)
+    check(
+        "a form without JavaScript",
+        (reply.status, posted["empty"], posted["日本語.bin"]),
+        (303, (0, 1, True), (3_000_000, 1, True)),
+    )
+    check(
+        "names that cannot be used",
+        [owner.create_upload(name, 1).status for name in ("", "a/b", "..", "a\r\nb", "feed.xml", "ü" * 128)],
+        [400] * 6,
+    )
     check("a file larger than the disk", owner.create_upload("huge", 10**14).status, 413)
     check("files left in uploads/", list((node.data / "uploads").iterdir()), [])
 
@@ -104,25 +135,51 @@ def users_text(check, node: Node, owner: Visitor, _) -> None:
     name = "=1+1 " + MARKUP + ".html"
     file = owner.publish(name, b"<script>alert(1)</script>")
     owner.submit_files(file["page"], [("cover.png", PNG)], title=MARKUP, description=MARKUP + "\r\n\x00\uffff")
-    owner.submit_files("/-/feeds/-", title=MARKUP, description=MARKUP, author=MARKUP, language="pt_BR", category="TV & Film")
+    owner.submit_files(
+        "/-/feeds/-", title=MARKUP, description=MARKUP, author=MARKUP, language="pt_BR", category="TV & Film"
+    )
     page = path(file["link"]).rpartition("/")[0] + "/"
     pages = [owner.page(one) for one in ("/", file["page"], page, "/olga/", "/-/feeds", "/-/feeds/-", "/-/network")]
     pages.append(Visitor(node).page("/"))
-    check("pages that show it as text", sum("&lt;img src=x" in one.text and "<img src=x" not in one.text for one in pages), len(pages))
+    check(
+        "pages that show it as text",
+        sum("&lt;img src=x" in one.text and "<img src=x" not in one.text for one in pages),
+        len(pages),
+    )
     channel = XML.fromstring(Visitor(node).request("GET", "/olga/feed.xml").body).find("channel")
-    check("the feed keeps the titles", (channel.findtext("title"), channel.findtext("item/title")) == (MARKUP, MARKUP), True)
+    check(
+        "the feed keeps the titles",
+        (channel.findtext("title"), channel.findtext("item/title")) == (MARKUP, MARKUP),
+        True,
+    )
     check("its descriptions are text in HTML", channel.findtext("item/description").startswith("&lt;img"), True)
     fields = Visitor(node).page(path(file["link"])).fields
-    check("an HTML file", (fields["Content-Disposition"].split(";")[0], fields["Content-Security-Policy"]), ("attachment", "sandbox"))
-    until(30, lambda: name in owner.request("GET", file["page"] + "/downloads.csv").text.replace('""', '"'), "it is counted")
+    check(
+        "an HTML file",
+        (fields["Content-Disposition"].split(";")[0], fields["Content-Security-Policy"]),
+        ("attachment", "sandbox"),
+    )
+    until(
+        30,
+        lambda: name in owner.request("GET", file["page"] + "/downloads.csv").text.replace('""', '"'),
+        "it is counted",
+    )
     rows = list(csv.reader(io.StringIO(owner.request("GET", file["page"] + "/downloads.csv").text)))
     check("its name in CSV is no formula", rows[1][0] == "'" + name, True)
     check("an SVG file as an image", owner.submit_files(file["page"], [("cover.png", b"<svg/>")]).status, 400)
     private = owner.publish("secret.mp3", b"secret", audience="private")
     public = Visitor(node).request("GET", "/olga/feed.xml").text + Visitor(node).page("/olga/").text
-    check("a private file is listed, or has a stable name", ("secret" in public, Visitor(node).page("/olga/secret.mp3").status), (False, 404))
+    check(
+        "a private file is listed, or has a stable name",
+        ("secret" in public, Visitor(node).page("/olga/secret.mp3").status),
+        (False, 404),
+    )
     keyless = re.sub(r"-\w+/secret.mp3", "/", path(private["link"]))
-    check("its page with and without the key", [Visitor(node).page(one).status for one in (path(private["link"])[:-10], keyless)], [200, 404])
+    check(
+        "its page with and without the key",
+        [Visitor(node).page(one).status for one in (path(private["link"])[:-10], keyless)],
+        [200, 404],
+    )
 
 
 def shared_content(check, node: Node, owner: Visitor, folder: Folder) -> None:
@@ -131,7 +188,11 @@ def shared_content(check, node: Node, owner: Visitor, folder: Folder) -> None:
     first, second = owner.publish("one.bin", b"both", copies="2"), ben.publish("two.bin", b"both", copies="0")
     check("copies wanted", node.ask("show", first["link"])["file"]["replicasWanted"], 2)
     ben.submit(second["page"] + "/withdraw")
-    check("after one has withdrawn it", [download(first["link"]).status, download(f"{node.url}/ben/two.bin").status], [200, 410])
+    check(
+        "after one has withdrawn it",
+        [download(first["link"]).status, download(f"{node.url}/ben/two.bin").status],
+        [200, 410],
+    )
     owner.submit(first["page"] + "/withdraw")
     check("after both have", download(first["link"]).status, 410)
     file = folder.file("operator.bin", 100)
@@ -163,10 +224,18 @@ def readers(check, node: Node, owner: Visitor, _) -> None:
     german = {"Accept-Language": "fr, de-CH;q=0.9, en;q=0.8"}
     check("the page, in German", reader.page(page, german).find(r"download>(\w+)"), "Herunterladen")
     java = "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"
-    check("programs get the file", {reader.request("GET", page, fields={"Accept": one}).text for one in ("*/*", java)}, {"la la la"})
+    check(
+        "programs get the file",
+        {reader.request("GET", page, fields={"Accept": one}).text for one in ("*/*", java)},
+        {"la la la"},
+    )
     check("and the text at /", reader.request("GET", "/").text.split("\n")[0], node.name)
     feed = reader.request("GET", "/olga/feed.xml")
-    check("an unchanged feed", reader.request("GET", "/olga/feed.xml", fields={"If-None-Match": feed.fields["ETag"]}).status, 304)
+    check(
+        "an unchanged feed",
+        reader.request("GET", "/olga/feed.xml", fields={"If-None-Match": feed.fields["ETag"]}).status,
+        304,
+    )
     owner.submit(file["page"] + "/withdraw")
     gone = reader.page(page, german)
     check("a withdrawn file", (gone.status, gone.find("<h1><bdi>([^<]+)")), (410, "Diese Datei wurde zurückgezogen"))
@@ -184,11 +253,19 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
     owner.submit("/-/accounts", action="limits", name="carl", disk="3 MB", allowance="")
     check("after the owner has lifted the limit", download(link).status, 200)
     node.succeed("account", "remove", "carl")
-    check("a removed account's page, and its file", [download(one).status for one in (f"{node.url}/carl/", link)], [404, 200])
+    check(
+        "a removed account's page, and its file",
+        [download(one).status for one in (f"{node.url}/carl/", link)],
+        [404, 200],
+    )
     owner.submit("/-/accounts", action="registration", open="on")
     check("a stranger takes its name", Visitor(node).submit("/-/register", name="carl", password=PASSWORD).status, 400)
     owner.submit("/-/settings", daily="7GB", replicas="2")
-    check("settings from the page", (node.ask("allowance")["today"]["limit"], "replicas: 2" in (node.data / "node.yaml").read_text()), (7 * 10**9, True))
+    check(
+        "settings from the page",
+        (node.ask("allowance")["today"]["limit"], "replicas: 2" in (node.data / "node.yaml").read_text()),
+        (7 * 10**9, True),
+    )
     owner.submit("/-/settings", daily="unlimited")
 
 
@@ -198,8 +275,16 @@ def stable_names(check, node: Node, _, folder: Folder) -> None:
     first = node.ask("post", "--as", "podcast/latest.mp3", str(old))[0]
     second = node.ask("post", "--as", "podcast/latest.mp3", str(new))[0]
     stable = second["stableLink"]
-    check("bytes at the stable link, and at the old one", [download(one).bytes for one in (stable, first["link"])], [2000, 1000])
-    check("show takes the name and the link", {node.ask("show", one)["file"]["id"] for one in ("podcast/latest.mp3", stable)} == {second["id"]}, True)
+    check(
+        "bytes at the stable link, and at the old one",
+        [download(one).bytes for one in (stable, first["link"])],
+        [2000, 1000],
+    )
+    check(
+        "show takes the name and the link",
+        {node.ask("show", one)["file"]["id"] for one in ("podcast/latest.mp3", stable)} == {second["id"]},
+        True,
+    )
     node.succeed("get", stable, "-o", str(folder.path / "got"))
     check("get takes the link", (folder.path / "got").read_bytes() == new.read_bytes(), True)
     node.succeed("unpost", "podcast/latest.mp3")
@@ -237,11 +322,17 @@ def counts(check, node: Node, owner: Visitor, _) -> None:
     ]:  # fmt: skip
         fetch(agent, ranges)
     until(90, lambda: totals()["DE"] == (complete + 1, partial + 1), "one more complete and one more partial download")
-    check("a probe, a robot, a leaver and a resumer add", (totals()["DE"][0] - complete, totals()["DE"][1] - partial), (1, 1))
+    check(
+        "a probe, a robot, a leaver and a resumer add",
+        (totals()["DE"][0] - complete, totals()["DE"][1] - partial),
+        (1, 1),
+    )
     received = owner.page("/-/node").find(r"received by [^<]+</dt><dd><bdi>([\d.]+)\sMB")
     check("the owner has received more than 12 MB", float(received) > 12, True)
     stored = b"".join(one.read_bytes() for one in node.data.parent.glob("*/potluck.sqlite*"))
-    check("addresses in the databases", GERMANY.encode() in stored or bytes(map(int, GERMANY.split("."))) in stored, False)
+    check(
+        "addresses in the databases", GERMANY.encode() in stored or bytes(map(int, GERMANY.split("."))) in stored, False
+    )
 
 
 def allowance(check, node: Node) -> None:
@@ -254,27 +345,39 @@ def allowance(check, node: Node) -> None:
     state = node.ask("allowance")
     check("pages have stayed within the share", state["spent"] <= state["share"], True)
     check("programs still get answers", Visitor(node).request("GET", "/").status, 200)
-    check("an upload", owner.append(owner.create_upload("a", 20_000, copies="0").fields["Location"], 0, b"a" * 20_000, True).status, 503)
+    check(
+        "an upload",
+        owner.append(owner.create_upload("a", 20_000, copies="0").fields["Location"], 0, b"a" * 20_000, True).status,
+        503,
+    )
     check("the owner can still raise the limits", owner.submit("/-/settings", allowance="1GB/month").status, 303)
     check("pages work again", Visitor(node).page("/").status, 200)
 
 
 def upgrade(check, program: str, folder: Folder) -> None:
     """A node with the data of the first release"""
-    with tarfile.open(ROOT / "Tests/Released/format-1.tar.gz") as archive:
-        archive.extractall(folder.path / "released", filter="tar")
+    output("tar", "-xf", ROOT / "Tests/Released/format-1.tar.gz", "-C", folder.folder("released"))
     data = min((folder.path / "released").rglob("identity.key")).parent
     node = Node(program, Plan(data.name, "DE"), data.parent, free_ports(1)[0])
     node.start("run", "--listen", f"127.0.0.1:{node.port}")
     try:
         until(60, node.is_up, "the node answers")
-        before = {file["id"]: file["name"] for file in node.ask("list") if file["isOwn"] and file["standing"] == "offered"}
+        before = {
+            file["id"]: file["name"] for file in node.ask("list") if file["isOwn"] and file["standing"] == "offered"
+        }
         owner = account(node, "olga")
         pages = [owner.submit("/-/network", action="adopt", what=file).fields["Location"] for file in before]
         check("its files get pages", [owner.page(page).status for page in pages], [200] * max(1, len(before)))
         items = XML.fromstring(Visitor(node).request("GET", "/olga/feed.xml").body).findall("channel/item")
         check("and are in the feed", sorted(item.findtext("title") for item in items) == sorted(before.values()), True)
-        check("with their bytes", all(download(item.find("enclosure").get("url")).bytes == int(item.find("enclosure").get("length")) for item in items), True)
+        check(
+            "with their bytes",
+            all(
+                download(item.find("enclosure").get("url")).bytes == int(item.find("enclosure").get("length"))
+                for item in items
+            ),
+            True,
+        )
         check("the dashboard", owner.page("/-/node").status, 200)
     finally:
         node.stop()

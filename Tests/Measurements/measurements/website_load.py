@@ -1,8 +1,10 @@
 """500 visitors of the front page and 50 uploads at a node that redirects a flash crowd."""
 
+import os
 import secrets
 import socket
 import statistics
+import threading
 import time
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from urllib.parse import urlsplit
@@ -31,7 +33,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         for _ in range(ROUNDS):
             quiet.append(process.submit(crowd, node.port, path, addresses[VISITORS:]).result())
             spent, received = node.ask("allowance")["spent"], []
-            with ThreadPoolExecutor(UPLOADS + 1) as threads:
+            with ThreadPoolExecutor(UPLOADS + 1, initializer=give_way) as threads:
                 work = [threads.submit(upload, owner) for _ in range(UPLOADS)]
                 work.append(threads.submit(visit, node, addresses[:VISITORS], received))
                 busy.append(process.submit(crowd, node.port, path, addresses[VISITORS:]).result())
@@ -45,13 +47,22 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         least = sum(received) + busy[-1][2]
         figures.promise("bytes counted in the last round", str(counted), f"at least {least}", counted >= least)
         after = node.memory()
-        figures.promise("memory grows by", mebibytes(after.own - before.own), "at most 100 MiB", after.own - before.own < 100 << 20)
+        figures.promise(
+            "memory grows by", mebibytes(after.own - before.own), "at most 100 MiB", after.own - before.own < 100 << 20
+        )
         figures.figure("the node has", str(after))
+
+
+def give_way() -> None:
+    """Real visitors have machines of their own, so this thread should not take the processor from the node."""
+    os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), 19)
 
 
 def exchange(connection: socket.socket, target: str, address: str, accept: str) -> bytes:
     """A whole response, as it was sent."""
-    connection.sendall(f"GET {target} HTTP/1.1\r\nHost: a\r\nAccept: {accept}\r\nX-Forwarded-For: {address}\r\n\r\n".encode())
+    connection.sendall(
+        f"GET {target} HTTP/1.1\r\nHost: a\r\nAccept: {accept}\r\nX-Forwarded-For: {address}\r\n\r\n".encode()
+    )
     response = b""
     while chunk := connection.recv(65_536):
         response += chunk
