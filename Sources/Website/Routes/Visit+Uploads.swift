@@ -65,7 +65,9 @@ extension Visit {
         let link = publication.link(in: try await site.node.recent())?.description ?? ""
         var response = progress(.ok, of: upload, at: offset, isComplete: true)
         response.contentType = "application/json"
-        response.body = Array(try JSONEncoder().encode(["page": "/-/files/\(publication.id)", "link": link]))
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        response.body = Array(try encoder.encode(["page": "/-/files/\(publication.id)", "link": link]))
         return response
     }
 

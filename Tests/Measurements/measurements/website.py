@@ -112,7 +112,7 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     last = owner.append(upload, 2_000_000, content[2_000_000:], True)
     check("the last answer again", owner.append(upload, len(content), b"", True).body == last.body, True)
     check("discarding it now", owner.request("DELETE", upload, fields={"Potluck-Token": owner.token}).status, 409)
-    link = last.find(r'"link":"([^"]+)"').replace("\\/", "/")
+    link = last.find(r'"link":"([^"]+)"')
     check("the file has the right bytes", Visitor(node).request("GET", path(link)).body == content, True)
     reply = owner.submit_files("/-/files", [("empty", b""), ("日本語.bin", content[::-1])], days="7", copies="1")
     posted = {file["name"]: (file["length"], file["replicasWanted"], "expires" in file) for file in node.ask("list")}
