@@ -43,7 +43,8 @@ final class SignalHandler: @unchecked Sendable {
         }
     }
 
-    /// From now on, the first signal to stop calls `stop`. Without a terminal, SIGHUP calls `reload` instead.
+    /// From now on, the first SIGTERM or SIGINT calls `stop`. SIGHUP does the same in a terminal, and otherwise calls
+    /// `reload`.
     func begin(stop: @escaping @Sendable () -> Void, reload: @escaping @Sendable () -> Void) {
         phase.withLock { $0 = .running(stop: stop, reload: reload) }
     }

@@ -13,9 +13,9 @@ public protocol EdgeBackend: Sendable {
     /// is the address at which others see the new node, or nil if that is unknown.
     func join(_ body: [UInt8], signedBy: NodeID, from: IPAddress?) async -> (status: Int, body: [UInt8])
 
-    /// If the routing table does not have the file, asks the nodes that know its holders (its trackers). Returns when a
-    /// holder can serve the file, when no such holder can be expected any more, or after 3 s. Clients are told that a
-    /// file does not exist only if the look-up is complete (`settled`).
+    /// If the routing table does not have the file, asks the nodes that know its holders (its trackers). Waits until a
+    /// holder can serve the file, or until none can be expected, but at most 3 s. Clients are told that a file does not
+    /// exist only if the look-up is complete (`settled`).
     func resolve(_ file: FileID) async -> LookUpOutcome
 
     /// Makes the node check whether these holders answer over HTTP. Called when a client that wants `size` bytes is

@@ -8,8 +8,8 @@ internal import Primitives
 /// is also a reserve for nodes with more neighbours than most: one node in a hundred spends 50 % more than the median.
 ///
 /// In each interval, a node sends one pulse datagram to each neighbour. Each status costs every member about 240 bytes:
-/// a member sends the status in full a few times, and mentions it to its other neighbours. The rate of statuses
-/// therefore depends on the budget of the members with small shares, not on the signer's budget.
+/// a member sends the status in full a few times, and mentions it to its other neighbours. So a node may sign only as
+/// many statuses as members with small shares can afford.
 ///
 /// Pulses are usually at most ten minutes apart, even if they then take more than their quarter of the budget. They are
 /// further apart only if the budget might otherwise not last until the period ends.
@@ -30,8 +30,8 @@ struct GossipRateControl: Equatable, Sendable {
     /// The average cost of a status for each member: some ninety bytes, sent about two and a half times.
     private static let statusBytes: Int64 = 240
     private static let intervals: ClosedRange<Duration> = .seconds(1) ... .seconds(600)
-    /// When pulses have to slow down, they may use `pace / pacePart`. The rest of `pace` is for traffic that this node
-    /// cannot slow down.
+    /// When the allowance for gossip runs low, pulses slow down until they cost `pace` divided by this number. The rest
+    /// of `pace` is for traffic that this node cannot slow down.
     private static let pacePart: Int64 = 4
     /// A node may sign a sixteenth of a month's statuses in one burst. That number is clamped to this range.
     private static let bursts = 2...8

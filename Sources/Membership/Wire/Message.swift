@@ -15,16 +15,16 @@ public enum Message: Hashable, Sendable {
     case indirectProbe(number: UInt32, target: ShortID)
     /// Reports that the other member answered the indirect probe.
     case indirectReply(number: UInt32)
-    /// Reports that the other member has not answered the indirect probe so far. This reply at least shows the receiver
-    /// that its own datagrams arrive.
+    /// Reports that the other member has not answered the indirect probe so far. The node that asked for the probe at
+    /// least learns that its own datagrams arrive.
     case indirectFailure(number: UInt32)
     /// Tells the receiver that it is suspected, because it did not answer the sender. `version` is the version of the
     /// receiver's newest statement that the sender knows. The receiver answers as it answers a probe. If suspicions
     /// continue, the receiver refutes them with a status of a higher version.
     case suspicion(number: UInt32, version: UInt64)
-    /// Sent when the tables of two members differ. Contains one hash for each bucket, over the sender's news that was
-    /// quiet (older than `Settings.quietAge`) at `minute`. A bucket contains the members whose IDs begin with the same
-    /// byte.
+    /// Sent when the tables of two members differ. Members whose IDs begin with the same byte form a bucket. For each
+    /// bucket, the message has a hash of the sender's news. Only news that was older than `Settings.quietAge` at the
+    /// time `minute` is included.
     case buckets(minute: UInt32, hashes: [UInt32])
     /// Contains the sender's digests of the members in the buckets that differ.
     case rows(MemberDigests)

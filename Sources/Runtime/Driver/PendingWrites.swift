@@ -17,8 +17,8 @@ struct PendingWrites {
         var then: (@Sendable () -> Void)?
     }
 
-    /// The most answers that `compact` keeps. A busy node gets about this many requests in a few seconds, so only
-    /// answers that are older than that are dropped.
+    /// The most answers that `compact` keeps. Even a busy node takes a few seconds to get this many requests, so a
+    /// dropped answer has waited at least that long.
     static let replies = 1_024
     /// The queue is compacted when it reaches this many entries, and again whenever it has doubled since the last
     /// compaction.

@@ -29,7 +29,8 @@ struct ReachabilityCheck: Service {
     /// The longest pause while others do not reach this node. At about 3 kB a check, a node that others never reach
     /// spends 26 MB a month on checks.
     static let blockedPause = Duration.seconds(300)
-    /// The pause while others reach this node, and the longest pause while no member answers.
+    /// The pause after a check has found this node reachable. If no member answers a check, the pause doubles, up to
+    /// this value.
     static let longPause = Duration.seconds(3_600)
     /// How often this node requests its own URL through the proxy on this machine, if there is one. These requests cost
     /// no allowance.

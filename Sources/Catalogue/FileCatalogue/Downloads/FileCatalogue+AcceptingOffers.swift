@@ -61,9 +61,9 @@ extension FileCatalogue {
     }
 
     /// Handles an offer of a file that this node already fetches under another publisher's posting. If the earlier
-    /// posting proves false, this node uses the new one instead. The holders in the earlier offer might not answer. So
-    /// this node at once requests the manifest from the first holder in the new offer, usually the new posting's
-    /// publisher.
+    /// posting proves false, this node uses the new one instead. If this node still waits for the manifest, it also
+    /// asks the first holder in the new offer (usually its publisher) at once, because the earlier holders might never
+    /// answer.
     private mutating func noteAlternative(_ offer: Verified<FileOffer>) {
         let (posting, file) = (offer.value.posting, offer.value.posting.file)
         insert(offer.part(\.posting), into: file)
@@ -205,7 +205,7 @@ extension FileCatalogue {
     mutating func prepared(_ file: FileID) {
         guard let download = downloads[file], case .preparing = download.stage else { return }
         // If this node had to wait long for the manifest, the other members that fetch the file probably waited too,
-        // and start only now. So this node restarts the time-out for their first reports of the pieces that they have.
+        // and start only now. So this node restarts the time-out within which they must say which pieces they have.
         if now >= download.began + Constants.manifestHedge { downloads[file]?.swarm.restart(at: now) }
         downloads[file]?.stage = .fetching
         announce(file)

@@ -2,15 +2,16 @@ import Membership
 import Overlay
 import Primitives
 
-// Members that do not answer. The membership protocol may change the condition of such a member, even to alive, before
-// the member answers again. The views show the member as silent until it answers. Meanwhile, the time shown for the
-// start of its silence does not change.
+// Members that do not answer. A silent member's condition can change, even to alive, although the member still does not
+// answer. The views show the member as silent until it answers. Meanwhile, the time shown for the start of its silence
+// does not change.
 
 extension NodeSnapshot {
     /// The maximum length of the list of silent members.
     private static let namedLimit = 32
-    /// How long a member's URL must be silent before the views say that only its HTTP fails. The member might have
-    /// stopped completely, which takes time to notice. The wait ends early if a datagram arrives from the member.
+    /// When a member's URL stops answering, the views wait this long before they say that only its HTTP fails.
+    /// Meanwhile, this node can notice whether the member has stopped completely. The wait ends early if a datagram
+    /// arrives from the member.
     private static let patience = Duration.seconds(30)
 
     var silentMembers: [SilentMemberView]? {
