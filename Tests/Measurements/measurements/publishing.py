@@ -7,8 +7,10 @@ import io
 import secrets
 import ssl
 import threading
+import time
 import wave
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import quote, urlsplit
@@ -96,9 +98,10 @@ class Day:
         browser.wait_for_text("Begun earlier, for everybody")
         browser.press("Continue")
         self.pause_at(0.35)
-        browser.press("Continue")
-        browser.wait(f"{PROGRESS} >= {LARGE / 2}", "half of the film is sent", 120)
-        self.node.kill()
+        with ThreadPoolExecutor(1) as threads:
+            killing = threads.submit(self.kill_halfway)
+            browser.press("Continue")
+            killing.result()
         browser.wait_for_text("Trying again")
         sent = browser.run(f"return {PROGRESS}")
         self.figures.promise("the node was killed at", f"{sent / 1e6:.0f} MB", "below 300 MB", sent < LARGE)
@@ -115,6 +118,13 @@ class Day:
             answer = download(link, authorities=self.authority.certificate)
             self.check(f"“{file.name}” has the right bytes", answer.sha256 == sha256(file), True)
         self.check("files left in uploads/", len(list((self.node.data / "uploads").iterdir())), 0)
+
+    def kill_halfway(self) -> None:
+        [upload] = (self.node.data / "uploads").iterdir()
+        deadline = time.monotonic() + 120
+        while upload.stat().st_size < LARGE / 2 and time.monotonic() < deadline:
+            time.sleep(0.002)
+        self.node.kill()
 
     def pause_at(self, part: float) -> None:
         """Pauses the last upload. The page's own timer does that, since a driver's commands may be slow."""
@@ -157,10 +167,12 @@ class Day:
         """The browser and curl have downloaded the episode. The page then updates itself for one more reader."""
         counted = "[...document.querySelectorAll('#figures dd')].slice(0, 2).reduce((n, dd) => n + +dd.innerText, 0)"
         self.browser.open(page)
-        self.browser.wait(f"{counted} === 2", "two downloads are counted")
+        self.browser.wait(f"{counted} >= 2", "both downloads are counted")
         download(link, "1.178.10.1", authorities=self.authority.certificate)
         self.browser.wait_for_text("Germany")
-        self.check("downloads, without a reload", self.browser.run(f"return {counted}"), 3)
+        rows = self.browser.run("return [...document.querySelectorAll('#downloads tr')].map(row => row.innerText)")
+        row = next(row.split() for row in rows if row.startswith("Germany"))
+        self.check("complete and partial, without a reload", row, ["Germany", "1", "0"])
 
     def withdraw(self, link: str) -> None:
         self.browser.press("Withdraw this file")

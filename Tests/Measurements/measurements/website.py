@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 
 from harness.clients import download
 from harness.figures import Broken, Figures
+from harness.geography import CountryTable
 from harness.network import ROOT, WORLD, Folder, Network, Node, Plan, free_ports, until
 from harness.tools import output
 from harness.visitors import PASSWORD, Visitor, account
@@ -299,7 +300,8 @@ def counts(check, node: Node, owner: Visitor, _) -> None:
     until(60, lambda: not download(link, GERMANY).url.startswith(node.url), "another node serves Germany")
     until(60, lambda: not download(link, AMERICA).url.startswith(node.url), "another node serves America")
 
-    holder = urlsplit(download(link, GERMANY).url)
+    holder = urlsplit(next(peer["url"] for peer in node.ask("peers") if peer["name"] == "berlin"))
+    poland = CountryTable().first("PL")
 
     def totals() -> dict:
         found = {}
@@ -309,24 +311,18 @@ def counts(check, node: Node, owner: Visitor, _) -> None:
         return found
 
     def fetch(agent: str, ranges: str) -> None:
-        fields = {"X-Forwarded-For": GERMANY, "User-Agent": agent, "Range": f"bytes={ranges}"}
+        fields = {"X-Forwarded-For": poland, "User-Agent": agent, "Range": f"bytes={ranges}"}
         if (status := Visitor(holder).request("GET", path(link), fields=fields).status) != 206:
             raise Broken(f"the nearest holder answers {status}")
 
     until(60, lambda: totals().keys() == {"DE", "US"}, "both countries are counted")
-    time.sleep(3)
-    complete, partial = totals()["DE"]
     for agent, ranges in [
         ("probe", "0-1"), ("Googlebot/2.1", "0-"), ("leaves", "0-1500000"), ("leaves", "0-1500000"),
         ("resumes", "0-1999999"), ("resumes", "2000000-"),
     ]:  # fmt: skip
         fetch(agent, ranges)
-    until(90, lambda: totals()["DE"] == (complete + 1, partial + 1), "one more complete and one more partial download")
-    check(
-        "a probe, a robot, a leaver and a resumer add",
-        (totals()["DE"][0] - complete, totals()["DE"][1] - partial),
-        (1, 1),
-    )
+    until(90, lambda: totals().get("PL", (0, 0))[0] > 0, "the last download is reported")
+    check("a probe, a robot, a leaver and a resumer are", totals()["PL"], (1, 1))
     received = owner.page("/-/node").find(r"received by [^<]+</dt><dd><bdi>([\d.]+)\sMB")
     check("the owner has received more than 12 MB", float(received) > 12, True)
     stored = b"".join(one.read_bytes() for one in node.data.parent.glob("*/potluck.sqlite*"))
@@ -347,7 +343,7 @@ def allowance(check, node: Node) -> None:
     check("programs still get answers", Visitor(node).request("GET", "/").status, 200)
     check(
         "an upload",
-        owner.append(owner.create_upload("a", 20_000, copies="0").fields["Location"], 0, b"a" * 20_000, True).status,
+        owner.append(owner.create_upload("a", 200_000, copies="0").fields["Location"], 0, b"a" * 200_000, True).status,
         503,
     )
     check("the owner can still raise the limits", owner.submit("/-/settings", allowance="1GB/month").status, 303)
