@@ -21,7 +21,7 @@ public enum AccountRole: String, Codable, Sendable {
     case publisher
 }
 
-/// What an account may use of its node. Nil means that only the node's own limits apply.
+/// An account's limits on disk and allowance. If a limit is nil, only the node's own limits apply.
 public struct AccountLimits: Codable, Equatable, Sendable {
     /// The most bytes of all its files together.
     public var disk: ByteCount?

@@ -33,7 +33,7 @@ struct English: ReaderLanguage {
         case .published: "Published"
         case .expires: "Available until"
         case .copies: "Copies"
-        case .privateLink: "This file is private. Everybody to whom you give its link can open it."
+        case .privateLink: "This file is private. Anyone who has its link can open it."
         case .checkHeading: "Check your download"
         case .checkAdvice:
             "The publisher states this SHA-256 digest. Your copy is intact if the command for your system prints the "

@@ -20,7 +20,7 @@ struct Publication: StoredRecord {
         case image
     }
 
-    /// Where the posting of a new publication comes from.
+    /// Tells whether the content of a new publication was already posted, and for whom.
     enum Origin {
         /// The node did not offer the content before.
         case new
