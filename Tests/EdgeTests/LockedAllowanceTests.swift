@@ -217,6 +217,17 @@ struct SharedAllowanceTests {
     }
 
     @Test
+    func `acknowledgements cost more for packets that arrive out of order`() {
+        var facts = clinux_tcp_info()
+        (facts.state, facts.segs_out, facts.data_segs_out, facts.bytes_sent) = (1, 101, 1, 200)
+        let inOrder = TCPUsage(facts, cost: .usual, isReset: false).certain
+        facts.rcv_ooopack = 30
+        #expect(TCPUsage(facts, cost: .usual, isReset: false).certain == inOrder + 30 * 28)
+        facts.rcv_ooopack = 500
+        #expect(TCPUsage(facts, cost: .usual, isReset: false).certain == inOrder + 100 * 28)
+    }
+
+    @Test
     func `what a proxy on this machine takes in large packets costs what it does on its way to the reader`() {
         var facts = clinux_tcp_info()
         (facts.state, facts.snd_mss, facts.segs_out, facts.bytes_sent) = (1, 65_483, 20, 1_448_000)

@@ -1,3 +1,4 @@
+import Allowance
 import CLinux
 
 /// The bytes that a connection has used on the wire, according to the kernel. The packets that open and close the
@@ -17,7 +18,10 @@ struct TCPUsage: Equatable {
         let bytes = Int64(clamping: facts.bytes_sent) - repeated
         // One packet to a proxy on this machine can carry 64 KiB. The proxy needs many packets to forward these bytes
         // to the reader, so the headers of all those packets are counted.
-        let sent = bytes + max(Int64(facts.segs_out), bytes > 0 ? cost.packets(bytes) : 0) * cost.frame
+        let headers = max(Int64(facts.segs_out), bytes > 0 ? cost.packets(bytes) : 0) * cost.frame
+        // When packets of an upload are lost, each later one is acknowledged with a list of what has arrived.
+        let acknowledgements = max(0, Int64(facts.segs_out) - Int64(facts.data_segs_out))
+        let sent = bytes + headers + min(Int64(facts.rcv_ooopack), acknowledgements) * PacketHeaders.missing
         let unsent = Int64(facts.notsent_bytes)
         let inFlight = Int64(facts.unacked) * Int64(facts.snd_mss)
         if facts.state == Self.deadState {
