@@ -9,6 +9,7 @@ final class RequestLimits: Sendable {
         case household(AddressRange)
         case prefix(AddressRange)
         case account(String)
+        case stableNames(AddressRange)
         case guessesFrom(AddressRange)
         case guessesOf(String, from: AddressRange?)
         case registrations(AddressRange)
@@ -20,6 +21,7 @@ final class RequestLimits: Sendable {
             case .household: TokenRate(burst: 4000, every: .seconds(2))
             case .prefix: TokenRate(burst: 40_000, every: .milliseconds(200))
             case .account: TokenRate(burst: 20_000, every: .milliseconds(5))
+            case .stableNames: TokenRate(burst: 2000, every: .milliseconds(20))
             case .guessesFrom: TokenRate(burst: 30, every: .seconds(30))
             case .guessesOf(_, from: .some): TokenRate(burst: 5, every: .seconds(60))
             case .guessesOf(_, from: nil): TokenRate(burst: 100, every: .seconds(10))
@@ -48,6 +50,12 @@ final class RequestLimits: Sendable {
     func admit(_ response: WebResponse, to request: WebRequest, by account: String?) throws(HTTPError) {
         let count = response.body.count / Self.bytesPerToken
         if count > 0 { try spend(count, of: parties(of: request, account), "You have asked for too many pages") }
+    }
+
+    /// Stable names are links to files. Their limit is higher than that of pages, and separate from it, since a whole
+    /// campus may download an episode from one address.
+    func admitStableName(from household: AddressRange) throws(HTTPError) {
+        try spend(1, of: [.stableNames(household)], "You have opened too many links")
     }
 
     private func parties(of request: WebRequest, _ account: String?) -> [Party] {

@@ -19,8 +19,11 @@ extension Website {
             site: self, request: request, records: records, parameters: parameters,
             form: try Form(encoded: request.head.queryText ?? ""), user: user(of: request, in: records))
         let account = visit.user?.account.name
-        // A stable name is a link to a file. Like other links, it is limited only by the connections of a prefix.
-        if route.path != "/:account/:name" { try limits.admit(request, by: account) }
+        if route.path == "/:account/:name" {
+            try limits.admitStableName(from: request.household)
+        } else {
+            try limits.admit(request, by: account)
+        }
         var response: WebResponse
         if let refusal = try await refusal(of: visit, at: route) {
             response = refusal
