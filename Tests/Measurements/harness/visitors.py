@@ -5,6 +5,7 @@ import http.client
 import json
 import re
 import secrets
+import socket
 import ssl
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,6 +14,7 @@ from urllib.parse import urlencode, urlsplit
 from .authorities import Authority
 from .figures import Broken
 from .network import Node
+from .websites import Machine
 
 PASSWORD = "correct horse battery"
 PAGE = {"Accept": "text/html"}
@@ -104,6 +106,21 @@ class Visitor:
         if reply.status != 201:
             raise Broken(f"uploading {name} answers {reply.status}: {reply.text}")
         return json.loads(reply.body)
+
+
+class RemoteVisitor(Visitor):
+    """Has an address of its own. Use it among the readers of the machine's internet."""
+
+    def __init__(self, machine: Machine, address: str, fields: dict | None = None) -> None:
+        super().__init__(machine, fields, machine.authority)
+        self.machine, self.address = machine, address
+
+    def connect(self, address: str | None = None, patience: float = 120) -> http.client.HTTPConnection:
+        domain, port = self.machine.domain, self.machine.ports["https"]
+        connection = http.client.HTTPSConnection(domain, port, context=self.context)
+        plain = socket.create_connection((self.machine.address, port), patience, (address or self.address, 0))
+        connection.sock = self.context.wrap_socket(plain, server_hostname=domain)
+        return connection
 
 
 def account(node: Node, name: str, *options: str, authority: Path | None = None) -> Visitor:

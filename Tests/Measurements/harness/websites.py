@@ -1,10 +1,14 @@
-"""Machines with a web server in front of a node, on an internet of their own."""
+"""Machines with a node, most behind a web server, on an internet of their own."""
 
+import ctypes
 import os
 import re
 import shutil
 import subprocess
+import threading
 import time
+from collections.abc import Callable
+from concurrent.futures import Future
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import dataclass
 from email.message import Message
@@ -15,6 +19,7 @@ from .authorities import Authority
 from .figures import Broken
 from .geography import CountryTable
 from .network import ENVIRONMENT, ROOT, Node, Plan, until
+from .wire import enter
 
 # The name in the configurations that people copy, and where certbot puts the certificates that they need.
 EXAMPLE = "potluck.example.org"
@@ -25,6 +30,7 @@ COUNTRIES = ("DE", "US", "JP", "BR", "ZA")
 BUFFER = "net.ipv4.tcp_rmem=4096 131072 6291456"
 # More than two nodes tell each other in a second: bytes.
 TALK = 50_000
+CLONE_NEWNS = 0x20000
 
 
 @dataclass(frozen=True)
@@ -86,6 +92,32 @@ class Internet(AbstractContextManager):
 
     def route(self, commands: list[str]) -> None:
         run("ip", "-n", self.name, "-batch", "-", text="\n".join(commands))
+
+    def among_readers(self, work: Callable[[], None]) -> None:
+        """Does work in a thread that has the readers' addresses and host names, as have the programs it starts."""
+        outcome = Future()
+
+        def move_and_work() -> None:
+            try:
+                with open(f"/run/netns/{self.name}") as space:
+                    enter(space.fileno())
+                if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
+                    raise Broken("a thread could not get mounts of its own")
+                run("mount", "--make-rslave", "/")
+                run("mount", "--bind", str(self.hosts), "/etc/hosts")
+                outcome.set_result(work())
+            except Exception as error:  # noqa: BLE001 - The caller's thread raises it.
+                outcome.set_exception(error)
+
+        threading.Thread(target=move_and_work, daemon=True).start()
+        outcome.result()
+
+    def shape(self, machine: "Machine", bits_per_second: int | None = None) -> None:
+        """Lets packets reach a machine one by one, as over a real line, and at most at this rate."""
+        cable = f"wire{machine.address.split('.')[2]}"
+        self.route([f"link set {cable} gso_max_segs 1"])
+        queue = ("tbf", "rate", f"{bits_per_second}bit", "burst", "1600", "latency", "2s")
+        run("tc", "-n", self.name, "qdisc", "replace", "dev", cable, "root", *(queue if bits_per_second else ["pfifo"]))
 
     def machine(self, name: str, domain: str) -> tuple[str, str]:
         """A namespace for one more machine, and its address."""
@@ -199,24 +231,67 @@ class Caddy(WebServer):
         return f"{{\n{authority}}}\n{super().configuration()}"
 
 
-class Website(Node):
+class Machine(Node):
+    """A node on a machine of its own, with a certificate and without a web server."""
+
+    def __init__(self, program: str, plan: Plan, folder: Path, internet: Internet, authority: Authority) -> None:
+        super().__init__(program, plan, folder, 8080)
+        self.internet = internet
+        self.domain = f"{plan.name}.example.net"
+        self.space, self.address = internet.machine(plan.name, self.domain)
+        self.url = f"https://{self.domain}:8080"
+        # Where readers connect, by scheme.
+        self.ports = {"http": 8080, "https": 8080}
+        self.authority = authority.certificate
+        self.certificate, self.key = authority.certify(self.domain)
+
+    @property
+    def settings(self) -> list[str]:
+        return [
+            "--name", self.name, "--url", self.url, "--location", self.plan.country, "--allowance", self.plan.allowance,
+            "--disk", "20GB", "--pulse", "1s", "--private", "--tls-authority", str(self.authority), *self.listening,
+        ]  # fmt: skip
+
+    @property
+    def listening(self) -> list[str]:
+        return ["--listen", "0.0.0.0:8080", "--tls-certificate", str(self.certificate), "--tls-key", str(self.key)]
+
+    def start(self, *arguments: str, invite: str | None = None) -> None:
+        self.create()
+        self.launch(["ip", "netns", "exec", self.space, self.program, *(arguments[:1] or ["run"])], invite)
+
+    def left(self) -> int:
+        """Bytes that have left this machine, as its network interface sent them."""
+        statistics = run("ip", "netns", "exec", self.space, "tc", "-s", "qdisc", "show", "dev", "wire")
+        return int(re.search(r"Sent (\d+) bytes", statistics)[1])
+
+    def settled(self) -> tuple[int, int]:
+        """What has left, and what the node says that it used, once only little is being sent."""
+        left, used = self.left(), self.ask("allowance")["spent"]
+        for _ in range(30):
+            time.sleep(1)
+            before = left + used
+            left, used = self.left(), self.ask("allowance")["spent"]
+            if abs(left + used - before) < TALK:
+                break
+        return left, used
+
+
+class Website(Machine):
     """A node behind a web server. It is told of its proxy only if it should be."""
 
     def __init__(
         self, program: str, plan: Plan, folder: Path, internet: Internet, authority: Authority,
         server: type[WebServer], is_told: bool,
     ) -> None:  # fmt: skip
-        super().__init__(program, plan, folder, 8080)
-        self.internet = internet
+        super().__init__(program, plan, folder, internet, authority)
         self.is_told = is_told
-        self.domain = f"{plan.name}.example.net"
-        self.space, _ = internet.machine(plan.name, self.domain)
         self.url = f"https://{self.domain}"
-        self.authority = authority.certificate
+        self.ports = {"http": 80, "https": 443}
         place = folder / f"{plan.name}.{server.file}"
         place.mkdir()
         files = zip(
-            (*authority.certify(self.domain), authority.certificate, authority.key),
+            (self.certificate, self.key, authority.certificate, authority.key),
             ("fullchain.pem", "privkey.pem", "authority.pem", "authority.key"), strict=True,
         )  # fmt: skip
         for source, name in files:
@@ -224,19 +299,14 @@ class Website(Node):
         self.server = server(place, self.space, self.domain)
 
     @property
-    def settings(self) -> list[str]:
-        return [
-            "--name", self.name, "--url", self.url, "--listen", "127.0.0.1:8080", "--location", self.plan.country,
-            "--allowance", self.plan.allowance, "--disk", "20GB", "--pulse", "1s", "--private", "--tls-authority",
-            str(self.authority), *(["--trusted-proxies", "127.0.0.1"] if self.is_told else []),
-        ]  # fmt: skip
+    def listening(self) -> list[str]:
+        return ["--listen", "127.0.0.1:8080", *(["--trusted-proxies", "127.0.0.1"] if self.is_told else [])]
 
     def start(self, *arguments: str, invite: str | None = None) -> None:
-        self.create()
         if self.server.process is None:
             self.server.launch()
             until(20, self.answers, f"{self.server.name} answers")
-        self.launch(["ip", "netns", "exec", self.space, self.program, *(arguments[:1] or ["run"])], invite)
+        super().start(*arguments, invite=invite)
 
     def answers(self) -> bool:
         self.server.check()
@@ -271,24 +341,6 @@ class Website(Node):
             answer = Answer(int(first.split()[1]), BytesParser().parsebytes(fields), rest)
             if answer.status // 100 != 3 or "Location" not in answer.fields:
                 return answer
-
-    # Costs
-
-    def left(self) -> int:
-        """Bytes that have left this machine, as its network interface sent them."""
-        statistics = run("ip", "netns", "exec", self.space, "tc", "-s", "qdisc", "show", "dev", "wire")
-        return int(re.search(r"Sent (\d+) bytes", statistics)[1])
-
-    def settled(self) -> tuple[int, int]:
-        """What has left, and what the node says that it used, once only little is being sent."""
-        left, used = self.left(), self.ask("allowance")["spent"]
-        for _ in range(30):
-            time.sleep(1)
-            before = left + used
-            left, used = self.left(), self.ask("allowance")["spent"]
-            if abs(left + used - before) < TALK:
-                break
-        return left, used
 
 
 def run(*command: str, text: str | None = None) -> str:

@@ -21,6 +21,15 @@ from harness.visitors import Visitor, account
 
 SCREENS = {"phone": (375, 740), "desktop": (1280, 800)}
 NAMES = ["حلقة ١٢ – مقابلة مع ليلى.mp3", "第十二回・冬の音楽祭.mp4", "W" * 196 + ".pdf"]
+# The pages that exist without any file, for visitors and for the owner.
+PUBLIC = {
+    "front": "/", "sign-in": "/-/sign-in", "register": "/-/register", "account-page": "/anna/",
+    "collection": "/anna/night-radio/", "unknown": "/f/abc",
+}  # fmt: skip
+OWN = {"files": "/"} | {
+    name: f"/-/{name}"
+    for name in ("feeds", "feeds/-", "feeds/night-radio", "node", "network", "accounts", "settings", "account")
+}
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
@@ -35,10 +44,11 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         owner = account(node, "anna")
         camera = Camera(browser, node, owner, folder.folder("screenshots"))
         welcome = urlsplit(node.succeed("account", "add", "ben", "--disk", "5GB")).path
-        camera.visit("0", {"front": "/", "sign-in": "/-/sign-in", "welcome": welcome, "account-page": "/anna/"})
-        camera.visit("0", {"files": "/", "feeds": "/-/feeds", "node": "/-/node", "network": "/-/network"}, owner)
-
+        owner.submit("/-/accounts", action="registration", open="on")
         owner.submit("/-/feeds", title="Night Radio")
+        camera.visit("0", PUBLIC | {"welcome": welcome})
+        camera.visit("0", OWN, owner)
+
         files = [owner.publish(name, secrets.token_bytes(2_000_000), collection="night-radio") for name in NAMES]
         summary = "Conversations after midnight, recorded in a kitchen.\nWrite to us: https://example.org/radio"
         owner.submit_files(files[0]["page"], [("cover.png", cover())], description=summary, collection="night-radio")
@@ -60,14 +70,11 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             for number, file in enumerate(files)
         }
         errors = {"withdrawn": urlsplit(gone["link"]).path, "unknown": "/f/abc"}
-        camera.visit(
-            "3", {"front": "/", "account-page": "/anna/", "collection": "/anna/night-radio/"} | readers | errors
-        )
-        camera.visit("3-german", {"reader": readers["reader-1"]} | errors, language="de")
-        own = {
-            name: f"/-/{name}" for name in ("feeds", "feeds/-", "node", "network", "accounts", "settings", "account")
-        }
-        camera.visit("3", {"files": "/", "file": files[0]["page"], "file-long": files[2]["page"]} | own, owner)
+        public = PUBLIC | readers | errors | {"welcome": welcome}
+        own = OWN | {f"file-{number}": file["page"] for number, file in enumerate(files)}
+        camera.visit("3", public)
+        camera.visit("3-german", {"front": "/", "collection": PUBLIC["collection"]} | readers | errors, language="de")
+        camera.visit("3", own, owner)
 
         browser.open(node.url)
         browser.type("[name=files]", "\n".join(str(folder.file(name, 40_000_000)) for name in NAMES))
@@ -75,9 +82,9 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         camera.look_at_variants("3-chosen")
 
         for number in range(497):
-            owner.publish(f"episode-{number}.mp3", b"%d" % number, copies="0")
-        camera.visit("500", {"account-page": "/anna/?page=2"})
-        camera.visit("500", {"files": "/", "network": "/-/network"}, owner)
+            owner.publish(f"episode-{number}.mp3", b"%d" % number, copies="0", collection="night-radio")
+        camera.visit("500", public | {"account-page-2": "/anna/?page=2"})
+        camera.visit("500", own, owner)
         figures.figure("screenshots", f"{camera.count} in {camera.folder}")
         figures.promise(
             "problems that axe finds, and pages that are too wide", str(len(camera.problems)), "0", not camera.problems

@@ -1,0 +1,168 @@
+"""Uploads on an ordinary bad day: behind each web server, over a slow line, and across power cuts."""
+
+import fcntl
+import hashlib
+import http.client
+import os
+import random
+import secrets
+import struct
+import threading
+import time
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+from harness import browsers
+from harness.authorities import Authority
+from harness.browser_window import Window, window
+from harness.clients import download
+from harness.figures import Broken, Figures
+from harness.network import WORLD, Folder, Network, Node, sha256, until
+from harness.visitors import PASSWORD, Reply, Visitor, account
+from harness.websites import Apache, Caddy, Internet, Machine, Nginx, WebServer, Website, run
+
+# Bits per second, and the bytes of a file. On the slow line, a part takes longer than any time limit of a minute.
+LINES = (50_000_000, 30_000_000), (100_000, 1_100_000)
+CUTS, LENGTH, PART = 20, 12_000_000, 1_000_000
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    browsers.install("nginx", "apache2", "caddy", "e2fsprogs")
+    figures.title("Uploads across power cuts")
+    cut_power(program, folder.folder("power"), figures)
+    figures.title("Uploads from a browser, and what they cost")
+    for server, browser in (None, "firefox"), (Nginx, "chromium"), (Apache, "firefox"), (Caddy, "chromium"):
+        through(server, browser, program, folder, figures)
+
+
+# Lines and web servers
+
+
+def through(server: type[WebServer] | None, name: str, program: str, folder: Folder, figures: Figures) -> None:
+    place = folder.folder(server.file if server else "direct")
+    authority = Authority(place)
+    with Internet(1, place / "hosts") as internet:
+
+        def make(program, plan, path, _) -> Machine:
+            if server:
+                return Website(program, plan, path, internet, authority, server, is_told=True)
+            return Machine(program, plan, path, internet, authority)
+
+        def publish() -> None:
+            with window(name, folder.folder(f"{place.name}-home"), authority.certificate) as browser:
+                figures.heading(f"{browser.version}, {f'behind {server.name}' if server else 'without a web server'}")
+                browser.open(node.succeed("account", "add", "anna"))
+                browser.type("[name=password]", PASSWORD)
+                browser.press("Continue")
+                browser.wait_for_text("Your files")
+                for rate, length in LINES:
+                    upload(browser, node, folder.file(f"{length}.bin", length), rate, figures)
+
+        with Network(program, WORLD[:1], place, make, patience=60) as network:
+            [node] = network.nodes
+            internet.among_readers(publish)
+
+
+def upload(browser: Window, node: Machine, file: Path, rate: int, figures: Figures) -> None:
+    browser.open(node.url)
+    browser.type("[name=files]", str(file))
+    node.internet.shape(node, rate)
+    old_left, old_counted = node.settled()
+    started = time.monotonic()
+    browser.press("Upload and publish")
+    browser.wait_for_text("Your upload is published.", 400)
+    part = file.stat().st_size * 8 / (time.monotonic() - started) / rate
+    left, counted = (new - old for new, old in zip(node.settled(), (old_left, old_counted), strict=True))
+    node.internet.shape(node)
+    is_right = download(f"{node.url}/anna/{file.name}", authorities=node.authority).sha256 == sha256(file)
+    figures.promise(f"at {rate / 1e6:g} Mbit/s, the file arrives", f"with {part:.0%} of that", "unchanged", is_right)
+    figures.promise("  bytes that left; counted by the node", f"{left}; {counted}", "no less", counted >= left)
+
+
+# Power cuts
+
+
+class Disk(AbstractContextManager):
+    """An ext4 file system that can lose all that was not written to its device."""
+
+    # EXT4_IOC_SHUTDOWN, with the flag that keeps it from writing the journal.
+    SHUT_DOWN, WITHOUT_WRITING = 0x8004587D, 2
+
+    def __init__(self, folder: Path) -> None:
+        self.image, self.path = str(folder / "image"), folder / "disk"
+        self.path.mkdir()
+        run("mkfs.ext4", "-q", self.image, "4G")
+        run("mount", "-o", "loop", self.image, str(self.path))
+
+    def __exit__(self, *_) -> None:
+        run("umount", "--lazy", str(self.path))
+
+    def cut(self, node: Node) -> None:
+        descriptor = os.open(self.path, os.O_RDONLY)
+        fcntl.ioctl(descriptor, self.SHUT_DOWN, struct.pack("I", self.WITHOUT_WRITING))
+        os.close(descriptor)
+        node.kill()
+        run("umount", str(self.path))
+        run("mount", "-o", "loop", self.image, str(self.path))
+
+
+class Uploader:
+    """Uploads one file after another, and remembers what the node has confirmed."""
+
+    def __init__(self, owner: Visitor) -> None:
+        self.owner = owner
+        self.digests: dict[str, str] = {}
+        self.path, self.content, self.confirmed, self.lost = "", b"", 0, 0
+
+    def finish_file(self) -> None:
+        name = f"{len(self.digests)}.bin"
+        if not self.path:
+            self.content, self.confirmed = secrets.token_bytes(LENGTH), 0
+            self.path = expect(self.owner.create_upload(name, LENGTH), 201).fields["Location"]
+        offset = int(expect(self.owner.request("HEAD", self.path), 204).fields["Upload-Offset"])
+        self.lost += max(0, self.confirmed - offset)
+        while offset + PART < LENGTH:
+            expect(self.owner.append(self.path, offset, self.content[offset : offset + PART], False), 204)
+            self.confirmed = offset = offset + PART
+        expect(self.owner.append(self.path, offset, self.content[offset:], True), 200)
+        self.digests[name], self.path = hashlib.sha256(self.content).hexdigest(), ""
+
+
+def expect(reply: Reply, status: int) -> Reply:
+    if reply.status != status:
+        raise Broken(f"an upload got {reply.status}: {reply.text}")
+    return reply
+
+
+def cut_power(program: str, folder: Path, figures: Figures) -> None:
+    def make(*arguments) -> Node:
+        node = Node(*arguments)
+        node.log = folder / "node.log"
+        return node
+
+    with Disk(folder) as disk, Network(program, WORLD[:1], disk.path, make, patience=60) as network:
+        [node] = network.nodes
+        uploader, while_posting = Uploader(account(node, "anna")), 0
+        for _ in range(CUTS):
+            pause = random.uniform(0.05, 2)
+            due, cut = time.monotonic() + pause, threading.Timer(pause, disk.cut, [node])
+            cut.start()
+            try:
+                while True:
+                    uploader.finish_file()
+            except (Broken, OSError, http.client.HTTPException):
+                if time.monotonic() < due:
+                    raise
+            finally:
+                cut.join()
+            while_posting += bool(uploader.path) and uploader.confirmed == LENGTH - PART
+            node.start()
+            until(60, node.is_up, "the node answers again")
+        uploader.finish_file()
+        digests = uploader.digests
+        right = sum(download(f"{node.url}/anna/{name}").sha256 == digest for name, digest in digests.items())
+        items = uploader.owner.request("GET", "/anna/feed.xml").text.count("<item>")
+        figures.figure("power cuts; of those, during the last part or the posting", f"{CUTS}; {while_posting}")
+        figures.promise("confirmed bytes that were lost", str(uploader.lost), "0", uploader.lost == 0)
+        figures.promise("files with the right bytes", f"{right} of {len(digests)}", "all", right == len(digests))
+        figures.promise("items of the feed", str(items), str(len(digests)), items == len(digests))
