@@ -19,7 +19,16 @@ from harness.clients import download
 from harness.figures import Broken, Figures
 from harness.network import WORLD, Folder, Network, Node, sha256, until
 from harness.visitors import PASSWORD, Reply, Visitor, account
-from harness.websites import Apache, Caddy, Internet, Machine, Nginx, WebServer, Website, run
+from harness.websites import (
+    Apache,
+    Caddy,
+    Internet,
+    Machine,
+    Nginx,
+    WebServer,
+    Website,
+    run,
+)
 
 # Bits per second, and the bytes of a file. On the slow line, a part takes longer than any time limit of a minute.
 LINES = (50_000_000, 30_000_000), (100_000, 1_100_000)
