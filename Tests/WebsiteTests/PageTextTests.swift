@@ -29,6 +29,7 @@ struct PageTextTests {
         for name in ["$(id)", "a\"b", "-r", "%PATH%", "“a”", "\u{D4E}`id \u{D4E}`"] {
             #expect(Visit.shellWord(for: name) == "FILE")
         }
+        #expect(Visit.shellWord(for: String(repeating: "W", count: 200)) == "FILE")
     }
 
     @Test

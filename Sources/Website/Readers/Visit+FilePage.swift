@@ -60,7 +60,8 @@ extension Visit {
             $0.properties.isAlphabetic || $0.properties.generalCategory == .decimalNumber
                 || " ._-".unicodeScalars.contains($0)
         }
-        return isPlain && name.unicodeScalars.first != "-" ? "\"\(name)\"" : "FILE"
+        // A very long name would fill the page, since it is in three commands.
+        return isPlain && name.unicodeScalars.first != "-" && name.count <= 80 ? "\"\(name)\"" : "FILE"
     }
 
     private func checking(_ digest: Bytes32, of name: String, at link: String) -> Markup {
