@@ -112,8 +112,13 @@ class Internet(AbstractContextManager):
         threading.Thread(target=move_and_work, daemon=True).start()
         outcome.result()
 
-    def shape(self, machine: "Machine", bits_per_second: int | None = None) -> None:
-        """Lets packets reach a machine one by one, as over a real line, and at most at this rate."""
+    def shape(self, machine: "Machine", bits_per_second: int | None = None, lost_percent: int = 0) -> None:
+        """Lets packets reach a machine one by one, as over a real line, and at most at this rate. A loss stays
+        until the machine is gone."""
+        if lost_percent:
+            rule = f'iif "wire" numgen random mod 100 < {lost_percent} drop'
+            table = f"table ip line {{\nchain loss {{\ntype filter hook input priority 0; {rule}\n}}\n}}"
+            run("ip", "netns", "exec", machine.space, "nft", "-f", "-", text=table)
         cable = f"wire{machine.address.split('.')[2]}"
         self.route([f"link set {cable} gso_max_segs 1"])
         queue = ("tbf", "rate", f"{bits_per_second}bit", "burst", "1600", "latency", "2s")

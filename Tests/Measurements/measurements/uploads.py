@@ -30,13 +30,14 @@ from harness.websites import (
     run,
 )
 
-# Bits per second, and the bytes of a file. On the slow line, a part takes longer than any time limit of a minute.
-LINES = (50_000_000, 30_000_000), (100_000, 1_100_000)
+# Bits per second, the percentage of lost packets, and the bytes of a file. On the slow line, a part takes longer than
+# any time limit of a minute.
+LINES = (50_000_000, 0, 10_000_000), (100_000, 0, 1_100_000), (5_000_000, 3, 8_000_000)
 CUTS, LENGTH, PART = 20, 12_000_000, 1_000_000
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    browsers.install("nginx", "apache2", "caddy", "e2fsprogs")
+    browsers.install("nginx", "apache2", "caddy", "e2fsprogs", "nftables")
     figures.title("Uploads across power cuts")
     cut_power(program, folder.folder("power"), figures)
     figures.title("Uploads from a browser, and what they cost")
@@ -58,34 +59,39 @@ def through(server: type[WebServer] | None, name: str, program: str, folder: Fol
             return Machine(program, plan, path, internet, authority)
 
         def publish() -> None:
+            files = [folder.file(f"{length}.bin", length) for *_, length in LINES]
+            old_left, old_counted = node.settled()
             with window(name, folder.folder(f"{place.name}-home"), authority.certificate) as browser:
                 figures.heading(f"{browser.version}, {f'behind {server.name}' if server else 'without a web server'}")
                 browser.open(node.succeed("account", "add", "anna"))
                 browser.type("[name=password]", PASSWORD)
                 browser.press("Continue")
                 browser.wait_for_text("Your files")
-                for rate, length in LINES:
-                    upload(browser, node, folder.file(f"{length}.bin", length), rate, figures)
+                for file, (rate, lost, _) in zip(files, LINES, strict=True):
+                    upload(browser, node, file, rate, lost, figures)
+            # The cost of a connection is final only when it has ended.
+            left, counted = node.settled()
+            left, counted = left - old_left, counted - old_counted
+            figures.promise("bytes that left; counted by the node", f"{left}; {counted}", "no less", counted >= left)
+            links = {f"{node.url}/anna/{file.name}": sha256(file) for file in files}
+            right = sum(download(link, authorities=node.authority).sha256 == digest for link, digest in links.items())
+            figures.promise("files with the right bytes", f"{right} of {len(files)}", "all", right == len(files))
 
         with Network(program, WORLD[:1], place, make, patience=60) as network:
             [node] = network.nodes
             internet.among_readers(publish)
 
 
-def upload(browser: Window, node: Machine, file: Path, rate: int, figures: Figures) -> None:
+def upload(browser: Window, node: Machine, file: Path, rate: int, lost: int, figures: Figures) -> None:
     browser.open(node.url)
     browser.type("[name=files]", str(file))
-    node.internet.shape(node, rate)
-    old_left, old_counted = node.settled()
-    started = time.monotonic()
+    node.internet.shape(node, rate, lost)
+    length, old_left, started = file.stat().st_size, node.left(), time.monotonic()
     browser.press("Upload and publish")
     browser.wait_for_text("Your upload is published.", 400)
-    part = file.stat().st_size * 8 / (time.monotonic() - started) / rate
-    left, counted = (new - old for new, old in zip(node.settled(), (old_left, old_counted), strict=True))
+    used, cost = length * 8 / (time.monotonic() - started) / rate, (node.left() - old_left) / length
     node.internet.shape(node)
-    is_right = download(f"{node.url}/anna/{file.name}", authorities=node.authority).sha256 == sha256(file)
-    figures.promise(f"at {rate / 1e6:g} Mbit/s, the file arrives", f"with {part:.0%} of that", "unchanged", is_right)
-    figures.promise("  bytes that left; counted by the node", f"{left}; {counted}", "no less", counted >= left)
+    figures.figure(f"at {rate / 1e6:g} Mbit/s and {lost} % loss", f"uses {used:.0%} of the line, costs {cost:.1%}")
 
 
 # Power cuts

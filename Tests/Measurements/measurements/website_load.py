@@ -26,8 +26,8 @@ REDIRECTS_PER_SECOND, VISITORS, UPLOADS = 200, 500, 50
 CROWD = REDIRECTS_PER_SECOND * SECONDS
 # Together, the uploads fill a line of 100 Mbit/s.
 UPLOAD_RATE = 250_000
-# Its part for redirects lasts for a round. Readers use up its part for files, until less than `LEFT` remains.
-SMALL, LEFT = Plan("small", "ZA", "500MB/month"), 6_000_000
+# Its part for redirects lasts for some rounds. Readers use its part for files, until less than `LEFT` remains.
+SMALL, LEFT = Plan("small", "ZA", "500MB/month"), 3_000_000
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
@@ -93,19 +93,27 @@ def exhaust(load: "Load", figures: Figures) -> None:
     node = load.node
     path = urlsplit(load.owner.publish("big.mp4", bytes(LEFT // 2), copies="0")["link"]).path
     for address in load.others[VISITORS:]:
-        serving = next(row for row in node.ask("allowance")["classes"] if row["name"] == "serving")
-        if serving["ceiling"] - serving["spent"] < LEFT:
+        files = serving(node)
+        if files["ceiling"] - files["spent"] < LEFT:
             break
         RemoteVisitor(node, address).request("GET", path)
-    old_left, old_counted = node.settled()
-    with load.visitors_and_uploads() as work:
-        redirected = len(load.redirects().result())
-    stopped = sum(bool(one.exception()) for one in work[1:])
+    for _ in range(3):
+        old_left, old_counted = node.settled()
+        with load.visitors_and_uploads() as work:
+            redirected = len(load.redirects().result())
+        if stopped := sum(bool(one.exception()) for one in work[1:]):
+            break
     (left, counted), share = node.settled(), node.ask("allowance")["share"]
     figures.promise("uploads that stop when the share runs out", f"{stopped} of {UPLOADS}", "some", stopped > 0)
     figures.promise("  readers who are still redirected", f"{redirected} of {CROWD}", "all", redirected == CROWD)
     figures.figure("  bytes that left in that round; counted", f"{left - old_left}; {counted - old_counted}")
+    files = serving(node)
+    figures.figure("  spent of the part for files", f"{files['spent']} of {files['ceiling']}")
     figures.promise("  bytes that left the machine in all", str(left), f"at most {share}", left <= share)
+
+
+def serving(node: Machine) -> dict:
+    return next(row for row in node.ask("allowance")["classes"] if row["name"] == "serving")
 
 
 class Load:
