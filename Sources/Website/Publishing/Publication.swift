@@ -20,7 +20,7 @@ struct Publication: StoredRecord {
         case image
     }
 
-    /// Tells whether the content of a new publication was already posted, and for whom.
+    /// Says whether the node has already posted a new publication's file.
     enum Origin {
         /// The node did not offer the content before.
         case new

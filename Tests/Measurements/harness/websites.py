@@ -94,7 +94,7 @@ class Internet(AbstractContextManager):
         run("ip", "-n", self.name, "-batch", "-", text="\n".join(commands))
 
     def among_readers(self, work: Callable[[], None]) -> None:
-        """Does work in a thread that has the readers' addresses and host names, as have the programs it starts."""
+        """Runs `work` in the readers' network, with their host names. Programs that it starts run there too."""
         outcome = Future()
 
         def move_and_work() -> None:
@@ -113,8 +113,8 @@ class Internet(AbstractContextManager):
         outcome.result()
 
     def shape(self, machine: "Machine", bits_per_second: int | None = None, lost_percent: int = 0) -> None:
-        """Lets packets reach a machine one by one, as over a real line, and at most at this rate. A loss stays
-        until the machine is gone."""
+        """Lets packets reach a machine one by one, as over a real line, and at most at this rate. A later call changes
+        the rate, but does not end the loss of packets."""
         if lost_percent:
             rule = f'iif "wire" numgen random mod 100 < {lost_percent} drop'
             table = f"table ip line {{\nchain loss {{\ntype filter hook input priority 0; {rule}\n}}\n}}"
@@ -245,7 +245,7 @@ class Machine(Node):
         self.domain = f"{plan.name}.example.net"
         self.space, self.address = internet.machine(plan.name, self.domain)
         self.url = f"https://{self.domain}:8080"
-        # Where readers connect, by scheme.
+        # Readers connect to these ports.
         self.ports = {"http": 8080, "https": 8080}
         self.authority = authority.certificate
         self.certificate, self.key = authority.certify(self.domain)
