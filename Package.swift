@@ -33,9 +33,12 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 
-/// Tests simulate years of the core, so debug builds optimise it too, but keep its assertions.
-let coreSettings =
-    settings + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+/// Tests simulate years of the core, so debug builds optimise it too, but keep its assertions. With the number of
+/// threads, the compiler writes an object file for each source, as the package manager expects.
+let optimisation = [
+    "-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-assert-config", "Debug",
+]
+let coreSettings = settings + [.unsafeFlags(optimisation, .when(configuration: .debug))]
 
 /// A module outside the core.
 func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -65,23 +68,39 @@ func fuzz(_ dependencies: [Target.Dependency]) -> Target {
 let package = Package(
     name: "potluck",
     products: [.executable(name: "node", targets: ["node"])],
+    // Versions are exact: warnings are errors, so a new version could break the build without a commit.
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.4"),
-        .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.1"),
-        .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-argument-parser.git", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-asn1.git", exact: "1.7.4"),
+        .package(url: "https://github.com/apple/swift-certificates.git", exact: "1.21.1"),
+        .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
         .package(
-            url: "https://github.com/apple/swift-configuration.git", from: "1.4.0",
+            url: "https://github.com/apple/swift-configuration.git", exact: "1.4.0",
             traits: ["YAML", "CommandLineArguments"]),
-        .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.2"),
-        .package(url: "https://github.com/apple/swift-http-structured-headers.git", from: "1.7.0"),
-        .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
-        .package(url: "https://github.com/groue/GRDB.swift.git", from: "7.10.0"),
-        .package(url: "https://github.com/hummingbird-project/hummingbird.git", from: "2.28.1", traits: []),
-        .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.2"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-crypto.git", exact: "4.5.2"),
+        .package(url: "https://github.com/apple/swift-http-structured-headers.git", exact: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-log.git", exact: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-nio.git", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-ssl.git", exact: "2.37.6"),
+        .package(url: "https://github.com/groue/GRDB.swift.git", exact: "7.10.0"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird.git", exact: "2.28.1", traits: []),
+        .package(url: "https://github.com/jpsim/Yams.git", exact: "6.2.2"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", exact: "2.13.0"),
+
+        // What those depend on. The package manager warns that no target here uses them.
+        .package(url: "https://github.com/apple/swift-algorithms.git", exact: "1.2.1"),
+        .package(url: "https://github.com/apple/swift-async-algorithms.git", exact: "1.1.4"),
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-distributed-tracing.git", exact: "1.7.3"),
+        .package(url: "https://github.com/apple/swift-http-types.git", exact: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-metrics.git", exact: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio-extras.git", exact: "1.35.2"),
+        .package(url: "https://github.com/apple/swift-nio-http2.git", exact: "1.46.0"),
+        .package(url: "https://github.com/apple/swift-nio-transport-services.git", exact: "1.28.0"),
+        .package(url: "https://github.com/apple/swift-numerics.git", exact: "1.1.1"),
+        .package(url: "https://github.com/apple/swift-service-context.git", exact: "1.5.1"),
+        .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
+        .package(url: "https://github.com/swift-server/async-http-client.git", exact: "1.37.0"),
     ],
     targets: [
         // The core, and its simulation.
@@ -105,7 +124,8 @@ let package = Package(
                 .product(name: "RawStructuredFieldValues", package: "swift-http-structured-headers"),
             ]
                 + nio),
-        module("Geography", ["Primitives", "CMaxMindDB"]),
+        // Without optimisation, each start of a node would parse the country tables for three seconds.
+        .target(name: "Geography", dependencies: ["Primitives", "CMaxMindDB"], swiftSettings: coreSettings),
         module("Certificates", ["Primitives", crypto] + certificates),
         module("Edge", ["Overlay", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         module(
@@ -152,6 +172,7 @@ let package = Package(
             name: "TestSupport",
             dependencies: ["Primitives", .product(name: "HeapModule", package: "swift-collections")],
             path: "Tests/TestSupport", swiftSettings: coreSettings),
+        .target(name: "IOTestSupport", path: "Tests/IOTestSupport", swiftSettings: settings),
         tests("Primitives", ["Primitives"]),
         tests("Membership", ["Membership", "TestSupport"]),
         tests("Allowance", ["Allowance"]),
@@ -159,16 +180,16 @@ let package = Package(
         tests("Routing", ["Routing"]),
         tests("Overlay", ["Overlay", "Simulation"]),
         tests("Simulation", ["Simulation"]),
-        tests("Storage", ["Storage", "CLeaves", crypto, .product(name: "GRDB", package: "GRDB.swift")]),
-        tests("Transport", ["Transport", "CLinux", crypto] + nio),
+        tests("Storage", ["Storage", "CLeaves", "CLinux", crypto, .product(name: "GRDB", package: "GRDB.swift")]),
+        tests("Transport", ["Transport", "CLinux", "IOTestSupport", crypto] + nio),
         tests("Geography", ["Geography"]),
-        tests("Certificates", ["Certificates", "Transport", crypto] + certificates),
-        tests("Edge", ["Edge", "Storage", "CLinux"] + nio),
+        tests("Certificates", ["Certificates", "Transport", "IOTestSupport", crypto] + certificates),
+        tests("Edge", ["Edge", "Storage", "CLinux", "IOTestSupport"] + nio),
         tests("Console", ["Console", lifecycle, logging]),
         tests("Website", ["Website"]),
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),
-        tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime"]),
+        tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime", "IOTestSupport"]),
         fuzz(["Overlay", "Transport", "Edge", "Geography", "Certificates", "Console", "Website", "Runtime"] + nio),
     ],
     swiftLanguageModes: [.v6]
