@@ -24,6 +24,7 @@ extension NodeRunner {
             : TrustedProxies(settings.trustedProxies)
         limits.countsPacketOverhead = true
         limits.rate = settings.rate
+        limits.idleLimit = TestTimeout.idleConnection.value ?? limits.idleLimit
         limits.fit(descriptors: Int(getdtablesize()))
         var services = EdgeServices(
             own: identity.nodeID, routing: routing, account: account, files: folder, backend: peerRequests,

@@ -136,7 +136,7 @@ struct DuplicateIdentityEvidence {
     static let quietPulses = 10
     /// A twin counts as running for at least this long after it was last heard from, however short the interval between
     /// pulses is.
-    static let leastQuiet = Duration.seconds(30)
+    static let leastQuiet = TestTimeout.duplicateIdentity.value ?? .seconds(30)
     /// The timeout that replaces `quiet` if the twin was probably stopped. That is assumed if the twin answered at its
     /// URL before, but nothing listens there any more. If the twin is in fact still running, it notices that it is cut
     /// off, and this node detects it again.

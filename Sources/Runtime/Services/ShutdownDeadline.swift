@@ -4,7 +4,7 @@ import Synchronization
 /// How long work may continue after the node was told to stop. All services share one deadline, counted from the first
 /// read of `rest`.
 final class ShutdownDeadline: Sendable {
-    static let limit = Duration.seconds(10)
+    static let limit = TestTimeout.shutdown.value ?? .seconds(10)
 
     private let ends = Mutex<ContinuousClock.Instant?>(nil)
 
