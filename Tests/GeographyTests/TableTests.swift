@@ -99,7 +99,7 @@ struct TableTests {
         #expect(countries(["1.2.3.4", "2a00::1"], in: locator) == [nil, nil])
     }
 
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: "/usr/share/tor/geoip6")))
+    @Test(.enabled(if: FileManager.default.fileExists(atPath: "/usr/share/tor/geoip6"), "tor-geoipdb is not installed"))
     func `the installed tables place well known addresses`() throws {
         let locator = try AddressLocator(.path("/usr/share/tor"))
         #expect(locator.source == "the country tables /usr/share/tor/geoip and /usr/share/tor/geoip6")

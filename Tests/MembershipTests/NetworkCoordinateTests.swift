@@ -104,7 +104,7 @@ private struct Delays {
         return (errors.sorted()[errors.count / 2], penalties.reduce(0, +) / Double(penalties.count))
     }
 
-    @Test(.enabled(if: Delays.isThere))
+    @Test(.enabled(if: Delays.isThere, "there is no ../shared/latency/planetlab490.tsv"))
     func `round trips between real hosts are foretold to a tenth`() throws {
         let delays = try Delays(hosts: Delays.hosts)
         var settings = MembershipProtocol.Settings(pulse: .seconds(60))

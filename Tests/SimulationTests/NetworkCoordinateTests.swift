@@ -23,7 +23,7 @@ import Testing
         return try Topology(yaml: yaml, file: "planet.yaml", seed: 1) { _ in matrix }
     }
 
-    @Test(.enabled(if: isThere))
+    @Test(.enabled(if: isThere, "there is no ../shared/latency/planetlab490.tsv"))
     func `measured round trips are foretold to a tenth, and the nearest of three is found`() throws {
         var world = World(try Self.topology())
         world.run(for: .seconds(4900))

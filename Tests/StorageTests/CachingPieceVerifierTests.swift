@@ -1,4 +1,5 @@
 import Catalogue
+import Dispatch
 import Glibc
 import Overlay
 import Primitives
@@ -49,12 +50,11 @@ import Testing
         try OpenFile(path, O_WRONLY).write([~content[Int(offset)]], at: offset)
     }
 
-    /// Drops the file from the page cache. Returns whether that works here.
-    private func forget() throws -> Bool {
-        let file = try OpenFile(path, O_RDWR)
-        try file.synchronize()
-        posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED)
-        return try !isVerified(whole)
+    /// Drops the file from the page cache.
+    private func forget() throws {
+        verifier.aheadQueue.sync {}
+        try #require(try PageCache.drop(path, length: whole.upperBound))
+        #expect(try !isVerified(whole))
     }
 
     @Test func `hashes each piece once and only those that are asked for`() throws {
@@ -90,15 +90,15 @@ import Testing
         #expect(try verify(600_000..<1_000_001) == 2)
     }
 
-    @Test func `verifies again what has left the memory`() throws {
+    @Test(PageCache.canDrop) func `verifies again what has left the memory`() throws {
         #expect(try verify(whole) == nil)
-        guard try forget() else { return }
+        try forget()
         #expect(try verify(whole) == nil)
         #expect(try isVerified(whole))
     }
 
     /// Each piece has 16 MiB of zeros, and the file takes no disk space.
-    @Test func `reads only the parts of a large piece that are asked for`() throws {
+    @Test(PageCache.canDrop) func `reads only the parts of a large piece that are asked for`() throws {
         let geometry = PieceGeometry(length: .gigabytes(10))
         var hasher = PieceHasher(geometry)
         let zeros = [UInt8](repeating: 0, count: 1 << 20)
@@ -125,10 +125,10 @@ import Testing
         #expect(!isVerified(0..<10))
         try verify(0)
         #expect(isVerified(0..<16 << 20))
+        verifier.aheadQueue.sync {}
         munmap(pages, 16 << 20)
-        posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_DONTNEED)
-        // The system may keep some of the pages.
-        guard (0..<16).allSatisfy({ !isVerified($0 << 20..<($0 + 1) << 20) }) else { return }
+        try #require(try PageCache.drop(scratch.path + "/zeros", length: 16 << 20))
+        #expect((0..<16).allSatisfy { !isVerified($0 << 20..<($0 + 1) << 20) })
         try verify(5 << 20)
         #expect(isVerified(5 << 20..<6 << 20))
         #expect(!isVerified(0..<1 << 20))
@@ -154,12 +154,12 @@ import Testing
         #expect(try folder.examine(manifest).damaged == [0, 3])
     }
 
-    @Test func `scans the disk without adding to the memory`() throws {
+    @Test(PageCache.canDrop) func `scans the disk without adding to the memory`() throws {
         for piece in manifest.pieces.indices { #expect(try folder.isIntact(piece, of: manifest)) }
         try flip(400_000)
         #expect(try manifest.pieces.indices.map { try folder.isIntact($0, of: manifest) } == [true, false, true, true])
         #expect(try verify(0..<100) == nil)
-        guard try forget() else { return }
+        try forget()
         #expect(try folder.isIntact(0, of: manifest))
         #expect(try !isVerified(0..<100))
         try folder.discard(manifest.file)

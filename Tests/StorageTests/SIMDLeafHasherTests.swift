@@ -7,10 +7,9 @@ import Testing
 @testable import Storage
 
 @Suite struct SIMDLeafHasherTests {
-    @Test(arguments: [cleaves_pair, cleaves_sixteen, cleaves_eight])
-    func `every way computes SHA-256`(way: cleaves_way) {
+    @Test(arguments: [cleaves_pair, cleaves_sixteen, cleaves_eight].filter { cleaves_lanes($0) > 0 })
+    func `every way that this processor has computes SHA-256`(way: cleaves_way) {
         let workers = cleaves_lanes(way)
-        guard workers > 0 else { return }
         for seed in 1...20 as ClosedRange<UInt64> {
             let leaves = bytes(workers * 16_384, seed: seed)
             var digests = [UInt8](repeating: 0, count: workers * 32)

@@ -99,7 +99,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// The pieces that threads are hashing now. Another thread that needs the same piece waits.
     private let underWay = Mutex<[PieceKey: DispatchGroup]>([:])
     private let hashes = PartHashes()
-    private let aheadQueue = DispatchQueue(label: "potluck.verifying")
+    let aheadQueue = DispatchQueue(label: "potluck.verifying")
     private let aheadCount = Atomic<Int>(0)
 
     private typealias PieceKey = PartHashes.PieceKey

@@ -1,4 +1,5 @@
 import Foundation
+import Glibc
 
 /// Tests one parser with a fixed number of inputs: first the kept ones, then inputs that the generator makes from them
 /// and from each other.
@@ -7,10 +8,9 @@ struct BoundedRun {
     private let seed: UInt64
     private var inputs = 0
     private var accepted = 0
-    private var slowest = Duration.zero
     private var elapsed = Duration.zero
 
-    /// An input that takes longer than this is a finding, even on a machine that is busy with other things.
+    /// An input that takes more processor time than this is a finding.
     private static let patience = Duration.seconds(10)
     /// How many of the latest accepted inputs are kept to make new ones from.
     private static let poolLimit = 256
@@ -60,14 +60,21 @@ struct BoundedRun {
         return "fuzz: \(subject.name), \(inputs) inputs, \(seconds) s, \(share) % accepted, seed \(seed)"
     }
 
+    /// What this thread has used so far.
+    private static var processorTime: Duration {
+        var time = timespec()
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+        return Duration(time)
+    }
+
     private mutating func feed(_ input: [UInt8], _ recorder: FlightRecorder) throws -> Bool {
         inputs += 1
         recorder.record(input)
         do {
-            let start = ContinuousClock.now
+            let start = Self.processorTime
             let isAccepted = try subject.check(input)
-            slowest = max(slowest, .now - start)
-            try claim(.now - start < Self.patience, "it takes \(ContinuousClock.now - start)")
+            let used = Self.processorTime - start
+            try claim(used < Self.patience, "it takes \(used)")
             if isAccepted { accepted += 1 }
             return isAccepted
         } catch let finding as Finding {

@@ -2,16 +2,15 @@ import Testing
 
 @testable import Runtime
 
-@Suite struct CheckTimerTests {
+/// A test that waits for the limit of `hasten` exceeds its own.
+@Suite(.timeLimit(.minutes(1))) struct CheckTimerTests {
     @Test func `an operator who looks does not wait for the next check until its turn`() async {
         let timer = CheckTimer(shortest: .milliseconds(50))
         let checking = Task {
             defer { timer.checked() }
             return await timer.next(after: .seconds(3_600))
         }
-        let start = ContinuousClock.now
-        await timer.hasten(within: .seconds(60))
-        #expect(start.duration(to: .now) < .seconds(30))
+        await timer.hasten(within: .seconds(600))
         #expect(await checking.value == true)
     }
 
@@ -19,9 +18,7 @@ import Testing
         let timer = CheckTimer(shortest: .seconds(3_600))
         timer.checked()
         let checking = Task { await timer.next(after: .seconds(7_200)) }
-        let start = ContinuousClock.now
-        await timer.hasten(within: .seconds(60))
-        #expect(start.duration(to: .now) < .seconds(30))
+        await timer.hasten(within: .seconds(600))
         checking.cancel()
         #expect(await checking.value == nil)
     }
