@@ -1,5 +1,6 @@
 import Allowance
 import Dispatch
+import IOTestSupport
 import Overlay
 import Primitives
 import Testing
@@ -83,7 +84,7 @@ struct ChangedFileTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `waits for a program on this machine that has it all and reads it late`() async throws {
         let world = try await EdgeWorld(
             length: 160_000, settings: { $0.stallLimit = .milliseconds(300) }, isVerifying: true)

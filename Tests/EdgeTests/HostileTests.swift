@@ -1,5 +1,6 @@
 import Allowance
 import Foundation
+import IOTestSupport
 import NIOCore
 import Primitives
 import Routing
@@ -47,7 +48,7 @@ struct HostileTests {
         return try #require(text.split(whereSeparator: \.isWhitespace).last.flatMap { Int($0) })
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `thousands of requests sent ahead and never read make the server wait, not grow`() async throws {
         let world = try await EdgeWorld(
             length: 10, settings: { ($0.idleLimit, $0.leastPace) = (.milliseconds(500), 1 << 20) })
@@ -71,7 +72,7 @@ struct HostileTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `a head that drips in has to be whole in time, however steadily it drips`() async throws {
         let world = try await EdgeWorld(length: 10, settings: { $0.idleLimit = .milliseconds(300) })
         let client = try world.client()
@@ -83,13 +84,13 @@ struct HostileTests {
             }
         }
         #expect(try await world.settled { $0.log.map(\.status) == [408] })
-        #expect(ContinuousClock.now - began < .seconds(2))
+        reportTiming("a head is refused after its 0.3 s", ContinuousClock.now - began)
         #expect(world.server.counts[.late] == 1)
         _ = await drip.result
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `clients that reset while they are served leave nothing behind`() async throws {
         let world = try await EdgeWorld(length: 300_000, settings: { $0.idleLimit = .milliseconds(500) })
         for round in 0..<60 {

@@ -1,4 +1,5 @@
 import Glibc
+import IOTestSupport
 import NIOCore
 import NIOPosix
 import Primitives
@@ -10,7 +11,7 @@ import Transport
 
 @Suite("The socket that listens", .timeLimit(.minutes(1)))
 struct ListenerTests {
-    @Test
+    @Test(.tags(.timingSensitive))
     func `runs short of descriptors or memory: told each time with what it was, and once when it is over`() async throws
     {
         let world = try await EdgeWorld(length: 10)

@@ -1,5 +1,6 @@
 import Allowance
 import CLinux
+import IOTestSupport
 import Primitives
 import Testing
 import Transport
@@ -165,7 +166,7 @@ struct SharedAllowanceTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `connections that never say anything end without a word, and cost the packets around them`() async throws {
         let world = try await EdgeWorld(
             length: 10, settings: { ($0.countsPacketOverhead, $0.idleLimit) = (true, .milliseconds(150)) })

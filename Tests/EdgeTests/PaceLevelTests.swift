@@ -1,11 +1,12 @@
 import Allowance
+import IOTestSupport
 import Primitives
 import Testing
 import Transport
 
 @testable import Edge
 
-@Suite("Slow readers")
+@Suite("Slow readers", .tags(.timingSensitive))
 struct PaceTests {
     /// Every client counts as slow, and the server checks often.
     private func settings(_ change: @escaping (inout EdgeSettings) -> Void) -> (inout EdgeSettings) -> Void {

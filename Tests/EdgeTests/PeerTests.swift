@@ -1,5 +1,6 @@
 import Allowance
 import Catalogue
+import IOTestSupport
 import Membership
 import Overlay
 import Primitives
@@ -331,7 +332,7 @@ struct LimitTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func
         `a stranger who does not finish its knock loses its place soon, and is answered as others are that are refused`()
         async throws
@@ -361,7 +362,7 @@ struct LimitTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `an idle connection ends silently, one that sends half a head is told why`() async throws {
         let world = try await EdgeWorld(length: 10, settings: { $0.idleLimit = .milliseconds(150) })
         let silent = try world.client()
@@ -376,7 +377,7 @@ struct LimitTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `a client that takes nothing for too long is let go, and its reservation with it`() async throws {
         let world = try await EdgeWorld(
             length: 30_000_000, settings: { ($0.stallLimit, $0.leastPace) = (.milliseconds(200), 1 << 30) })

@@ -1,4 +1,5 @@
 import Allowance
+import IOTestSupport
 import Primitives
 import Synchronization
 import Testing
@@ -6,7 +7,7 @@ import Transport
 
 @testable import Edge
 
-@Suite("Large answers to nodes")
+@Suite("Large answers to nodes", .tags(.timingSensitive))
 struct BacklogTests {
     private static let answer = [UInt8](repeating: 7, count: 16_000_000)
 

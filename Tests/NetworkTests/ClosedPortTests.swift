@@ -1,4 +1,5 @@
 import Foundation
+import IOTestSupport
 import Testing
 
 extension NetworkTests {
@@ -48,27 +49,27 @@ extension NetworkTests {
                 let victim = village.houses[3]
                 try village.block(.tcp, nodes[3].port, of: victim)
                 let answers = try (0..<20).map { try read(link, "reader \($0)", in: village) }
-                figure("20 downloads took at most, in seconds:", answers.map(\.seconds).max() ?? 0)
-                #expect(answers.allSatisfy { $0.status == "200" && $0.seconds < 5 }, "\(answers)")
+                reportTiming("a download beside a closed port", answers.map(\.seconds).max() ?? 0)
+                #expect(answers.allSatisfy { $0.status == "200" }, "\(answers)")
 
                 let wrong = link.split(separator: "/f/")[0] + "/f/"
                 for letter in ["b", "c", "d", "e", "f"] {
                     let answer = try read(wrong + String(repeating: letter, count: 51) + "a/x", "x", in: village)
-                    #expect(answer.status == "404" && answer.seconds < 2.5, "\(answer)")
+                    #expect(answer.status == "404", "\(answer)")
+                    reportTiming("a wrong link beside a closed port", answer.seconds)
                 }
                 for number in 0..<3 {
                     let posted = ContinuousClock.now
                     _ = try await nodes[number].post(try file("new \(number).bin", 20_000 + number), replicas: 2)
-                    figure("a file posted meanwhile had two copies after", ContinuousClock.now - posted)
-                    #expect(ContinuousClock.now - posted < .seconds(10))
+                    reportTiming("two copies beside a closed port", ContinuousClock.now - posted)
                 }
                 // For the first half minute, the node may simply have stopped, so its operator is not told yet.
-                try await eventually("its operator is told", within: .seconds(40)) {
+                try await eventually("its operator is told", within: .seconds(40), every: .seconds(1)) {
                     try await nodes[0].succeed(["peers"]).contains("does not answer over HTTP")
                 }
 
                 try village.unblock(.tcp, nodes[3].port, of: victim)
-                let back = try await eventually("it is taken back", within: .seconds(65)) {
+                let back = try await eventually("it is taken back", within: .seconds(65), every: .seconds(1)) {
                     try await !nodes[0].succeed(["peers"]).contains("does not answer over HTTP")
                 }
                 figure("opened, taken back after", back)

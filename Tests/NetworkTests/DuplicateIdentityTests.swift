@@ -1,4 +1,5 @@
 import Foundation
+import IOTestSupport
 import Primitives
 import Testing
 
@@ -7,8 +8,8 @@ import Testing
 extension NetworkTests {
     @Suite("One identity at two addresses") struct Twins {
         private static let length = ByteCount.megabytes(1)
-        /// The time after which a silent duplicate counts as gone, with the pulse of these tests.
-        private static let quiet = DuplicateIdentityEvidence(pulse: .seconds(1)).quiet
+        /// The time after which a silent duplicate counts as gone.
+        private static let quiet = Duration.seconds(20)
         /// Extra time, because the machine is busy with other tests.
         private static let slack = Duration.seconds(15)
 
@@ -23,7 +24,7 @@ extension NetworkTests {
 
         @Test
         func `is told by both, and neither gives files to clients until it is alone again`() async throws {
-            let plans = Array(TestNetwork.world.prefix(4))
+            let plans = TestNetwork.world.prefix(4).map { $0.with(.duplicateIdentity, Self.quiet) }
             try await TestNetwork.with(plans) { network in
                 let original = network.nodes[3]
                 let file = try network.makeFile("only.bin", Self.length)
@@ -31,8 +32,7 @@ extension NetworkTests {
                 let readers = try Readers()
                 defer { readers.leave() }
                 #expect(await original.stop() == 0)
-                let copy = TestNode(
-                    NodePlan(name: "copy", country: "KE"), in: network.directory.url, port: try FreePorts.take(1)[0])
+                let copy = try network.guest("copy")
                 try FileManager.default.copyItem(at: original.directory, to: copy.directory)
                 try original.start(["run"] + original.settings)
                 try await original.isUp()

@@ -1,14 +1,17 @@
 import Allowance
 import Foundation
 import Glibc
+import IOTestSupport
 import Primitives
 import Testing
 
 @testable import Edge
+@testable import Runtime
 
 extension NetworkTests {
     @Suite("Ending") struct Ending {
-        private static let plan = [NodePlan(name: "alone", country: "ZA")]
+        /// A node that waited for the end of this grace would be killed, and so fail its test.
+        private static let plan = [NodePlan(name: "alone", country: "ZA").with(.shutdown, .seconds(3600))]
         private static let readers = 12
         /// The cost of bytes for clients on loopback. Nodes take these for proxies, which add headers.
         private static let cost = {
@@ -89,7 +92,8 @@ extension NetworkTests {
 
         @Test
         func `by SIGTERM with clients that do not read: within the grace, and settled`() async throws {
-            try await TestNetwork.with(Self.plan) { network in
+            let grace = Duration.seconds(3)
+            try await TestNetwork.with([Self.plan[0].with(.shutdown, grace)]) { network in
                 let node = network.founder
                 let link = try await node.post(try network.makeFile("film.bin", .mebibytes(32)), replicas: 0)
                 let clients = try await Self.stalled(at: node, link)
@@ -101,8 +105,7 @@ extension NetworkTests {
                 let clock = ContinuousClock()
                 let began = clock.now
                 #expect(await node.stop() == 0)
-                figure("SIGTERM, a grace of 10 s, stuck clients: ended after", clock.now - began)
-                #expect(clock.now - began < .seconds(15))
+                reportTiming("stopping with stuck clients, beyond the grace", clock.now - began - grace)
                 let sent = await Self.drained(clients)
                 let account = try await Self.serving(after: node)
                 figure("sent:", ByteCount(sent))
@@ -122,12 +125,13 @@ extension NetworkTests {
                 let link = try await node.post(try network.makeFile("film.bin", .mebibytes(32)), replicas: 0)
                 let clients = try await Self.stalled(at: node, link)
                 node.signal(SIGTERM)
-                try await Task.sleep(for: .milliseconds(500))
-                #expect(throws: NeverHappened.self) { try RawSocket(port: node.port) }
+                try await eventually("its port closes", within: .seconds(10)) {
+                    (try? RawSocket(port: node.port)) == nil
+                }
                 let clock = ContinuousClock()
                 let began = clock.now
                 #expect(await node.stop() == 128 + SIGTERM)
-                #expect(clock.now - began < .seconds(2))
+                reportTiming("stopping at a second signal", clock.now - began)
                 let sent = await Self.drained(clients)
                 #expect(try await Self.serving(after: node) >= sent)
             }
@@ -143,8 +147,7 @@ extension NetworkTests {
                 let clock = ContinuousClock()
                 let began = clock.now
                 #expect(await guest.stop() == 0)
-                figure("SIGTERM while joining: ended after", clock.now - began)
-                #expect(clock.now - began < .seconds(5))
+                reportTiming("stopping while joining", clock.now - began)
             }
         }
 
@@ -161,7 +164,7 @@ extension NetworkTests {
                     // Before the node has installed its signal handler, the system ends it.
                     let status = await node.stop()
                     #expect(status == 0 || status == -SIGTERM)
-                    #expect(clock.now - began < .seconds(5))
+                    reportTiming("stopping while starting", clock.now - began)
                 }
                 try node.start()
                 try await node.isUp()

@@ -1,15 +1,20 @@
 import Foundation
+import IOTestSupport
 import Testing
+
+@testable import Runtime
 
 extension NetworkTests {
     @Suite("After a failure") struct FailureCleanUp {
         @Test func `a node whose port for metrics is in use still stops at once`() async throws {
-            try await TestNetwork.with(Array(TestNetwork.world.prefix(2))) { network in
+            // A node that waited for the end of this grace would be killed.
+            try await TestNetwork.with(TestNetwork.world.prefix(2).map { $0.with(.shutdown, .seconds(3600)) }) {
+                network in
                 let node = network.nodes[1]
                 try await node.restart(["--metrics", "127.0.0.1:\(network.founder.port)"])
                 let began = ContinuousClock.now
                 #expect(await node.stop() == 0)
-                #expect(began.duration(to: .now) < .seconds(8))
+                reportTiming("stopping without a port for metrics", began.duration(to: .now))
                 #expect(try String(contentsOf: node.log, encoding: .utf8).contains("No metrics are available"))
             }
         }

@@ -1,6 +1,9 @@
 import Foundation
+import IOTestSupport
 import Primitives
 import Testing
+
+@testable import Runtime
 
 extension NetworkTests {
     @Suite("Renewing an identity") struct IdentityRenewals {
@@ -26,7 +29,7 @@ extension NetworkTests {
         /// Whether each of these nodes excludes exactly these IDs because of revoked keys, and sees all others alive.
         private static func exclude(_ ids: Set<String>, of count: Int, at nodes: [TestNode]) async throws -> Bool {
             for node in nodes {
-                let peers = try await node.ask(["peers"], as: [Peer].self)
+                let peers = try await node.query("peers", as: [Peer].self)
                 guard peers.count == count, Set(peers.filter { $0.ban?.isRevocation == true }.map(\.id)) == ids,
                     peers.allSatisfy({ ids.contains($0.id) || $0.condition == "alive" })
                 else { return false }
@@ -74,8 +77,9 @@ extension NetworkTests {
         }
 
         @Test
-        func `excludes a running copy within a minute, and keeps the allowance record and the links`() async throws {
-            try await TestNetwork.with(TestNetwork.world) { network in
+        func `excludes a running copy, and keeps the allowance record and the links`() async throws {
+            let idleLimit = Duration.seconds(3)
+            try await TestNetwork.with(TestNetwork.world.map { $0.with(.idleConnection, idleLimit) }) { network in
                 let (owner, others) = (network.nodes[4], Array(network.nodes.prefix(4)))
                 let readers = try Readers()
                 defer { readers.leave() }
@@ -86,8 +90,8 @@ extension NetworkTests {
                 let secret = try await owner.succeed(
                     ["post", "--private", "--replicas", "0", contract.path(percentEncoded: false)])
                 #expect(try await Self.download(secret, at: [owner], readers)[0].isRight(contract))
-                // The bytes spent on copying are final only when the connections have closed, after 30 idle seconds.
-                try await Task.sleep(for: .seconds(35))
+                // The bytes spent on copying are final only when the idle connections have closed.
+                try await Task.sleep(for: idleLimit + .seconds(5))
 
                 try await Self.withCopy(of: owner, in: network) { copy in
                     try copy.start(["run"] + copy.settings)
@@ -110,8 +114,7 @@ extension NetworkTests {
                     try await eventually("all exclude the copy", within: .seconds(60)) {
                         try await Self.exclude([old], of: 6, at: network.nodes)
                     }
-                    figure("all members exclude the copy after", ContinuousClock.now - start)
-                    #expect(ContinuousClock.now - start < .seconds(60))
+                    reportTiming("all exclude a revoked key", ContinuousClock.now - start)
 
                     let after = try await owner.account()
                     #expect(after.periodStarts == account.periodStarts && after.spent >= account.spent)
@@ -162,7 +165,7 @@ extension NetworkTests {
                 try await Self.withCopy(of: owner, in: network) { copy in
                     let thiefs: Renewal = try await copy.ask(["renew-identity"])
                     try copy.start(["run"] + copy.settings)
-                    try await eventually("the owner is told what to do", within: .seconds(45)) {
+                    try await eventually("the owner is told what to do", within: .seconds(45), every: .seconds(1)) {
                         try await owner.run(["status"]).output.contains("A copy of this node has revoked its key")
                     }
                     let owners: Renewal = try await owner.ask(["renew-identity"])

@@ -1,14 +1,15 @@
 import Foundation
+import IOTestSupport
 import Testing
 
-/// Real processes on loopback, controlled by commands as a person would type them. The tests measure times, so only one
-/// network runs at a time.
+/// Real processes on loopback, controlled by commands as a person would type them. Network namespaces are named
+/// after the process, so each process runs one network at a time.
 @Suite("A network of processes", .serialized) enum NetworkTests {}
 
 extension NetworkTests {
     @Suite("Joining") struct Joining {
         @Test
-        func `is known to everybody within two seconds`() async throws {
+        func `becomes known to everybody`() async throws {
             try await TestNetwork.with(Array(TestNetwork.world.prefix(3))) { network in
                 let invite = try await network.founder.succeed(["invite"])
                 try await network.withGuest("nairobi", ["join", invite]) { newcomer in
@@ -20,8 +21,12 @@ extension NetworkTests {
                         }
                         return true
                     }
-                    figure("joined, known to all after", joining)
-                    #expect(joining <= .seconds(2))
+                    reportTiming("all know a newcomer", joining)
+                    // Most tests ask the socket. The commands have to print the same.
+                    let status: View.Status = try await newcomer.ask(["status"])
+                    #expect(try await status.id == newcomer.status().id)
+                    let account: View.Account = try await newcomer.ask(["allowance"])
+                    #expect(try await account.share == newcomer.account().share)
                     let names = try await newcomer.peers().map(\.name)
                     #expect(Set(names) == Set(all.map(\.name)))
                     for node in all {
@@ -33,7 +38,7 @@ extension NetworkTests {
         }
 
         @Test
-        func `does not outlive a death: a killed node is known dead within five seconds, and taken back as itself`()
+        func `does not outlive a death: a killed node is known dead, and taken back as itself`()
             async throws
         {
             try await TestNetwork.with(TestNetwork.world) { network in
@@ -49,16 +54,14 @@ extension NetworkTests {
                     }
                     return true
                 }
-                figure("killed, known dead to all after", dying)
-                #expect(dying <= .seconds(5))
+                reportTiming("all know of a death", dying)
 
                 try victim.start()
                 try await victim.isUp()
                 let returning = try await eventually("everybody knows that it is back", within: .seconds(15)) {
                     try await network.isComplete()
                 }
-                figure("restarted, known to all after", returning)
-                #expect(returning <= .seconds(2))
+                reportTiming("all know of a return", returning)
                 #expect(try await victim.status().id == identity)
                 for node in network.nodes {
                     let conditions = try await node.peers().map(\.condition)

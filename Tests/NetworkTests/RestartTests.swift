@@ -29,13 +29,13 @@ extension NetworkTests {
                 let used = try node.processorTime()
                 figure("  with so much of a processor", used)
                 try await node.isUp(within: .seconds(60))
-                figure("  its operator too, a command's own start included, after", clock.now - began)
+                figure("  its operator too, after", clock.now - began)
                 // The limit is generous: this is a debug build, and other tests share the machine.
                 #expect(used < .seconds(5))
                 let files: [View.File] = try await node.ask(["list"])
                 #expect(files.count == Self.fileCount)
                 #expect(files.allSatisfy { $0.copy.state == "complete" })
-                #expect(try await node.peers().count == Self.memberCount + 1)
+                #expect(try await node.ask(["peers"], as: [View.Peer].self).count == Self.memberCount + 1)
             }
         }
 

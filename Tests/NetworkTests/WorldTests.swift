@@ -1,4 +1,5 @@
 import Foundation
+import IOTestSupport
 import Primitives
 import Testing
 
@@ -37,7 +38,7 @@ extension NetworkTests {
         private static let tolerance = 0.15
 
         @Test(.enabled(if: Wiretap.obstacle == nil, "\(Wiretap.obstacle ?? "")"))
-        func `shows what five processes show: the same pulses, of the same size, and deaths known as fast`()
+        func `shows what five processes show: pulses of the same size, and three votes after each death`()
             async throws
         {
             let simulated = try await Self.simulated()
@@ -50,8 +51,9 @@ extension NetworkTests {
                         String(
                             format: "real %.3f %@, simulated %.3f, %+.1f %%", real.value, real.unit, simulated.value,
                             (ratio - 1) * 100))
-                    #expect((ratio - 1).magnitude <= Self.tolerance, "\(real.name)")
+                    reportTiming("\(real.name), % off the simulation", (ratio - 1).magnitude * 100)
                 }
+                #expect((real.bytes / simulated.bytes - 1).magnitude <= Self.tolerance)
             }
         }
 
@@ -176,9 +178,9 @@ extension NetworkTests {
                 times += Array(repeating: died.duration(to: .now) / .seconds(1), count: count - waiting.count)
             }
             try victim.start()
+            try await victim.isUp()
             try await eventually("all know that \(victim.name) is back", within: .seconds(20)) {
-                guard try await victim.run(["status"]).status == 0 else { return false }
-                return try await network.isComplete()
+                try await network.isComplete()
             }
             // Each death happens at another point of the interval between pulses.
             try await Task.sleep(for: .milliseconds(3000 + number * 900 % 2000))

@@ -45,7 +45,8 @@ enum PrivateNetwork {
             unshare(0x4000_0000 | 0x0002_0000)
         }
         let configuration = "/tmp/resolv-\(getpid())-\(UInt32.random(in: 0 ... .max))"
-        try "nameserver 127.0.0.1\noptions timeout:20 attempts:2\n".write(
+        // A test that waits for a look-up exceeds its time limit.
+        try "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n".write(
             toFile: configuration, atomically: false, encoding: .utf8)
         defer { unlink(configuration) }
         typealias Mount =

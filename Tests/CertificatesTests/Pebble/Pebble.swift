@@ -1,4 +1,5 @@
 import Foundation
+import IOTestSupport
 import Primitives
 import Transport
 
@@ -21,7 +22,7 @@ struct Pebble {
     init() async throws {
         folder = try TemporaryFolder()
         httpClient = try HTTPClient()
-        let free = try freePorts(5)
+        let free = try FreePorts.take(5)
         let (own, names, control) = (free[0], free[1], free[2])
         ports = (free[3], free[4])
         let (certificate, key) = try TestIssuer.selfSigned(for: [.address(.v4(0x7F00_0001))])

@@ -22,8 +22,9 @@ PACKAGES = (
 )  # fmt: skip
 # The Python packages that control the browsers, check pages and read feeds, and their modules.
 DRIVERS = {
-    "selenium": "selenium", "marionette-driver": "marionette_driver", "axe-selenium-python": "axe_selenium_python",
-    "feedparser": "feedparser", "podcastparser": "podcastparser.py",
+    "selenium==4.51.0": "selenium", "marionette-driver==3.8.0": "marionette_driver",
+    "axe-selenium-python==2.1.6": "axe_selenium_python", "feedparser==6.0.14": "feedparser",
+    "podcastparser==0.6.11": "podcastparser.py",
 }  # fmt: skip
 LIBRARIES = ROOT / ".build/python"
 # How long one browser may take for all links: seconds.

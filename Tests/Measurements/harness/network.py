@@ -2,6 +2,7 @@
 
 import hashlib
 import http.client
+import itertools
 import json
 import os
 import re
@@ -11,7 +12,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -303,15 +304,26 @@ def until(limit: float, condition: Callable[[], bool], what: str) -> float:
     return time.monotonic() - started
 
 
+def candidate_ports() -> Iterator[int]:
+    """The ports that `deploy/test` has given to this process. Without them, 0 lets the system choose."""
+    if "POTLUCK_PORTS" not in os.environ:
+        return itertools.repeat(0)
+    first, last = map(int, os.environ["POTLUCK_PORTS"].split("-"))
+    return iter(range(first, last + 1))
+
+
+CANDIDATE_PORTS = candidate_ports()
+
+
 def free_ports(count: int) -> list[int]:
     """Ports that are free for TCP and UDP."""
     with ExitStack() as held:
         ports: list[int] = []
         while len(ports) < count:
             stream = held.enter_context(socket.socket(socket.AF_INET, socket.SOCK_STREAM))
-            stream.bind(("127.0.0.1", 0))
             datagrams = held.enter_context(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
             try:
+                stream.bind(("127.0.0.1", next(CANDIDATE_PORTS)))
                 datagrams.bind(stream.getsockname())
             except OSError:
                 continue

@@ -104,40 +104,6 @@ struct TemporaryDirectory: Sendable {
     }
 }
 
-/// Finds ports of the loopback address that are free for both TCP and UDP.
-enum FreePorts {
-    struct Exhausted: Error {}
-
-    static func take(_ count: Int) throws -> [UInt16] {
-        var held: [Int32] = []
-        defer { for descriptor in held { close(descriptor) } }
-        var ports: [UInt16] = []
-        for _ in 0..<count * 10 where ports.count < count {
-            let stream = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-            let datagrams = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
-            held += [stream, datagrams]
-            guard let port = bind(stream, to: 0), bind(datagrams, to: port) == port else { continue }
-            ports.append(port)
-        }
-        guard ports.count == count else { throw Exhausted() }
-        return ports
-    }
-
-    /// Binds the socket, and returns its port.
-    private static func bind(_ descriptor: Int32, to port: UInt16) -> UInt16? {
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
-        var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-        return withUnsafeMutablePointer(to: &address) { address in
-            address.withMemoryRebound(to: sockaddr.self, capacity: 1) { generic in
-                Glibc.bind(descriptor, generic, length) == 0 && getsockname(descriptor, generic, &length) == 0
-            } ? UInt16(bigEndian: address.pointee.sin_port) : nil
-        }
-    }
-}
-
 /// Prints a measured value to the log.
 func figure(_ what: String, _ value: Any) {
     print("    \(what) \(value)")
@@ -148,18 +114,19 @@ struct NeverHappened: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Checks the condition every 50 ms until it is true.
+/// Checks the condition until it is true. A condition that starts a program should have a longer pause.
 ///
 /// - Returns: how long that took.
 @discardableResult
 func eventually(
-    _ what: String, within limit: Duration, _ condition: () async throws -> Bool
+    _ what: String, within limit: Duration, every pause: Duration = .milliseconds(100),
+    _ condition: () async throws -> Bool
 ) async throws -> Duration {
     let clock = ContinuousClock()
     let start = clock.now
     while true {
         if try await condition() { return clock.now - start }
         guard clock.now - start < limit else { throw NeverHappened(description: "not within \(limit): \(what)") }
-        try await Task.sleep(for: .milliseconds(50))
+        try await Task.sleep(for: pause)
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import IOTestSupport
 import Primitives
 import Synchronization
 
@@ -86,9 +87,10 @@ extension TestNetwork {
         return true
     }
 
-    /// Creates a node that is not yet in this network, without starting it.
+    /// Creates a node that is not yet in this network, without starting it. It has the founder's time-outs.
     func guest(_ name: String) throws -> TestNode {
-        TestNode(NodePlan(name: name, country: "KE"), in: directory.url, port: try FreePorts.take(1)[0])
+        let plan = NodePlan(name: name, country: "KE", timeouts: founder.plan.timeouts)
+        return TestNode(plan, in: directory.url, port: try FreePorts.take(1)[0])
     }
 
     /// Runs one more node while the body runs.
@@ -117,7 +119,7 @@ extension TestNetwork {
         }
         try await node.isUp()
         if peer != nil {
-            try await eventually("\(node.name) joins", within: .seconds(20)) { try await node.members().count > 1 }
+            try await eventually("\(node.name) joins", within: .seconds(20)) { try await node.peers().count > 1 }
         }
         return node
     }

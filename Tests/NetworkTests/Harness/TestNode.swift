@@ -3,6 +3,8 @@ import Glibc
 import Synchronization
 import Transport
 
+@testable import Runtime
+
 /// The program under test.
 enum Program {
     /// `POTLUCK_NODE`, or the program that was built with these tests.
@@ -29,8 +31,16 @@ struct NodePlan: Sendable {
     var program = Program.path
     /// Whether the node reads the whole country tables. Otherwise it knows only the addresses of `Readers.open`.
     var knowsAllPlaces = true
+    /// Time-outs that differ from the usual ones, in whole seconds.
+    var timeouts: [TestTimeout: Duration] = [:]
 
-    /// A node that starts quickly: reading the country tables takes a debug build three seconds.
+    func with(_ timeout: TestTimeout, _ duration: Duration) -> NodePlan {
+        var plan = self
+        plan.timeouts[timeout] = duration
+        return plan
+    }
+
+    /// A node that does not read the country tables.
     static func quick(_ name: String, _ country: String = "KE", flags: [String] = [], program: String = Program.path)
         -> NodePlan
     {
@@ -80,15 +90,17 @@ final class TestNode: Sendable {
     /// Starts `node run` or `node join` in the background.
     func start(_ arguments: [String] = ["run"], environment: [String: String] = [:]) throws {
         let command = (house?.command ?? []) + [plan.program] + arguments + ["--data", path]
+        var environment = environment
+        for (timeout, duration) in plan.timeouts { environment[timeout.rawValue] = "\(duration.components.seconds)" }
         let child = try Child(
             command[0], Array(command.dropFirst()),
             environment: Program.environment.merging(environment) { _, new in new }, output: log, errors: log)
         process.withLock { $0 = child }
     }
 
-    /// Waits until the node answers `node status`.
+    /// Waits until the node answers at its socket.
     func isUp(within limit: Duration = .seconds(20)) async throws {
-        try await eventually("\(name) answers", within: limit) { try await run(["status"]).status == 0 }
+        try await eventually("\(name) answers", within: limit) { (try? await status()) != nil }
     }
 
     /// Kills the node, without a chance to clean up.
@@ -170,9 +182,9 @@ final class TestNode: Sendable {
         try JSONDecoder().decode(Value.self, from: Data(try await succeed(arguments + ["--json"]).utf8))
     }
 
-    func status() async throws -> View.Status { try await ask(["status"]) }
-    func peers() async throws -> [View.Peer] { try await ask(["peers"]) }
-    func account() async throws -> View.Account { try await ask(["allowance"]) }
+    func status() async throws -> View.Status { try await query("status") }
+    func peers() async throws -> [View.Peer] { try await query("peers") }
+    func account() async throws -> View.Account { try await query("allowance") }
     func detail(of link: String) async throws -> View.Detail { try await ask(["show", link]) }
 
     private static let client = Result { try HTTPClient() }
@@ -181,12 +193,12 @@ final class TestNode: Sendable {
     func query<Value: Decodable>(_ path: String, as _: Value.Type = Value.self) async throws -> Value {
         var request = HTTPClientRequest("GET", "http://node/v1/" + path)
         request.unixSocket = directory.appending(path: "node.sock").path(percentEncoded: false)
+        request.timeLimit = .seconds(60)
         let answer = try await Self.client.get().send(request)
         return try JSONDecoder().decode(View.Answer<Value>.self, from: Data(answer.body)).value
     }
 
-    func members() async throws -> [View.Peer] { try await query("peers") }
-    func peer(_ node: TestNode) async throws -> View.Peer? { try await members().first { $0.name == node.name } }
+    func peer(_ node: TestNode) async throws -> View.Peer? { try await peers().first { $0.name == node.name } }
     func files() async throws -> [View.File] { try await query("files") }
     func bans() async throws -> [View.Ban] { try await query("bans") }
     func charter() async throws -> View.Charter { try await query("charter") }

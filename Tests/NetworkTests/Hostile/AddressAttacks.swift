@@ -1,6 +1,7 @@
 import Catalogue
 import Foundation
 import Glibc
+import IOTestSupport
 import Membership
 import Overlay
 import Primitives

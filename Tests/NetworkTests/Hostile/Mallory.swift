@@ -2,6 +2,7 @@ import Allowance
 import Catalogue
 import Foundation
 import Glibc
+import IOTestSupport
 import Membership
 import Overlay
 import Primitives

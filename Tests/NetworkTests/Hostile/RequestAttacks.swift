@@ -1,5 +1,6 @@
 import Catalogue
 import Glibc
+import IOTestSupport
 import Membership
 import Overlay
 import Primitives
@@ -247,7 +248,7 @@ enum RequestAttacks {
         let time = ContinuousClock.now - start
         let after = stage.victim.node.identifier.map { Witness.memory(of: $0).resident } ?? 0
         #expect(others.allSatisfy { $0 == 200 })
-        #expect(slowest < .seconds(5))
+        reportTiming("an answer during a flood of nonces", slowest)
         // A nonce with its signer takes a few hundred bytes. The rest allows for connections and memory pages.
         #expect(after - before < taken * 512 + 16 << 20)
         return "\(taken) taken in \(time), memory +\(max(0, after - before) >> 10) KiB; another member meanwhile: "

@@ -57,7 +57,7 @@ extension NetworkTests {
                 try await followers.waitUntilEach("excludes all invited") { try await $0.peer(earlier)?.ban != nil }
 
                 #expect(try await founder.succeed(["ban", "--undo", banned.name]) == "“boston” is no longer banned.")
-                try await followers.waitUntilEach("admits all") { try await $0.members().allSatisfy { $0.ban == nil } }
+                try await followers.waitUntilEach("admits all") { try await $0.peers().allSatisfy { $0.ban == nil } }
                 try await [banned].waitUntilEach("is told of the end") { try await $0.status().ban == nil }
                 try await followers.waitUntilEach("sends readers there again", sendsReaders)
                 try await followers.waitUntilEach("offers its file again") {

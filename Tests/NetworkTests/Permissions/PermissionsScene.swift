@@ -90,7 +90,7 @@ struct PermissionsScene: Sendable {
         let (member, friend, banned, outsider) = try await starting
         let members = [member, friend, inviter, founder, anna]
         try await (members + [banned]).waitUntilEach("knows all") {
-            try await $0.members().count { $0.condition == "alive" } == 6
+            try await $0.peers().count { $0.condition == "alive" } == 6
         }
 
         let settings = anna.directory.appending(path: "node.yaml")

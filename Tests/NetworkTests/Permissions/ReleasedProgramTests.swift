@@ -93,7 +93,7 @@ extension NetworkTests {
                     let copies = try await node.files().filter { $0.copy.state != "none" }
                     #expect(copies.map(\.name).filter { !$0.hasPrefix(old.name) } == ["film.bin"])
                     #expect(try await server(for: node) === old)
-                    #expect(try await node.members().filter { $0.ban != nil }.map(\.name) == [alias.name, banned.name])
+                    #expect(try await node.peers().filter { $0.ban != nil }.map(\.name) == [alias.name, banned.name])
                     #expect(try await node.peer(old)?.condition == "alive")
                     #expect(try await old.peer(node)?.condition == "alive")
                 }
@@ -135,7 +135,7 @@ extension NetworkTests {
                 #expect(try await founder.peer(stranger)?.invitedBy?.name == uninvited.name)
 
                 _ = try await founder.succeed(["ban", uninvited.name, "--with-invited"])
-                let excluded = try await founder.members().filter { $0.ban != nil }
+                let excluded = try await founder.peers().filter { $0.ban != nil }
                 #expect(excluded.map(\.name) == [stranger.name, uninvited.name])
             }
         }
