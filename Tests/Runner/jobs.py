@@ -1,0 +1,105 @@
+"""The processes that run tests, and how their results are read."""
+
+import json
+import re
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from results import Result
+
+# The exit status of a script that cannot run on this machine, as in Automake. Its last line says why.
+SKIPPED = 77
+
+
+@dataclass
+class Job:
+    """A program that counts as one test."""
+
+    name: str
+    arguments: list[str]
+
+    def command(self, log: Path) -> list[str]:
+        return self.arguments
+
+    def results(self, status: int, seconds: float, log: Path) -> list[Result]:
+        if status == 0:
+            return [Result(self.name, "passed", seconds)]
+        lines = log.read_text(errors="replace").splitlines()
+        if status == SKIPPED:
+            return [Result(self.name, "skipped", seconds, "".join(lines[-1:]))]
+        return [Result(self.name, "failed", seconds, "\n".join([*lines[-20:], f"Exit status {status}"]))]
+
+
+@dataclass
+class Suite(Job):
+    """The tests of one suite of Swift Testing, which run one after another."""
+
+    tests: list[str] = field(default_factory=list)
+    is_timing_sensitive: bool = False
+
+    def command(self, log: Path) -> list[str]:
+        pattern = "^(" + "|".join(re.escape(test) for test in self.tests) + ")/"
+        return [*self.arguments, "--no-parallel", "--filter", pattern, *event_options(log.with_suffix(".events"))]
+
+    def results(self, status: int, seconds: float, log: Path) -> list[Result]:
+        events = records(log.with_suffix(".events"), "event")
+        results = [
+            result_of(test, [event for event in events if without_location(event.get("testID", "")) == test])
+            for test in self.tests
+        ]
+        # A process can also fail outside its tests.
+        if status != 0 and all(result.verdict != "failed" for result in results):
+            results += super().results(status, seconds, log)
+        return results
+
+
+def result_of(test: str, events: list[dict[str, Any]]) -> Result:
+    last = {event["kind"]: event for event in events}
+    if skip := last.get("testSkipped") or last.get("testCancelled"):
+        return Result(test, "skipped", reason=" ".join(skip.get("_comments") or ["no reason is given"]))
+    if "testEnded" not in last:
+        return Result(test, "failed", reason="It did not end." if events else "It did not run.")
+    seconds = last["testEnded"]["instant"]["absolute"] - last["testStarted"]["instant"]["absolute"]
+    issues = [described(event) for event in events if event["kind"] == "issueRecorded"]
+    return Result(test, "failed" if issues else "passed", seconds, "\n".join(issues[:5]))
+
+
+def described(event: dict[str, Any]) -> str:
+    place = event["issue"].get("sourceLocation", {})
+    text = " ".join(message["text"] for message in event["messages"])
+    return f"{place.get('fileID')}:{place.get('line')}: {text[:1000]}"
+
+
+def list_suites(program: Path, listing: Path) -> list[Suite]:
+    """Asks the test program for its tests. Those with the tag `timingSensitive` form suites of their own."""
+    # `swift test` cannot run twice at the same time; the test program can.
+    arguments = [str(program), "--testing-library", "swift-testing"]
+    subprocess.run([*arguments, "--list-tests", *event_options(listing)], check=True, stdout=subprocess.DEVNULL)
+    entries = records(listing, "test")
+    tagged = tuple(entry["id"] + "/" for entry in entries if ".timingSensitive" in entry.get("_tags", []))
+    parents = [entry["id"] for entry in entries if entry["kind"] == "suite"]
+    suites: dict[str, Suite] = {}
+    for test in sorted(entry["id"] for entry in entries if entry["kind"] == "function"):
+        is_tagged = (test + "/").startswith(tagged)
+        name = max((parent for parent in parents if test.startswith(parent + "/")), key=len, default=test.split(".")[0])
+        name += " (timing)" if is_tagged else ""
+        suite = suites.setdefault(name, Suite(name, arguments, is_timing_sensitive=is_tagged))
+        suite.tests.append(without_location(test))
+    return list(suites.values())
+
+
+def without_location(test: str) -> str:
+    return test.rpartition("/")[0]
+
+
+def event_options(path: Path) -> list[str]:
+    # Only this version of the stream has tags, and the reasons for skips.
+    return ["--event-stream-version", "0", "--event-stream-output-path", str(path)]
+
+
+def records(path: Path, kind: str) -> list[dict[str, Any]]:
+    """Reads an event stream. After a crash, the file may be missing, or end within a line."""
+    lines = path.read_bytes().split(b"\n")[:-1] if path.exists() else []
+    return [record["payload"] for record in map(json.loads, lines) if record["kind"] == kind]
