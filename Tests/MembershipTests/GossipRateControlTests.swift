@@ -13,9 +13,11 @@ import Testing
     }
 
     @Test
-    func `pulses no faster than each second, and no slower than every ten minutes, with 3 MB a month for the smallest`()
+    func `pulses for at most 60 MB a month, and no slower than every ten minutes, with 3 MB a month for the smallest`()
     {
-        #expect(GossipRateControl(monthly: .gigabytes(8_000), quartile: .zero).interval(links: 6) == .seconds(1))
+        #expect(
+            GossipRateControl(monthly: .gigabytes(8_000), quartile: .zero).interval(links: 6) == Duration.month
+                / (60_000_000 / 780))
         let poorest = GossipRateControl(monthly: .zero, quartile: .zero)
         #expect(poorest.interval(links: 6) == .seconds(600))
         #expect(
@@ -55,7 +57,7 @@ import Testing
     @Test
     func `has two ends pulse as the slower one wants`() throws {
         var world = World(seed: 2, settings: MembershipProtocol.Settings())
-        let (rich, poor) = (world.create(share: .gigabytes(32)), world.create(share: .gigabytes(2)))
+        let (rich, poor) = (world.create(share: .gigabytes(16)), world.create(share: .gigabytes(1)))
         world.startAll()
         world.run(for: .seconds(600))
         let (own, other) = (world[rich].membership, world[poor].membership)

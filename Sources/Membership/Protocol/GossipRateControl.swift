@@ -25,6 +25,9 @@ struct GossipRateControl: Equatable, Sendable {
     /// The gossip budget is `max(share / part, least)`.
     private static let part: Int64 = 100
     private static let least = ByteCount.megabytes(3)
+    /// Pulses take no more than this in a month, however large the share is. Holders that get readers are checked
+    /// anyway, so more pulses would gain little.
+    private static let mostForPulses = ByteCount.megabytes(60)
     /// The size of a pulse on the wire: body, encryption overhead, UDP and IPv4 headers, and the digests of some news.
     private static let pulseBytes: Int64 = 130
     /// The average cost of a status for each member: some ninety bytes, sent about two and a half times.
@@ -45,7 +48,9 @@ struct GossipRateControl: Equatable, Sendable {
         func interval(for budget: Int64) -> Duration { .month / Int(max(1, budget / round)) }
         let lasting = interval(for: pace.bytes / Self.pacePart)
         guard lasting <= Self.intervals.upperBound else { return min(lasting, Pulse.longestInterval) }
-        return min(max(interval(for: Self.budget(monthly)), Self.intervals.lowerBound), Self.intervals.upperBound)
+        return min(
+            max(interval(for: min(Self.budget(monthly), Self.mostForPulses.bytes)), Self.intervals.lowerBound),
+            Self.intervals.upperBound)
     }
 
     /// How often this node may probe the members to which it redirects clients. Half of the month's probes may be sent
