@@ -22,6 +22,10 @@ final class ClientQuotas: Sendable {
     static let copies: Int64 = 2
     /// An address may get `remaining / part` bytes of all files together.
     static let part: Int64 = 4
+    /// However large the allowance is, an address that has got this many times the length of a file, and at least
+    /// `ampleBytes`, gets each file only `copies` times. A quarter of a rented server's allowance would be terabytes.
+    static let mostCopies: Int64 = 32
+    static let ampleBytes: Int64 = 10_000_000_000
     /// While the allowance is scarce, an address may get any file any number of times, up to `remaining / scarcePart`
     /// bytes. Beyond that, `copies` limits each file, and `part` limits all files together.
     static let scarcePart: Int64 = 50
@@ -234,7 +238,8 @@ extension ClientQuotas.State {
         let again = min(
             length.times(copies) - had.sent - (isShared ? held[client.address, default: 0] : 0),
             max(whole.times(ClientQuotas.copies), remaining / ClientQuotas.part) - byAddress)
-        let ofAddress = max(remaining / part - byAddress, again)
+        let ample = max(length.times(ClientQuotas.mostCopies), ClientQuotas.ampleBytes)
+        let ofAddress = max(min(remaining / part - byAddress, ample - max(byAddress, had.sent)), again)
         guard isScarce else { return ofAddress }
         let ofPrefix =
             max(length.times(ClientQuotas.prefixCopies), remaining / ClientQuotas.prefixPart) - used(client.prefix)
