@@ -59,11 +59,14 @@ private final class NameServerZone: Sendable {
     /// answer. The limit protects other hosts, which would receive the answers to questions with a forged source
     /// address.
     private static let rate = TokenRate(burst: 200, every: .milliseconds(10))
+    private static let sharePercent: Int64 = 2
+    private static let bytesPerToken: Int64 = 16
 
     private let name: String
     private let account: LockedAllowance
     private let current: @Sendable () -> [IPAddress]
     private let bucket = Mutex(TokenBucket())
+    private let budget = Mutex(TokenBucket())
     private let connectionCount = Atomic<Int>(0)
 
     init(name: String, account: LockedAllowance, current: @escaping @Sendable () -> [IPAddress]) {
@@ -86,9 +89,19 @@ private final class NameServerZone: Sendable {
         guard bucket.withLock({ $0.spend(Self.rate, at: now) }),
             let response = DNSReply(
                 to: Array(query.readableBytesView), name: name, addresses: current().shuffled()),
-            account.spendOnDatagram(ByteCount(Int64(response.bytes.count) + headers))
+            pay(ByteCount(Int64(response.bytes.count) + headers), at: now)
         else { return nil }
         return ByteBuffer(bytes: response.bytes)
+    }
+
+    /// Answers are paid like redirects. Anybody can ask for them, so they have a budget of their own, which is refilled
+    /// evenly over the month.
+    private func pay(_ size: ByteCount, at now: Instant) -> Bool {
+        let limits = account.usage.limits
+        var rate = TokenRate(monthly: min(limits.share.percent(Self.sharePercent).bytes / Self.bytesPerToken, 1 << 32))
+        rate.burst = min(rate.burst, Int(limits.most.percent(Self.sharePercent).bytes / Self.bytesPerToken))
+        let tokens = Int((size.bytes + Self.bytesPerToken - 1) / Self.bytesPerToken)
+        return budget.withLock { $0.spend(rate, count: tokens, at: now) } && account.spend(size, for: .answers)
     }
 }
 
