@@ -4,12 +4,14 @@ public import Primitives
 /// classes of traffic: files for clients (serving), files for other nodes (replication), messages between nodes
 /// (overlay), and redirects and errors (answers).
 ///
-/// Replication, overlay and answers each have a guaranteed part that no other class may use. Replication may exceed its
-/// part. Serving may use everything that is not guaranteed to others. Overlay and answers may not exceed their parts. A
-/// day's limit is divided in the same way, and applies in addition to the period's.
+/// Replication, overlay and answers each have a guaranteed part. Serving and replication may use everything that is not
+/// guaranteed to others. Answers may use all but the overlay's part, since a redirect is the best use of a byte. The
+/// overlay may not exceed its part. A day's limit is divided in the same way, and applies in addition to the period's.
 public struct AllowanceLimits: Hashable, Sendable {
     private let whole: ClassBudgets
     let ofDay: ClassBudgets?
+    /// The bytes of each period that are only for readers of this node's own files; nil if `OwnDemand` decides.
+    public let keep: ByteCount?
     /// The current day, whether or not it has a limit; set by the ledger.
     public internal(set) var day: LedgerDay?
 
@@ -31,7 +33,8 @@ public struct AllowanceLimits: Hashable, Sendable {
 
     /// A negative share counts as zero.
     /// - Parameter daily: the limit for a day; nil if there is none.
-    public init(share: ByteCount, daily: ByteCount? = nil) {
+    public init(share: ByteCount, daily: ByteCount? = nil, keep: ByteCount? = nil) {
+        self.keep = keep
         whole = ClassBudgets(share)
         ofDay = daily.map { ClassBudgets($0) }
     }

@@ -61,6 +61,8 @@ public struct AllowanceMeter: Sendable {
     /// Whether the period has ended according to the clock, and `begin` has not been called for the next one. While
     /// this is true, nothing is spent, even if `end` has not been called yet.
     public var isOver = false
+    /// How much of the period is still to come, from 1 to 0. Requests between nodes leave enough for its pulses.
+    public var partOfPeriodLeft = 0.0
 
     /// Increases when a new period begins, when a new day with a limit begins, and when a daily limit is introduced.
     /// Debited bytes that were not sent are given back only if the number has not changed since the debit.
@@ -84,7 +86,10 @@ public struct AllowanceMeter: Sendable {
 
     /// Reserves bytes for a response that is about to start. Returns false, and changes nothing, if the limits have no
     /// room for them in addition to the bytes already spent and reserved.
-    public mutating func reserve(_ size: ByteCount, for kind: TrafficClass) -> Bool {
+    /// - Parameter withheld: the bytes for readers that this response must not touch.
+    public mutating func reserve(_ size: ByteCount, for kind: TrafficClass, leaving withheld: ByteCount = .zero) -> Bool
+    {
+        guard withheld == .zero || leaves(withheld, after: size, of: kind) else { return false }
         precondition(size >= .zero, "a reservation is not negative")
         guard !isClosed, limits.fits(size, for: kind, beside: spent + reserved) else { return false }
         guard admits(kind), !cannotLease || size <= usage.covered(for: kind) else { return false }
@@ -175,7 +180,11 @@ public struct AllowanceMeter: Sendable {
         let used = spent[.overlay] + reserved[.overlay]
         let whole = limits.guaranteed(.overlay)
         let questions = used - overlayBesidesQuestions
-        guard used < whole, questions < ByteCount((whole - overlayBeforeRun).bytes / 8 * eighths) else { return false }
+        // Datagrams may have taken more than their half. The more important a request is, the less it has to leave.
+        let forPulses = ByteCount(clamping: Double(whole.bytes) * (partOfPeriodLeft / 3 + Double(6 - eighths) / 32))
+        guard used + forPulses < whole, questions < ByteCount((whole - overlayBeforeRun).bytes / 8 * eighths) else {
+            return false
+        }
         guard let day = limits.ofDay?.guarantees.overlay else { return true }
         let today = limits.usedToday(of: spent + reserved) ?? spent + reserved
         return today[.overlay] < day && questions - questionsBeforeToday < ByteCount(day.bytes / 8 * eighths)
@@ -327,6 +336,13 @@ public struct AllowanceMeter: Sendable {
     }
 
     // MARK: -
+
+    private func leaves(_ withheld: ByteCount, after size: ByteCount, of kind: TrafficClass) -> Bool {
+        var used = spent + reserved
+        let before = limits.room(for: .serving, beside: used)
+        used[kind] += size
+        return limits.room(for: .serving, beside: used) >= min(withheld, before)
+    }
 
     private func isOverbooked(_ kind: TrafficClass) -> Bool {
         var others = spent + reserved

@@ -44,6 +44,13 @@ public struct AllowanceSnapshot: Hashable, Sendable {
         limits.room(for: kind, beside: spent + reserved)
     }
 
+    /// How much of the first half of the guarantee for answers is left. Only these bytes may pay for what is less
+    /// important than a redirect.
+    public var spareForAnswers: ByteCount {
+        let half = limits.guaranteed(.answers) / 2
+        return max(.zero, min(half - spent.answers - reserved.answers, remaining(for: .answers) - half))
+    }
+
     /// The bytes that a class may still reserve and spend without another lease.
     public func covered(for kind: TrafficClass) -> ByteCount {
         max(.zero, durable[kind] - spent[kind] - reserved[kind])

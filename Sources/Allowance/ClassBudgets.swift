@@ -3,7 +3,7 @@ import Primitives
 /// Divides a number of bytes among the traffic classes.
 struct ClassBudgets: Hashable, Sendable {
     let total: ByteCount
-    /// For each class, the bytes that no other class may use.
+    /// For each class, the bytes that are set aside for it.
     let guarantees: ClassTotals
 
     /// A negative total counts as zero.
@@ -19,23 +19,32 @@ struct ClassBudgets: Hashable, Sendable {
 
     func ceiling(_ kind: TrafficClass) -> ByteCount {
         switch kind {
-        case .overlay, .answers: guarantees[kind]
+        case .overlay: guarantees.overlay
+        case .answers: total - guarantees.overlay
         case .serving, .replication: total - (guarantees.sum - guarantees[kind])
         }
     }
 
     /// How much a class may still send. All classes together stay within the total. Each class stays within its
     /// `ceiling`, the most that it may send if the others send nothing. A class that exceeds its own guarantee cannot
-    /// use the guarantees of other classes. Within its guarantee, a class may send as long as any of the total is left.
-    /// So a node that has spent everything else can still tell clients that its allowance is exhausted.
+    /// use the guarantees of other classes, except that answers may use that of replication. Within its guarantee, a
+    /// class may send as long as any of the total is left. So a node that has spent everything else can still tell
+    /// clients that its allowance is exhausted.
     /// - Parameter isNew: whether the bytes are for a response that has not begun. New responses to readers may not use
     ///   the bytes kept for future copies (`aheadPercent`). Those bytes are kept even if many copies were already made,
     ///   so that files posted later can still be copied to other nodes and served from there.
     func room(for kind: TrafficClass, beside used: ClassTotals, isNew: Bool = true) -> ByteCount {
         let unused = total - used.sum
+        var guarantees = guarantees
+        // Answers beyond their guarantee first take what replication has not used.
+        guarantees.replication -= min(guarantees.replication, max(.zero, used.answers - guarantees.answers))
         var kept = used.max(guarantees)
+        if kind == .answers { kept.replication = used.replication }
+        if isNew, kind == .serving || kind == .replication {
+            kept.answers = max(kept.answers, used.answers + guarantees.answers.percent(Self.aheadPercent))
+        }
         if isNew, kind == .serving {
-            let ahead = guarantees.replication.percent(Self.aheadPercent)
+            let ahead = self.guarantees.replication.percent(Self.aheadPercent)
             kept.replication = max(kept.replication, used.replication + ahead)
         }
         let unclaimed = total - (kept.sum - kept[kind]) - used[kind]
@@ -43,7 +52,7 @@ struct ClassBudgets: Hashable, Sendable {
         return max(.zero, min(unused, ceiling(kind) - used[kind], max(own, unclaimed)))
     }
 
-    /// The part of replication's guarantee that is kept for future copies.
+    /// The part of their guarantees that is kept for future copies and answers, however many were sent.
     private static let aheadPercent: Int64 = 50
 
     /// If fewer bytes than this are left for answers, readers get no response at all, not even a redirect.
@@ -64,6 +73,8 @@ struct ClassBudgets: Hashable, Sendable {
     }
 
     private func keepsAnswers(beside used: ClassTotals) -> Bool {
-        used.max(guarantees).sum <= total && guarantees.answers - used.answers >= Self.fewestAnswers
+        var kept = used.max(guarantees)
+        kept.answers = max(kept.answers, used.answers + Self.fewestAnswers)
+        return kept.sum <= total
     }
 }

@@ -166,7 +166,9 @@ public struct Ledger: Sendable {
                 leased[kind] = max(leased[kind], usage.spent[kind])
                 continue
             }
-            let remainder = limits.room(for: kind, beside: usage.spent)
+            // Answers rarely exceed their guarantee, so a crash should waste only a part of that.
+            let most = kind == .answers ? limits.most.percent(AllowanceLimits.answersPercent) : .max
+            let remainder = min(most, limits.room(for: kind, beside: usage.spent))
             let asked = throughput.lease[kind] + Self.errorReserve(of: kind)
             let lease = min(asked, max(remainder / Self.leasesInRemainder, Self.finalLease))
             let target = usage.spent[kind] + max(lease, usage.wanted[kind])

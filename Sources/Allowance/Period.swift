@@ -21,6 +21,12 @@ public struct Period: Hashable, Sendable {
         return current.ends >= ends ? current.ends : nil
     }
 
+    /// How much of the period is still to come, from 1 to 0.
+    public func partLeft(at now: WallTime) -> Double {
+        let (starts, ends) = (Double(starts.milliseconds), Double(ends.milliseconds))
+        return min(1, max(0, (ends - Double(now.milliseconds)) / (ends - starts)))
+    }
+
     /// The time until there is an allowance again, for `Retry-After` when no node can afford a response. It is at least
     /// one second, so that clients do not ask in a busy loop.
     public func retryAdvice(at now: WallTime) -> Duration { max(ends - now, .seconds(1)) }

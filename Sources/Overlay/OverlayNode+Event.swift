@@ -37,6 +37,8 @@ extension OverlayNode {
         /// The state of this machine, reported at start and after each noticeable change.
         case measured(freeDisk: ByteCount, load: UInt8)
 
+        /// The result of `Router.takeBorrowed`, reported now and then.
+        case borrowed([BorrowedTraffic])
         /// Holders that this node sent many clients to, from `Router.takeBusy`. Reported every second if there are any.
         case redirected([RedirectTraffic])
         /// A client that wants this many bytes is about to be sent to one of these members. None of them has answered

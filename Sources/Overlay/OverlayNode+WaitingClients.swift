@@ -80,7 +80,9 @@ extension OverlayNode {
     }
 
     private func isServedHere(_ file: FileID) -> Bool {
-        catalogue.route(of: file).map { $0.own == .complete && remaining >= $0.posting.length } ?? false
+        catalogue.route(of: file).map {
+            $0.own == .complete && ($0.posting.publisher == catalogue.own ? remaining : lendable) >= $0.posting.length
+        } ?? false
     }
 
     private func isArriving(_ file: FileID) -> Bool {
@@ -126,10 +128,13 @@ extension OverlayNode {
         return proofs.isAwaited(id) && !proofs.isTrusted(id, at: now) ? .awaited : .answers
     }
 
-    /// The holders that have the whole file, and enough allowance to send it.
-    private func candidates(of route: FileRoute) -> [NodeID] {
+    /// The holders that have the whole file, and enough allowance to send it. The publisher may keep some for it.
+    func candidates(of route: FileRoute) -> [NodeID] {
         route.holders.lazy.filter(\.isComplete).map(\.id).filter { id in
-            routingNode(id).map { $0.isAlive && $0.remaining >= route.posting.length } ?? false
+            routingNode(id).map {
+                $0.isAlive
+                    && ($0.remaining >= route.posting.length || id == route.posting.publisher && $0.remaining > .zero)
+            } ?? false
         }
     }
 

@@ -32,6 +32,7 @@ public struct OverlayNode: Sendable {
     /// Nil if `exchange` is nil.
     var audits: Audits?
     var proofs = URLProofs()
+    var lending: Lending
     /// The tree of invites, as the catalogue and the router know it.
     private var publishedInvitations: InviteTree?
     /// The member to which each pending call or fetch goes.
@@ -51,11 +52,12 @@ public struct OverlayNode: Sendable {
     ///     for audits. If it is nil, this node does neither, like nodes of older versions.
     public init(
         membership: MembershipProtocol, catalogue: FileCatalogue, ledger: Ledger, limits: AllowanceLimits,
-        exchange: SeededGenerator? = nil
+        demand: OwnDemand = OwnDemand(), exchange: SeededGenerator? = nil
     ) {
         self.membership = membership
         self.catalogue = catalogue
         self.ledger = ledger
+        lending = Lending(demand: demand)
         if var generator = exchange {
             self.exchange = StatementExchange(generator: generator)
             audits = Audits(schedule: AuditSchedule(generator: generator.split()))
@@ -64,9 +66,6 @@ public struct OverlayNode: Sendable {
         // Members absent before the restart are not reported again.
         for member in membership.absentees { _ = conditions.notice(of: member, isNew: false) }
     }
-
-    /// A node counts as exhausted if less than `share / exhaustionDivisor` is left.
-    private static let exhaustionDivisor: Int64 = 1000
 
     /// The latest time at which the runtime must deliver `.wake`.
     public private(set) var nextDeadline: Instant?
@@ -83,9 +82,12 @@ public struct OverlayNode: Sendable {
 
     private mutating func take(_ event: Event, at now: Instant, into actions: inout [Action]) {
         var farewell: [Action] = []
+        let hadPosted = catalogue.hasPosted
         switch event {
         case .start(let time, let isConfirmed):
+            reviewLending(at: time, now, into: &actions)
             reportCapacity(at: now)
+            publishWithheld(into: &actions)
             publishInvitations(at: now, into: &actions)
             catalogue.expect(members: membership.memberCount + 1)
             publishState(membership.own, isNew: false, at: now, into: &actions)
@@ -104,6 +106,7 @@ public struct OverlayNode: Sendable {
             compareStatementsIfDue(at: now, into: &actions)
             auditIfDue(at: now, into: &actions)
         case .wallClock(let time, let isConfirmed, let lead):
+            reviewLending(at: time, now, into: &actions)
             membership.handle(.wallClock(time), at: now, into: &membershipActions)
             paceGossip(at: time, now)
             catalogue.handle(.wallClock(time, isConfirmed: isConfirmed, lead: lead), at: now, into: &catalogueActions)
@@ -124,10 +127,14 @@ public struct OverlayNode: Sendable {
             isStopping = true
             reportCapacity(at: now)
         case .stop(let usage):
+            saveDemand(at: now, into: &actions)
             ledger.handle(.stop(usage), at: now, into: &ledgerActions)
         case .measured(let freeDisk, let load):
             self.freeDisk = freeDisk
             self.load = load
+            reportCapacity(at: now)
+        case .borrowed(let traffic):
+            count(borrowed: traffic)
             reportCapacity(at: now)
         case .redirected(let holders):
             for holder in holders {
@@ -184,6 +191,7 @@ public struct OverlayNode: Sendable {
             catalogue.handle(.file(event), at: now, into: &catalogueActions)
         case .sent(let traffic, let remaining):
             self.remaining = remaining
+            count(sent: traffic, at: now)
             noteShortage(for: traffic, at: now)
             reportCapacity(at: now)
             catalogue.handle(.sent(traffic, remaining: remaining), at: now, into: &catalogueActions)
@@ -196,7 +204,9 @@ public struct OverlayNode: Sendable {
             audited(outcome, at: now, into: &actions)
         }
         continueAudits(at: now, into: &actions)
+        if catalogue.hasPosted != hadPosted { reportCapacity(at: now) }
         settle(at: now, into: &actions)
+        publishWithheld(into: &actions)
         exchange?.origin = .here
         actions += farewell
     }
@@ -351,6 +361,7 @@ public struct OverlayNode: Sendable {
         case .extend(let durable):
             actions.append(.extend(durable))
         case .end:
+            lending.borrowers = Borrowers()
             actions.append(.endPeriod)
         case .begin(let limits, let durable):
             actions.append(.beginPeriod(limits, durable))
@@ -364,21 +375,23 @@ public struct OverlayNode: Sendable {
 
     private mutating func noteShortage(for traffic: [ReaderTraffic], at now: Instant) {
         let lengths = Set(traffic.map(\.file)).compactMap { catalogue.route(of: $0)?.posting.length }
-        guard let short = lengths.filter({ $0 > remaining }).min() else { return }
+        let lent = divideAllowance()
+        guard let short = lengths.filter({ $0 > lent }).min() else { return }
         membership.handle(.fallingShort(of: short), at: now, into: &membershipActions)
     }
 
     private mutating func reportCapacity(at now: Instant) {
-        // A node with almost no allowance is of no use to others. So it reports an allowance of zero early, while it
-        // can still afford to send that report.
-        let isExhausted = remaining.bytes < ledger.limits.most.bytes / Self.exhaustionDivisor
-        catalogue.handle(.capacity(replication: remaining, freeDisk: freeDisk), at: now, into: &catalogueActions)
+        let lent = divideAllowance()
+        let forCopies = ledger.limits.room(for: .replication, beside: ledger.state.leased)
+        catalogue.handle(
+            .capacity(replication: lendable, freeDisk: freeDisk, kept: kept, forCopies: forCopies), at: now,
+            into: &catalogueActions)
         let farewell = MembershipProtocol.Event.measured(
             remaining: .zero, load: ResourceStatus.heaviestLoad, freeDisk: .zero)
         guard !isStopping else { return membership.handle(farewell, at: now, into: &membershipActions) }
         let (room, isBeyond) = freeDisk.bytes.addingReportingOverflow(catalogue.reclaimable.bytes)
         let measured = MembershipProtocol.Event.measured(
-            remaining: isExhausted ? .zero : remaining, load: load, freeDisk: isBeyond ? .max : ByteCount(room))
+            remaining: lent, load: load, freeDisk: isBeyond ? .max : ByteCount(room))
         membership.handle(measured, at: now, into: &membershipActions)
     }
 }

@@ -8,6 +8,7 @@ public enum StoredChange: Equatable, Sendable {
     case member(StoredMemberChange)
     case holding(StoredCatalogueChange)
     case ledger(LedgerState)
+    case ownDemand(OwnDemand)
 }
 
 /// Everything that a node restores from disk when it starts.
@@ -24,12 +25,13 @@ public struct RestoredState: Sendable {
     /// The members that sent wrong pieces of files.
     public var misbehaviour: [NodeID: MisbehaviourCounts]
     public var ledger: LedgerState?
+    public var ownDemand: OwnDemand
 
     public init(
         news: [Verified<MemberNews>] = [], statements: [Verified<NetworkStatement>] = [], lastVersion: UInt64 = 0,
         holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
-        ledger: LedgerState? = nil
+        ledger: LedgerState? = nil, ownDemand: OwnDemand = OwnDemand()
     ) {
         self.news = news
         self.statements = statements
@@ -40,5 +42,6 @@ public struct RestoredState: Sendable {
         self.denials = denials
         self.misbehaviour = misbehaviour
         self.ledger = ledger
+        self.ownDemand = ownDemand
     }
 }

@@ -55,6 +55,8 @@ public struct Decision: Equatable, Sendable {
     /// The holders that could not serve the request: this node first, then the others in the order of
     /// `RoutingFile.holders`.
     public let exclusions: [Exclusion]
+    /// Whether no holder's status shows enough allowance, so that the chosen one may refuse the client.
+    public internal(set) var isLastResort = false
 
     public init(choice: Choice, candidates: [Candidate], exclusions: [Exclusion]) {
         self.choice = choice

@@ -31,6 +31,12 @@ struct HolderSelection {
         candidates.reserveCapacity(holders)
     }
 
+    var isEmpty: Bool { candidates.isEmpty }
+
+    func hasCandidate(_ node: NodeID) -> Bool { candidates.contains { $0.node.id == node } }
+
+    mutating func forgetExclusion(of node: NodeID) { exclusions.removeAll { $0.node == node } }
+
     mutating func exclude(_ node: NodeID, _ reason: Exclusion.Reason) {
         exclusions.append(Exclusion(node: node, reason: reason))
     }

@@ -3,19 +3,24 @@ public import Primitives
 /// Decides which node serves a client. A decision uses only the data that the driver has published here, so it never
 /// waits for other nodes. All event loops share the router, and one lock protects it.
 public struct Router: Sendable {
-    private let own: NodeID
+    let own: NodeID
     private var generator: SeededGenerator
-    private var nodes: [NodeID: NodeEntry] = [:]
+    private(set) var nodes: [NodeID: NodeEntry] = [:]
     /// The URLs for clients that use HTTPS; at most one for each node in `nodes`.
     private var secureURLs: [NodeID: String] = [:]
-    private var files: [FileID: RoutingFile] = [:]
+    private(set) var files: [FileID: RoutingFile] = [:]
     private var absences: [FileID: GoneReason] = [:]
     private var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
     private var recent = RepeatedRequestFilter()
     private var retryAfter = RetryAfterEstimate()
-    private var invitations: InviteTree?
+    private(set) var invitations: InviteTree?
     private var copyQuotas = CopyQuotas()
+    private(set) var withheld = WithheldAllowance()
+    /// How many of `files` each publisher has posted.
+    private(set) var postings: [NodeID: Int] = [:]
+    /// See `takeBorrowed`.
+    var borrowed: [NodeID: ByteCount] = [:]
 
     /// If a node has the file, it serves responses below this size itself: a redirect would cost about as much as the
     /// response.
@@ -45,16 +50,25 @@ public struct Router: Sendable {
             coordinateEstimator.remove(before.node)
         case .secureURL(let id, let url): secureURLs[id] = nodes[id] == nil && id != own ? nil : url
         case .file(let file):
-            files[file.id] = file
+            set(file, for: file.id)
             absences[file.id] = nil
         case .fileEnded(let id, let absence):
-            files[id] = nil
+            set(nil, for: id)
             absences[id] = absence
         case .fileGone(let id):
-            files[id] = nil
+            set(nil, for: id)
             absences[id] = nil
         case .invitations(let tree): invitations = tree
+        case .withheld(let withheld): self.withheld = withheld
         }
+    }
+
+    private mutating func set(_ file: RoutingFile?, for id: FileID) {
+        if let publisher = files[id]?.publisher {
+            postings[publisher] = postings[publisher].flatMap { $0 > 1 ? $0 - 1 : nil }
+        }
+        if let file { postings[file.publisher, default: 0] += 1 }
+        files[id] = file
     }
 
     /// Permits this node to send `size` bytes of a file to a member that makes a copy. Returns nil if the member's
@@ -62,7 +76,7 @@ public struct Router: Sendable {
     public mutating func grantCopy(
         of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant
     ) -> CopyGrant? {
-        let branch = (invitations ?? InviteTree(founder: own)).branch(of: member, seenFrom: own)
+        let branch = branch(of: member)
         return copyQuotas.take(size, of: file.id, length: file.length, for: branch, at: now)
     }
 
@@ -81,7 +95,7 @@ public struct Router: Sendable {
     /// first, and a later decision redirects the client.
     public mutating func decide(_ query: RoutingQuery, at now: Instant) -> Decision {
         let decision = decide(query, at: now, drawing: &generator)
-        if !decision.candidates.isEmpty { retryAfter.ended(query.file) }
+        if !decision.candidates.isEmpty, !decision.isLastResort { retryAfter.ended(query.file) }
         if case .redirect(let node) = decision.choice, let file = files[query.file],
             query.hasWaited || node.isTrusted(at: now)
         {
@@ -90,8 +104,12 @@ public struct Router: Sendable {
             let isFirst = query.network.map {
                 recent.isFirst(query.file, from: $0, at: now, for: NodeEntry.redirectLifetime)
             }
-            if isFirst ?? true { nodes[node.id]?.debit(size, at: now) }
+            if isFirst ?? true {
+                nodes[node.id]?.debit(size, at: now)
+                if file.publisher == own, !decision.isLastResort { noteBorrowed(size, from: node.id) }
+            }
         }
+        if decision.choice == .here { noteUnseenReaders(like: query, decision) }
         return decision
     }
 
@@ -112,7 +130,8 @@ public struct Router: Sendable {
         let cost = size + size / 16
         return file.holders.contains { holder in
             guard let entry = nodes[holder.id], holder.id != own else { return false }
-            return entry.isReachable && entry.node.remaining >= cost && file.isPermitted(holder.id)
+            let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
+            return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)
                 && !entry.node.families.isDisjoint(with: query.family)
                 && (!query.isSecure || secureURL(of: entry.node) != nil)
         }
@@ -161,9 +180,41 @@ public struct Router: Sendable {
         for holder in file.holders where holder.id != own {
             consider(holder, of: file, for: query, at: now, in: &selection)
         }
+        let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
+        if file.publisher == own, withheld.kept > .zero, selection.hasCandidate(own) {
+            // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
+            selection.prefer { [size = selection.size] in
+                $0.id == own || $0.remaining >= max(size + size, min($0.share / 20, .megabytes(32)))
+            }
+        }
         if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
         if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
-        return selection.decision(own: own, drawing: &generator)
+        var decision = selection.decision(own: own, drawing: &generator)
+        decision.isLastResort = isLastResort
+        return decision
+    }
+
+    /// Admits the holders that may have more for this file than they lend to everybody. Returns whether there are any.
+    private func considerLastResorts(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection)
+        -> Bool
+    {
+        for holder in file.holders where holder.id != own {
+            guard let entry = nodes[holder.id], mayHaveMore(entry.node, for: file, query) else { continue }
+            switch reason(
+                against: entry.node, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
+            {
+            case nil:
+                selection.forgetExclusion(of: holder.id)
+                selection.admit(
+                    entry, at: query.isSecure ? secureURL(of: entry.node) : nil, remaining: entry.node.remaining)
+            case .unproven?:
+                selection.forgetExclusion(of: holder.id)
+                selection.exclude(holder.id, .unproven)
+            case .some: break
+            }
+        }
+        selection.prefer { $0.id == file.publisher }
+        return !selection.isEmpty
     }
 
     private func considerOwn(
@@ -183,7 +234,8 @@ public struct Router: Sendable {
     private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount) -> Exclusion.Reason? {
         if !file.isPermitted(own) { return .notPermitted }
         if !file.own.covers(Self.range(of: query, in: file)) { return .incomplete }
-        if query.ownRemaining < size { return .cannotAfford(remaining: query.ownRemaining) }
+        let remaining = max(.zero, query.ownRemaining - withheld(from: file))
+        if remaining < size { return .cannotAfford(remaining: remaining) }
         return nil
     }
 
@@ -233,7 +285,7 @@ public struct Router: Sendable {
         return query.bytes.map { $0.clamped(to: whole) } ?? whole
     }
 
-    private static func size(of query: RoutingQuery, in file: RoutingFile) -> ByteCount {
+    static func size(of query: RoutingQuery, in file: RoutingFile) -> ByteCount {
         let range = range(of: query, in: file)
         return ByteCount(range.upperBound - range.lowerBound)
     }

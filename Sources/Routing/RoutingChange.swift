@@ -28,7 +28,7 @@ public struct RoutingNode: Equatable, Sendable {
     public let place: Place?
     /// The node's network coordinate, from its newest status.
     public let coordinate: NetworkCoordinate?
-    /// The bytes that the node can still serve, according to its newest status. A status rounds this number down to a
+    /// The bytes that the node still lends, according to its newest status. A status rounds this number down to a
     /// power of 2^¼. Equal to `share` if the node has no status yet, or has reported that it is stopping.
     public let remaining: ByteCount
     /// The most that the node may send to clients in a whole period: its share, minus the part that is kept for other
@@ -192,6 +192,7 @@ public enum RoutingChange: Equatable, Sendable {
     case fileGone(FileID)
     /// Which member invited which. Until the router has this tree, it treats each member as a branch of its own.
     case invitations(InviteTree)
+    case withheld(WithheldAllowance)
 }
 
 /// Why a file is no longer offered: clients that ask for it are told that it is gone.

@@ -117,7 +117,7 @@ struct NodeRunner {
                 own: identity.nodeID, holdings: restored.holdings, withdrawals: restored.withdrawals,
                 owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
                 policy: settings.policy, generator: generator.split()),
-            ledger: ledger, limits: ledger.limits, exchange: generator.split())
+            ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, exchange: generator.split())
         let inbox = inbox
         account = LockedAllowance(
             AllowanceMeter(limits: ledger.limits, spent: ledger.state.leased, durable: ledger.state.leased),

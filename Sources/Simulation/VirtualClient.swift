@@ -1,3 +1,4 @@
+internal import Allowance
 internal import Catalogue
 internal import Primitives
 internal import Routing
@@ -51,5 +52,10 @@ struct VirtualClient {
     /// have spent. Nil if no holder had enough allowance.
     var nearestHolderBaseline: NearestHolderBaseline.Payment?
 
+    /// The period of the file's publisher when the client came; nil if the publisher could not be reached.
+    var publishersPeriod: Period?
+
+    /// What each connection of the client costs a node before the response. The readers of a topology use HTTPS.
+    var handshake: ByteCount { isPassing ? ByteCount(MessageOverhead.tlsHandshake) : .zero }
     var place: Place? { location.place }
 }

@@ -26,6 +26,7 @@ struct VirtualDisk {
     private(set) var denials: [DenyRule: DenialReason] = [:]
     private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
     private(set) var ledger: LedgerState?
+    private var ownDemand = OwnDemand()
     /// The bytes that the disk records as spent in each allowance period. The keys are the starts of the periods. Some
     /// bytes are recorded before they are sent (the lease). A period's entry is kept after the period ends, because the
     /// node can still use that period's lease for a moment.
@@ -149,6 +150,7 @@ struct VirtualDisk {
         case .holding(.denial(let denial, let reason)): denials[denial] = reason
         case .holding(.denialLifted(let denial)): denials[denial] = nil
         case .holding(.misbehaviour(let member, let counts)): misbehaviour[member] = counts
+        case .ownDemand(let demand): ownDemand = demand
         case .ledger(let state):
             ledger = state
             meter[state.period.starts] = state.leased
@@ -215,7 +217,7 @@ struct VirtualDisk {
                 ($0.file, $0.publisher) < ($1.file, $1.publisher)
             },
             owed: owed.values.sorted { $0.file < $1.file }, denials: denials, misbehaviour: misbehaviour,
-            ledger: ledger)
+            ledger: ledger, ownDemand: ownDemand)
     }
 
     private var knownNews: [Verified<MemberNews>] {

@@ -1,6 +1,7 @@
 internal import Allowance
 internal import Overlay
 internal import Primitives
+internal import Routing
 
 /// Subtracts every byte from the sender's allowance before the byte is sent.
 extension VirtualNetwork {
@@ -22,8 +23,10 @@ extension VirtualNetwork {
     /// Whether the node has allowance left to answer requests of other nodes.
     func canAnswerRequests(_ run: Run) -> Bool { nodes[run.node].process?.publicServer.meter.canAnswerRequests == true }
 
-    mutating func reserve(_ size: ByteCount, for kind: TrafficClass, at run: Run) -> Bool {
-        nodes[run.node].process?.publicServer.meter.reserve(size, for: kind) ?? false
+    mutating func reserve(_ size: ByteCount, for kind: TrafficClass, leaving withheld: ByteCount = .zero, at run: Run)
+        -> Bool
+    {
+        nodes[run.node].process?.publicServer.meter.reserve(size, for: kind, leaving: withheld) ?? false
     }
 
     mutating func release(_ size: ByteCount, of kind: TrafficClass, at run: Run) {
@@ -82,6 +85,8 @@ extension VirtualNetwork {
             schedule(.event(.leaseLow(usage), run))
         }
         process.reviewed = now
+        let borrowed = process.publicServer.router.takeBorrowed()
+        if !borrowed.isEmpty { deliver(.borrowed(borrowed), to: run) }
         deliver(.remaining(process.publicServer.meter.usage.promise), to: run)
         // Unlike the runtime, this reports only changes, because a simulation has millions of these reviews.
         guard process.publicServer.meter.canAnswerRequests != process.couldAnswer else { return }

@@ -173,7 +173,7 @@ extension PeerRequest {
         return switch request {
         case .lookUp: .unknown
         case .announce, .demand: .noted
-        case .offer, .manifest, .pieces, .confirm: nil
+        case .offer, .firstCopy, .manifest, .pieces, .confirm: nil
         }
     }
 

@@ -90,6 +90,9 @@ extension VirtualNetwork {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
             deliver(.redirecting(to: unchecked, length), to: run)
         }
+        if decision.isLastResort, run.node == measures.copying.files[client.file]?.publisher {
+            note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
+        }
         if response == .serve {
             guard !serve(id, at: run) else { return }
             // The node cannot pay for the response. For example, its allowance covers the file, but not the HTTP head
@@ -192,11 +195,12 @@ extension VirtualNetwork {
 
     /// Sends a small response, if the node's allowance covers it.
     private mutating func tell(_ then: SimulationEvent, _ id: ClientID, at run: Run, pausing pause: Duration = .zero) {
-        guard reserve(Self.answerCost, for: .answers, at: run) else {
+        let cost = Self.answerCost + (clients[id]?.handshake ?? .zero)
+        guard reserve(cost, for: .answers, at: run) else {
             return conclude(id, .cutOff(by: nodes[run.node].id))
         }
         let way = clients[id].map { delay(from: run.node, to: $0.location) } ?? .zero
-        pay(VirtualServer.UnpaidMessage(size: Self.answerCost, kind: .answers, then: then, delay: way + pause), at: run)
+        pay(VirtualServer.UnpaidMessage(size: cost, kind: .answers, then: then, delay: way + pause), at: run)
     }
 
     /// The range of bytes that a client still needs; nil if it needs the whole file.

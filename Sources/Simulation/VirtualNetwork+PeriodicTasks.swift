@@ -32,6 +32,7 @@ extension VirtualNetwork {
         if status != .uncertain, let certain = reading.certain {
             deliver(.period(period(at: certain, of: run.node)), to: run)
         }
+        process.publicServer.meter.partOfPeriodLeft = process.publicServer.period.partLeft(at: reading.time)
         review(run)
         measure(run)
         let wall = wallTime(of: run.node)

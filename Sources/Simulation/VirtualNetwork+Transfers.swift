@@ -102,12 +102,14 @@ extension VirtualNetwork {
     ) -> Bool {
         let geometry = PieceGeometry(length: length)
         let range = geometry.bytes(of: pieces)
-        let size = ByteCount(range.upperBound - range.lowerBound) + Self.headCost
+        var size = ByteCount(range.upperBound - range.lowerBound) + Self.headCost
+        if case .client(let id) = sink { size += clients[id]?.handshake ?? .zero }
         var transfer = VirtualTransfer(
             file: file, geometry: geometry, source: source, sink: sink, pieces: pieces, reserved: size,
             inFlight: pieces.lowerBound..<pieces.lowerBound)
         guard grantCopy(&transfer) else { return false }
-        guard reserve(size, for: transfer.kind, at: source) else {
+        let withheld = nodes[source.node].process?.publicServer.withheld(from: file, for: transfer.kind) ?? .zero
+        guard reserve(size, for: transfer.kind, leaving: withheld, at: source) else {
             settleCopy(transfer)
             return false
         }

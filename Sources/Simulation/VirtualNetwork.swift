@@ -133,7 +133,7 @@ struct VirtualNetwork {
         }
         let overlay = overlay(of: index)
         checkStart(index, overlay.ledger.state)
-        let limits = AllowanceLimits(share: nodes[index].share)
+        let limits = AllowanceLimits(share: nodes[index].share, keep: nodes[index].machine.keep)
         nodes[index].process = VirtualNode.Process(
             overlay: overlay,
             publicServer: VirtualServer(
@@ -148,7 +148,7 @@ struct VirtualNetwork {
     private mutating func overlay(of index: Int) -> OverlayNode {
         let restored = nodes[index].disk.restored
         let id = nodes[index].id
-        let limits = AllowanceLimits(share: nodes[index].share)
+        let limits = AllowanceLimits(share: nodes[index].share, keep: nodes[index].machine.keep)
         // If a node's clock is wrong, the node stays in its stored allowance period until it knows the time for
         // certain.
         let stored = nodes[index].clockError == .zero ? nil : restored.ledger?.period
@@ -164,7 +164,8 @@ struct VirtualNetwork {
                 denials: restored.denials, misbehaviour: restored.misbehaviour, policy: HoldingPolicy(),
                 generator: nodes[index].chance.split()),
             ledger: Ledger(limits: limits, period: stored ?? period(of: index), restored: restored.ledger),
-            limits: limits, exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)
+            limits: limits, demand: restored.ownDemand,
+            exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)
     }
 
     /// Runs the simulation for this duration, or until `isDone` returns true. `isDone` is called about every tenth of a

@@ -109,6 +109,12 @@ final class VirtualNode {
         location = NetworkLocation(word: id.short.word, place: machine.place, host: machine.host, access: access)
     }
 
+    /// The allowance that the node has for readers of a publisher's files.
+    func allowance(forFilesOf publisher: NodeID) -> ByteCount {
+        guard let process else { return .zero }
+        return max(.zero, process.publicServer.meter.usage.promise - (publisher == id ? .zero : process.overlay.kept))
+    }
+
     var isUp: Bool { process != nil }
     var place: Place? { machine.place }
     var share: ByteCount { machine.share }

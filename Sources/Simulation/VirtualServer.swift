@@ -47,6 +47,11 @@ struct VirtualServer {
     /// Whether the router lists the file, either as offered or as gone.
     func knows(_ file: FileID) -> Bool { router[file] != nil || router.absence(of: file) != nil }
 
+    /// The allowance that a response with bytes of this file must leave.
+    func withheld(from file: FileID, for kind: TrafficClass) -> ByteCount {
+        router[file].map { kind == .serving ? router.withheld(from: $0) : router.withheld(fromCopiesOf: $0) } ?? .zero
+    }
+
     /// Sets when the allowance period ends, as `LockedAllowance.end(when:)` does. Nil means that the end is not known,
     /// and sending is allowed.
     mutating func end(at moment: Instant?) {

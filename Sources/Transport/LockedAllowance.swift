@@ -102,8 +102,9 @@ public final class LockedAllowance: Sendable {
     public var strangerShortage: StrangerShortage? { state.withLock(\.meter.strangerShortage) }
 
     /// Reserves `size` for one response, if the limits allow it. Nothing is spent yet.
-    public func reserve(_ size: ByteCount, for traffic: TrafficClass) -> Bool {
-        state.withLock { $0.meter.reserve(size, for: traffic) }
+    /// - Parameter withheld: the bytes for readers that this response must not touch.
+    public func reserve(_ size: ByteCount, for traffic: TrafficClass, leaving withheld: ByteCount = .zero) -> Bool {
+        state.withLock { $0.meter.reserve(size, for: traffic, leaving: withheld) }
     }
 
     /// Releases reserved bytes that will not be sent.
@@ -193,6 +194,11 @@ public final class LockedAllowance: Sendable {
         }
         guard wasOver else { return }
         resuming { $0.meter.isOver = false }
+    }
+
+    /// See `AllowanceMeter.partOfPeriodLeft`.
+    public func setPartOfPeriodLeft(_ part: Double) {
+        state.withLock { $0.meter.partOfPeriodLeft = part }
     }
 
     // MARK: Changes from the ledger

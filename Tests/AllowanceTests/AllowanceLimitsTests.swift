@@ -12,7 +12,7 @@ struct AllowanceLimitsTests {
         #expect(limits.ceiling(.serving) == ByteCount(31_800_000))
         #expect(limits.ceiling(.replication) == ByteCount(35_800_000))
         #expect(limits.ceiling(.overlay) == .megabytes(3))
-        #expect(limits.ceiling(.answers) == ByteCount(1_200_000))
+        #expect(limits.ceiling(.answers) == .megabytes(37))
     }
 
     @Test(arguments: [
@@ -43,9 +43,11 @@ struct AllowanceLimitsTests {
         let limits = AllowanceLimits(share: .megabytes(40))
         let used = ClassTotals(serving: limits.ceiling(.serving))
         #expect(limits.room(for: .serving, beside: used) == .zero)
-        for kind in [TrafficClass.replication, .overlay, .answers] {
+        for kind in [TrafficClass.replication, .overlay] {
             #expect(limits.room(for: kind, beside: used) == limits.guaranteed(kind))
         }
+        #expect(
+            limits.room(for: .answers, beside: used) == limits.guaranteed(.answers) + limits.guaranteed(.replication))
     }
 
     @Test func `replication beyond its guarantee takes from serving`() {
@@ -74,13 +76,14 @@ struct AllowanceLimitsTests {
         #expect(least > .megabytes(813) && least < .megabytes(815))
         let limits = AllowanceLimits(share: least)
         #expect(limits.leastShareToAnswer(beside: used) == nil)
-        for kind in [TrafficClass.replication, .overlay, .answers] {
+        for kind in [TrafficClass.replication, .overlay] {
             #expect(limits.room(for: kind, beside: used) == limits.guaranteed(kind) - used[kind])
         }
-        // Only answers have spent their part.
-        let answers = ClassTotals(answers: .megabytes(3))
+        #expect(limits.room(for: .answers, beside: used) == least - used.sum - limits.guaranteed(.overlay))
+        // Answers have spent all that they may.
+        let answers = ClassTotals(answers: .megabytes(97))
         let more = try #require(AllowanceLimits(share: .megabytes(100)).leastShareToAnswer(beside: answers))
-        #expect(more > .megabytes(100) && more < .megabytes(101))
+        #expect(more > .megabytes(111) && more < .megabytes(112))
         #expect(AllowanceLimits(share: .gigabytes(8)).leastDailyToAnswer(beside: used) == nil)
         #expect(AllowanceLimits(share: .gigabytes(8), daily: .megabytes(600)).leastDailyToAnswer(beside: used) == least)
     }
@@ -107,7 +110,9 @@ struct AllowanceLimitsTests {
             #expect(used.sum <= limits.share)
             for other in TrafficClass.allCases {
                 #expect(used[other] <= limits.ceiling(other))
-                let guaranteedLeft = max(.zero, limits.guaranteed(other) - used[other])
+                let takenByAnswers =
+                    other == .replication ? max(.zero, used.answers - limits.guaranteed(.answers)) : .zero
+                let guaranteedLeft = max(.zero, limits.guaranteed(other) - used[other] - takenByAnswers)
                 #expect(limits.room(for: other, beside: used) >= guaranteedLeft)
             }
         }

@@ -89,7 +89,7 @@ import Testing
 
     @Test func `who cannot send once more what readers take says at once what is left`() throws {
         var network = VirtualNetwork.settled(3, seed: 1)
-        let file = network.post(.megabytes(60), on: 0)
+        let file = network.post(.megabytes(60), on: 1)
         network.run(for: .seconds(60))
         var overlay = try #require(network.nodes[0].process?.overlay)
         func said(_ event: OverlayNode.Event) -> [QuantisedByteCount] {

@@ -1,3 +1,4 @@
+import Allowance
 import Overlay
 import Primitives
 import Testing
@@ -10,7 +11,11 @@ import Testing
             var network = VirtualNetwork.settled(6, seed: seed)
             network.conditions.links.loss = 0.1
             network.conditions.links.duplication = 0.05
-            let file = network.post(.mebibytes(3), on: Int(seed) % 6)
+            // The publisher keeps nothing, so its status stays the same, and only messages about the file are sent.
+            let publisher = Int(seed) % 6
+            let limits = AllowanceLimits(share: network.nodes[publisher].share, keep: .zero)
+            network.deliver(.limitsChanged(limits), to: network.currentRun(of: publisher))
+            let file = network.post(.mebibytes(3), on: publisher)
             #expect(network.run(for: .seconds(60)) { $0.holders(of: file).count >= 3 }, "seed \(seed)")
             #expect(network.run(for: .seconds(60)) { $0.isAgreed }, "seed \(seed)")
             network.heal()

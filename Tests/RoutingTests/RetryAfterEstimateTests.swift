@@ -7,7 +7,7 @@ struct RetryAfterEstimateTests {
     private static func router(other: ByteCount, permittedServers: RoutingFile.PermittedServers = .network) -> Router {
         let holder = Table.node(1, Table.berlin, remaining: .megabytes(3))
         let file = Table.file(
-            permittedServers: permittedServers, holders: [RoutingHolder(id: holder.id, isComplete: true)])
+            permittedServers: permittedServers, holders: [RoutingHolder(id: holder.id, isComplete: true)], publisher: 9)
         var router = Table.router([holder], file: file)
         router.apply(.node(Table.node(0, Table.sydney, remaining: .megabytes(15), version: 2)))
         router.apply(.node(Table.node(2, Table.tokyo, remaining: other)))
@@ -31,10 +31,10 @@ struct RetryAfterEstimateTests {
     }
 
     @Test func `is told to come back where holders were just sent others`() {
-        var router = Table.router([Table.node(1, Table.berlin, remaining: .megabytes(25))])
+        var router = Table.router([Table.node(2, Table.berlin, remaining: .megabytes(25))])
         router.apply(.node(Table.node(0, Table.sydney, remaining: .zero, version: 2)))
         let query = Table.query(from: Table.berlin)
-        for _ in 0..<2 { #expect(router.decide(query, at: Table.now).chosen == Table.id(1)) }
+        for _ in 0..<2 { #expect(router.decide(query, at: Table.now).chosen == Table.id(2)) }
         #expect(router.decide(query, at: Table.now).choice == .nobody(.exhausted))
         #expect(router.untilServed(query, at: Table.now) == .seconds(3))
     }

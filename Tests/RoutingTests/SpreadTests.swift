@@ -68,18 +68,18 @@ struct SpreadTests {
     }
 
     @Test func `debits last until the next status and fade`() {
-        var router = Table.router([Table.node(1, Table.frankfurt, remaining: .megabytes(25))])
+        var router = Table.router([Table.node(2, Table.frankfurt, remaining: .megabytes(25))])
         let query = Table.query(from: Table.berlin)
         func remaining(after time: Duration) -> Exclusion.Reason? {
             router.explain(query, at: Table.now + time).exclusions.first?.reason
         }
-        #expect(router.decide(query, at: Table.now).chosen == Table.id(1))
-        #expect(router.decide(query, at: Table.now).chosen == Table.id(1))
+        #expect(router.decide(query, at: Table.now).chosen == Table.id(2))
+        #expect(router.decide(query, at: Table.now).chosen == Table.id(2))
         #expect(remaining(after: .zero) == .cannotAfford(remaining: .megabytes(5)))
         #expect(remaining(after: .milliseconds(2500)) == nil, "a quarter of ten seconds, a quarter of 20 MB")
-        router.apply(.node(Table.node(1, Table.frankfurt, remaining: .megabytes(25), load: 3)))
+        router.apply(.node(Table.node(2, Table.frankfurt, remaining: .megabytes(25), load: 3)))
         #expect(remaining(after: .zero) == .cannotAfford(remaining: .megabytes(5)), "the same status changes nothing")
-        router.apply(.node(Table.node(1, Table.frankfurt, remaining: .megabytes(18), version: 2)))
+        router.apply(.node(Table.node(2, Table.frankfurt, remaining: .megabytes(18), version: 2)))
         #expect(remaining(after: .zero) == nil)
     }
 

@@ -37,10 +37,10 @@ enum Table {
     static func file(
         length: ByteCount = .megabytes(10), permittedServers: RoutingFile.PermittedServers = .network,
         holders: [RoutingHolder],
-        own: RoutingFile.OwnCopy = .none
+        own: RoutingFile.OwnCopy = .none, publisher: UInt64 = 1
     ) -> RoutingFile {
         RoutingFile(
-            id: file, length: length, name: "talk.pdf", mediaType: "application/pdf", publisher: id(1),
+            id: file, length: length, name: "talk.pdf", mediaType: "application/pdf", publisher: id(publisher),
             permittedServers: permittedServers, holders: holders, own: own, sha256: nil)
     }
 

@@ -14,6 +14,13 @@ import Testing
         reports[1].service.lackingCopiesLater = 0
         reports[2].service.meanRoundTrip = .milliseconds(90)
         reports[2].service.copying = 0.2
+        // Each would serve two of its four readers alone. The gain of one does not make up for the loss of the other.
+        let period = VirtualNetworkSettings().period(at: VirtualNetwork.epoch)
+        reports[2].service.publishers = [4, 1].map { served in
+            (0..<4).reduce(into: PublisherResults(name: "\(served)")) {
+                $0.add(.megabytes(400), isServed: $1 < served, in: period, share: .gigabytes(1))
+            }
+        }
         reports[2].violations = ["a node sent more than its share"]
         let results = try reports.map {
             try JSONDecoder().decode(SeedComparison.Result.self, from: Data($0.json.utf8))
@@ -29,11 +36,12 @@ import Testing
                 "Bloggers, 3 seeds. The optimum is the most that could have been sent if all requests had been known in advance.",
                 "In percent of the optimum, “pool” is what was sent, “alone” is what publishers could have sent alone,",
                 "and “nearest” is what the nearest holders with enough allowance could have sent.",
-                "seed pool alone nearest optimum refused no copy round trip ratio copying",
-                "1 97.8 % 29.2 % 70.6 % 411 GB 2.21 % 11 42 ms 1.17 9.5 %",
-                "2 73.0 % 29.2 % 70.6 % 411 GB 2.21 % 0 42 ms 1.17 9.5 %",
-                "3 97.8 % 29.2 % 70.6 % 411 GB 2.21 % 11 90 ms 2.50 20.0 %",
-                "worst 73.0 % 29.2 % 70.6 % 411 GB 2.21 % 11 90 ms 2.50 20.0 %",
+                "“lost” are the readers that publishers lost by joining, and “by one” the most that one of them lost.",
+                "seed pool alone nearest optimum refused no copy round trip ratio copying lost by one",
+                "1 97.8 % 29.2 % 70.6 % 411 GB 2.21 % 11 42 ms 1.17 9.5 % 0 % –",
+                "2 73.0 % 29.2 % 70.6 % 411 GB 2.21 % 0 42 ms 1.17 9.5 % 0 % –",
+                "3 97.8 % 29.2 % 70.6 % 411 GB 2.21 % 11 90 ms 2.50 20.0 % 25.0 % 50.0 %",
+                "worst 73.0 % 29.2 % 70.6 % 411 GB 2.21 % 11 90 ms 2.50 20.0 % 25.0 % 50.0 %",
                 "! Seed 3: a node sent more than its share",
             ])
     }

@@ -7,7 +7,7 @@ import Testing
 enum Shipped {
     static let names = [
         "neighbours", "bloggers", "festival", "podcast", "release", "returning-crowd", "thousand", "ten-thousand",
-        "split", "liars", "lossy",
+        "split", "liars", "lossy", "one-crowd", "two-crowds", "three-friends", "radio", "terabytes",
     ]
 
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()

@@ -1,7 +1,10 @@
+import Allowance
 import ArgumentParser
 import Foundation
+import Overlay
 import Primitives
 import Runtime
+import Storage
 import Testing
 
 @testable import Console
@@ -52,6 +55,12 @@ import Testing
             try AllowanceCommand.parse(flags).changeStopped(in: data, " --data /srv", environment: [:])
         }
         #expect(try notes("--daily", "5GB") == [])
+        let account = try LocalNode.allowance(Settings(environment: [:], data: data))
+        let period = Period(starts: account.periodStarts, ends: account.periodEnds)
+        let midnight = WallTime(milliseconds: account.now.milliseconds / 86_400_000 * 86_400_000)
+        let today = LedgerDay(Period(starts: midnight, ends: midnight + .seconds(86_400)), before: .zero)
+        try Database(at: DataDirectory(existing: data).databasePath)
+            .write([.ledger(LedgerState(period: period, leased: ClassTotals(serving: .megabytes(1)), day: today))])
         let low = try notes("--daily", "100kB")
         #expect(low.count == 1)
         #expect(low.first?.hasPrefix("Today's limit is used up until ") == true)

@@ -4,6 +4,8 @@ internal import Primitives
 /// file's tracker.
 struct ServedBytes: Sendable {
     private(set) var taken: RecentBytes
+    /// Includes readers who were turned away.
+    var reads = ReadCount()
     /// The regions whose readers took the most bytes, sorted by region. The byte counts decay like `taken`.
     private var regions: [(region: ReaderRegion, bytes: Double)] = []
     /// The value of `taken` in the last report.
@@ -11,6 +13,7 @@ struct ServedBytes: Sendable {
     private(set) var reportedRemaining = ByteCount.max
     /// When a reader was last told to come back later. `nil` once the tracker has been told that readers wait.
     private var turnedAwayAt: Instant?
+    private var refusalCountedAt: Instant?
     /// When this node last reported that readers are waiting.
     private var waitingReportedAt: Instant?
     /// When this node last asked the trackers for other holders of the file, and how long it waits before it asks
@@ -41,7 +44,14 @@ struct ServedBytes: Sendable {
     }
 
     /// Notes that a reader was told to come back later, because no holder had enough allowance left to send the file.
-    mutating func turnAway(at now: Instant) { turnedAwayAt = now }
+    mutating func turnAway(at now: Instant) {
+        // A reader who is told to come back in a moment asks several times.
+        if refusalCountedAt.map({ now - $0 >= .seconds(120) }) ?? true {
+            refusalCountedAt = now
+            reads.add(1, at: now)
+        }
+        turnedAwayAt = now
+    }
 
     /// Whether to ask the trackers now for holders that this node does not know. A node that has used up its allowance
     /// for answering requests also refuses the trackers' messages about new holders. So that node has to ask for the

@@ -30,8 +30,12 @@ extension FileCatalogue {
         /// The ban against this node itself was lifted.
         case readmitted
         /// How much more this node can take on: the allowance left for copying files between nodes, and the free disk
-        /// space.
-        case capacity(replication: ByteCount, freeDisk: ByteCount)
+        /// space. `kept` is the allowance that is only for the files posted here, and `forCopies` is what
+        /// this node can still spend on sending copies of them.
+        case capacity(replication: ByteCount, freeDisk: ByteCount, kept: ByteCount = .zero, forCopies: ByteCount = .max)
+        /// The readers of the files posted here will probably take more than this allowance, which is all that is left.
+        /// Repeated every few minutes.
+        case runningOut(ByteCount)
         /// A question from another node.
         case request(Verified<CatalogueRequest>, from: NodeID, IncomingRequestID)
         case answered(CallID, Verified<CatalogueAnswer>)

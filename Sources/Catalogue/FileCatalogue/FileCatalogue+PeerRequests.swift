@@ -11,6 +11,9 @@ extension FileCatalogue {
             if isUnsaved(file) { awaitDisk() }
         case .offer(let offer):
             answer(id, consider(request.part { _ in offer }, from: asker))
+        case .firstCopy(let offer, let reads):
+            guard asker == offer.posting.publisher else { return answer(id, .declined(.notTracker)) }
+            answer(id, consider(request.part { _ in offer }, from: asker, reads: Int(reads)))
         case .manifest(let file):
             answer(id, manifest(of: file, for: asker).map { .manifest($0) } ?? .unknown)
             if isUnsaved(file) { awaitDisk() }

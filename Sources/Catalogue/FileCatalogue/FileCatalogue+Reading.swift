@@ -58,6 +58,9 @@ extension FileCatalogue {
         withdrawals.toSign[file] != nil || withdrawals.sequence(of: file, by: own) != nil
     }
 
+    /// Whether this node holds any file that was posted here.
+    public var hasPosted: Bool { files.ownCount > 0 }
+
     /// Whether this node itself offers the file.
     public func isPosted(here file: FileID) -> Bool { posting(here: file) != nil }
 

@@ -106,7 +106,11 @@ public struct FileCatalogue: Sendable {
             findInvitersOfLiars()
         case .wrongBytes(let holder, let file): exclude(holder, from: file)
         case .readmitted: readmitted()
-        case .capacity(let replication, let freeDisk): measured(replication: replication, freeDisk: freeDisk)
+        case .capacity(let replication, let freeDisk, let kept, let forCopies):
+            capacity.kept = kept
+            capacity.forCopies = forCopies
+            measured(replication: replication, freeDisk: freeDisk)
+        case .runningOut(let remaining): rescueFiles(remaining: remaining)
         case .canAnswer(let canAnswer): noteExhaustion(of: own, !canAnswer)
         case .request(let request, let asker, let id): answer(request, from: asker, id)
         case .answered(let id, let answer): ended(id, answer)
@@ -234,6 +238,8 @@ public struct FileCatalogue: Sendable {
         case .offer(let file, let publisher):
             if let answer { offerAnswered(file, publisher, by: call.to, answer.value) }
             if let failure { offerFailed(file, publisher, to: call.to, failure) }
+        case .firstCopy(let file):
+            if answer?.value != .accepted, answer?.value != .declined(.held) { continueFirstCopy(of: file) }
         case .manifest(let file): manifestAnswered(file, answer)
         case .pieces(let file): piecesAnswered(file, by: call.to, answer?.value)
         case .confirm(let files): inquired(files, at: call.to, answer)

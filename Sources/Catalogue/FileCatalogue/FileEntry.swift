@@ -50,6 +50,7 @@ struct FileEntry: Sendable {
     var placement: PlacementState?
     /// The bytes of the file that this node sent to readers.
     var readership: ServedBytes?
+    var firstCopy: FirstCopyAttempt?
     /// Until when clients are told that the file is gone. Set if the publishers withdrew the file and no tracker knew
     /// another publisher.
     var goneUntil: Instant?

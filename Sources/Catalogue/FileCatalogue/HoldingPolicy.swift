@@ -12,8 +12,12 @@ public struct HoldingPolicy: Equatable, Sendable {
     public var denied: [NodeID]
     /// Files of these media types are never held. Each is a prefix.
     public var deniedMediaTypes: [String]
-    /// How much of the disk space for other publishers' files may go to a single publisher, in percent from 1 to 100.
-    public var publisherPercent: Int64
+    /// How much of the disk space for other publishers' files is the share of one publisher, in percent from 1 to 100.
+    public var publisherPercent: Int64 { publisherLimit ?? Self.publisherPercentDefault }
+    /// The percentage that the operator has set. Without one, a publisher may borrow space that no other one needs.
+    public var publisherLimit: Int64?
+
+    var lendsSpareDisk: Bool { publisherLimit == nil }
 
     public static let publisherPercents = 1...100 as ClosedRange<Int64>
     /// See Sources/README.md, *Fairness*.
@@ -22,15 +26,16 @@ public struct HoldingPolicy: Equatable, Sendable {
     public init(
         longestFile: ByteCount = PieceGeometry.lengthLimit, mediaTypes: [String] = [], publishers: [NodeID] = [],
         denied: [NodeID] = [], deniedMediaTypes: [String] = [],
-        publisherPercent: Int64 = publisherPercentDefault
+        publisherPercent: Int64? = nil
     ) {
-        precondition(Self.publisherPercents.contains(publisherPercent), "a publisher's share is 1 to 100 percent")
+        precondition(
+            publisherPercent.map(Self.publisherPercents.contains) ?? true, "a publisher's share is 1 to 100 percent")
         self.longestFile = longestFile
         self.mediaTypes = mediaTypes
         self.publishers = publishers
         self.denied = denied
         self.deniedMediaTypes = deniedMediaTypes
-        self.publisherPercent = publisherPercent
+        publisherLimit = publisherPercent
     }
 
     /// Whether the policy allows this node to hold the posted file.

@@ -9,6 +9,8 @@ struct KnownFiles: Sendable {
     private(set) var occupied: [NodeID: DiskUse] = [:]
     /// The total of `occupied`.
     private(set) var heldForOthers = ByteCount.zero
+    /// How many of the files on this disk were posted here.
+    private(set) var ownCount = 0
     /// How many files are known only from a look-up.
     private(set) var lookedUpCount = 0
     /// How many files this node has begun to track since its start.
@@ -31,7 +33,9 @@ struct KnownFiles: Sendable {
         get { table[file] }
         _modify {
             let (copyBefore, wasLookedUp) = (Self.copy(table[file]), table[file]?.freshUntil != nil)
+            let wasOwn = table[file]?.holding?.isOwn == true
             yield &table[file]
+            if wasOwn != (table[file]?.holding?.isOwn == true) { ownCount += wasOwn ? -1 : 1 }
             let (copy, isLookedUp) = (Self.copy(table[file]), table[file]?.freshUntil != nil)
             if isLookedUp != wasLookedUp { lookedUpCount += isLookedUp ? 1 : -1 }
             guard copyBefore != copy else { return }

@@ -7,6 +7,7 @@ struct PendingCalls: Sendable {
             case announce([Outbox.Item])
             case lookUp(FileID)
             case offer(FileID, by: NodeID)
+            case firstCopy(FileID)
             case manifest(FileID)
             case pieces(FileID)
             case confirm([FileID])
@@ -22,7 +23,7 @@ struct PendingCalls: Sendable {
                 switch self {
                 case .announce(let items): items.map(\.file).filter(\.isPrivate)
                 case .offer(let file, _): file.isPrivate ? [file] : []
-                case .lookUp, .manifest, .pieces, .confirm, .proof, .demand, .presence: []
+                case .lookUp, .firstCopy, .manifest, .pieces, .confirm, .proof, .demand, .presence: []
                 }
             }
         }

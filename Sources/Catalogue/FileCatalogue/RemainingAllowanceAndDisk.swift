@@ -6,12 +6,19 @@ struct RemainingAllowanceAndDisk: Sendable {
     var replication = ByteCount.zero
     /// The allowance left for sending files to readers.
     var serving = ByteCount.zero
+    /// The part of `serving` that is only for the files posted here.
+    var kept = ByteCount.zero
+    /// The allowance left for sending copies of these files.
+    var forCopies = ByteCount.zero
     var freeDisk = ByteCount.zero
     /// The total space for other publishers' files: `freeDisk` plus the space that they already take.
     var forOthers = ByteCount.zero
     /// The disk space taken by copies that hardly any reader needs.
     var idleCopies = ByteCount.zero
+    /// The disk space that publishers take beyond their shares.
+    var borrowed = ByteCount.zero
     var idleCopiesCountedAt: Instant?
+    var freeWhenCounted = ByteCount.zero
     /// How many bytes readers have downloaded from this node lately, over all files.
     var taken = RecentBytes(at: .zero)
 }

@@ -19,6 +19,9 @@ public enum CatalogueRequest: Hashable, Sendable {
     /// A holder tells a tracker how many bytes of each listed file it has recently sent to readers. Nodes of the first
     /// release refuse this request.
     case demand([DemandReport])
+    /// A publisher asks a member to hold a file that no other node can serve, and says how often it was read lately.
+    /// Nodes of older versions refuse this request.
+    case firstCopy(FileOffer, reads: UInt32)
 
     public static let announcementLimit = 256
     public static let postingLimit = 64
@@ -31,7 +34,7 @@ public enum CatalogueRequest: Hashable, Sendable {
         switch self {
         case .announce: "announce"
         case .lookUp: "lookup"
-        case .offer: "offer"
+        case .offer, .firstCopy: "offer"
         case .manifest: "manifest"
         case .pieces: "pieces"
         case .confirm: "confirm"
@@ -66,6 +69,10 @@ extension CatalogueRequest: WireCodable {
         case .demand(let reports):
             writer.write(7 as UInt8)
             writer.write(list: reports)
+        case .firstCopy(let offer, let reads):
+            writer.write(8 as UInt8)
+            writer.write(offer)
+            writer.write(reads)
         }
     }
 
@@ -83,6 +90,7 @@ extension CatalogueRequest: WireCodable {
         case 5: self = .pieces(try reader.fileID())
         case 6: self = .confirm(try reader.files(limit: Self.confirmLimit, what: "files to confirm at once"))
         case 7: self = .demand(try reader.list(limit: Self.reportLimit, what: "reports at once"))
+        case 8: self = .firstCopy(try reader.value(), reads: try reader.uint32())
         default: throw .malformed("a catalogue request of an unknown kind")
         }
     }
@@ -93,7 +101,7 @@ extension CatalogueRequest: StatementContainer {
         switch self {
         case .announce(let announcements, let postings, let withdrawals):
             announcements as [any Statement] + postings + withdrawals
-        case .offer(let offer): offer.statements
+        case .offer(let offer), .firstCopy(let offer, _): offer.statements
         case .lookUp, .manifest, .pieces, .confirm, .demand: []
         }
     }

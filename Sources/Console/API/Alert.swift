@@ -61,6 +61,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case networkName
         /// Lines are missing in the access log.
         case accessLog
+        /// No holder can afford to send a file that was posted here, and readers ask for it.
+        case readersRefused
     }
 
     public var kind: Kind
@@ -110,6 +112,7 @@ extension Alert.Kind {
         case .certificate: "There is a valid certificate for https."
         case .networkNameCertificate: "There is a valid certificate for the network's name."
         case .networkName: "Several nodes answer to the network's name."
+        case .readersRefused: "Readers of the files posted here are no longer turned away."
         case .accessLog: "The access log can be written again."
         }
     }

@@ -43,9 +43,12 @@ public struct NodeSnapshot: Sendable {
 
     public func allowance() -> AllowanceView {
         let complete = overlay.catalogue.routes.filter { $0.own == .complete }
-        return AllowanceView(
+        var view = AllowanceView(
             usage, allowance: facts.allowance, period: facts.period, dayEnds: facts.dayEnds,
             lengths: complete.map(\.posting.length), rate: facts.rate, at: facts.wallClock)
+        let kept = min(overlay.kept, usage.remaining)
+        (view.kept, view.lendable, view.keep) = (kept, usage.remaining - kept, overlay.ledger.limits.keep)
+        return view
     }
 
     /// - Parameters:
@@ -108,7 +111,7 @@ public struct NodeSnapshot: Sendable {
             isFounder: card.nodeID == facts.network, share: card.share,
             periodSeconds: Int(card.period.components.seconds),
             // This node's own values are exact. Those of other members are rounded.
-            remaining: isThisNode ? usage.remaining : status?.remaining.byteCount,
+            remaining: isThisNode ? usage.remaining : status.map { LendingSignal.lent($0.remaining.byteCount) },
             freeDisk: isThisNode ? facts.freeDisk : status?.freeDisk.byteCount, load: status.map { Int($0.load) },
             roundTripMilliseconds: member.roundTrip?.milliseconds, misdeeds: misdeeds.map { FalseDataCounts($0) },
             answersHTTP: answersHTTP(member),

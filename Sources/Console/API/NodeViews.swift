@@ -201,7 +201,7 @@ public struct PeerView: Codable, Equatable, Sendable {
     /// How much the node may send in each period of `periodSeconds`.
     public var share: ByteCount
     public var periodSeconds: Int
-    /// How much the node may still send to readers. For other members, this is the last reported value, rounded down in
+    /// How much the node may still send to readers. For other members, this is what they lend, rounded down in
     /// steps of 19 %. Nil if no status is known.
     public var remaining: ByteCount?
     /// For this node: how many more bytes it may store, for its own files and for copies. For other members: the same
@@ -252,6 +252,11 @@ public struct AllowanceView: Codable, Equatable, Sendable {
     /// After a change of the limits: advice for the operator, for example how to make the change permanent, or which of
     /// the new limits are exceeded already.
     public var notes: [String]?
+    /// The part of `remaining` that is only for readers of the files posted here, and the rest.
+    public var kept: ByteCount?
+    public var lendable: ByteCount?
+    /// The setting `keep`; nil for `auto`.
+    public var keep: ByteCount?
 }
 
 /// The body of `POST /v1/allowance`: new limits, written as in `node.yaml`. Omitted limits stay unchanged.
@@ -260,6 +265,7 @@ public struct LimitsRequest: Codable, Equatable, Sendable {
     public var share: String?
     public var daily: String?
     public var rate: String?
+    public var keep: String?
     /// The number of copies for files that are posted from now on.
     public var replicas: String?
 

@@ -25,6 +25,11 @@ extension NodeSnapshot {
             "share_used_bytes", "How much of the share was sent in this period or is reserved.",
             (allowance.spent + allowance.reserved).bytes)
         text.add("share_left_for_readers_bytes", "How much readers may still download.", allowance.remaining.bytes)
+        if let kept = allowance.kept, let lendable = allowance.lendable {
+            text.add("share_kept_bytes", "How much is only for readers of the files posted here.", kept.bytes)
+            text.add(
+                "share_lendable_bytes", "How much readers of other members' files may still download.", lendable.bytes)
+        }
         text.add(
             "period_end_timestamp_seconds", "When the share is renewed, in Unix time.",
             allowance.periodEnds.milliseconds / 1000)

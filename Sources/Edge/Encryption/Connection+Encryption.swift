@@ -53,7 +53,7 @@ extension Connection {
         guard usage != nil else { return true }
         let (account, size) = (services.account, ByteCount(cost.of(Self.handshakeSize)))
         let period = account.periodNumber
-        guard account.reserve(size, for: .answers) else { return false }
+        guard admitAnswer(size, isRefusal: false, to: peer), account.reserve(size, for: .answers) else { return false }
         account.release(size, of: .answers)
         usage?.pay(account.record(size, likely: .zero, for: .answers, in: period).bytes, for: .answers)
         return true

@@ -27,6 +27,8 @@ struct ResponseBudget: Sendable {
     /// The cost of opening and closing the connection, and of the additional packets of `WithheldBodyEnd`. It is paid
     /// with the head.
     private let opening: Int64
+    /// The allowance that this response must leave for other publishers' readers.
+    private let withheld: ByteCount
     private var isOpenEnded: Bool
     /// The bytes of the file that are not paid yet.
     private(set) var rest: Range<Int64>
@@ -52,15 +54,16 @@ struct ResponseBudget: Sendable {
     /// Nil when the response does not fit into the allowance.
     init?(
         head: Int, body: Range<Int64>, isOpenEnded: Bool, traffic: TrafficClass, cost: PacketOverhead = .payload,
-        opening: Int64 = 0, account: LockedAllowance
+        opening: Int64 = 0, withheld: ByteCount = .zero, account: LockedAllowance
     ) {
         let count = Self.bytesToReserve(of: body, isOpenEnded: isOpenEnded)
         let held = opening + cost.ahead(Int64(head)) + Self.holding(count, cost)
-        guard account.reserve(ByteCount(held), for: traffic) else { return nil }
+        guard account.reserve(ByteCount(held), for: traffic, leaving: withheld) else { return nil }
         self.traffic = traffic
         self.cost = cost
         self.head = Int64(head)
         self.opening = opening
+        self.withheld = withheld
         self.isOpenEnded = isOpenEnded
         rest = body
         reserved = held
@@ -131,6 +134,6 @@ struct ResponseBudget: Sendable {
     /// window.
     private mutating func slide(_ account: LockedAllowance) {
         let more = Self.holding(bytesToReserve, cost) - (reserved - headCost)
-        if more > 0, account.reserve(ByteCount(more), for: traffic) { reserved += more }
+        if more > 0, account.reserve(ByteCount(more), for: traffic, leaving: withheld) { reserved += more }
     }
 }

@@ -27,6 +27,10 @@ extension Connection {
         if case .redirect(let node) = response, let reader, head.method == .get {
             shared.recentRedirects.redirected(reader, to: node.id.short, at: now)
         }
+        // The publisher would not learn of it if the holder refuses the reader.
+        if decision.isLastResort, request.file.publisher == services.own, head.method == .get {
+            services.routing.traffic.turnedAway(from: request.file.id)
+        }
         guard response == .serve else { return respond(response, to: request, query) }
         do throws(SendFailure) {
             try send(request)
@@ -98,7 +102,8 @@ extension Connection {
                 after: min(untilServed, untilPeriodEnds),
                 "The nodes that have this file are busy with other readers; try again in a moment.")
         } else {
-            let pause = max(.seconds(1), services.untilAffordable(ByteCount(request.bytes.count)))
+            let untilRenewed = services.untilAffordable(ByteCount(request.bytes.count))
+            let pause = max(.seconds(1), min(untilRenewed, services.routing.untilLent(query) ?? untilRenewed))
             askToRetry(
                 after: pause,
                 "\(Unavailability.exhausted.sentence); try again in \(Self.text(pause)).")

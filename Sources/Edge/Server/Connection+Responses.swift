@@ -148,7 +148,11 @@ extension Connection {
         let length = outgoing.writerIndex - start
         let size = ByteCount(opening + cost.of(Int64(length)))
         let account = services.account
-        guard !isStranger || account.admitAnswerToStranger(size) else {
+        let isAdmitted =
+            isStranger
+            ? account.admitAnswerToStranger(size)
+            : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400, to: client)
+        guard isAdmitted else {
             outgoing.moveWriterIndex(to: start)
             record(status, traffic, sent: .zero, isComplete: false)
             return leaveUnanswered()

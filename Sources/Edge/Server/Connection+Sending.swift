@@ -36,6 +36,7 @@ extension Connection {
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
+            withheld: services.routing.withheld(from: request.file, isCopy: request.signer != nil),
             account: services.account)
         guard var budget else {
             reservation.giveBack(sent: 0, shared)
@@ -163,7 +164,7 @@ extension Connection {
     }
 
     /// The address and the prefix whose quotas a request counts against.
-    private func quotaClient(_ client: IPAddress, _ prefix: AddressRange?) -> ClientQuotas.Client {
+    func quotaClient(_ client: IPAddress, _ prefix: AddressRange?) -> ClientQuotas.Client {
         guard let prefix else { return ClientQuotas.Client(address: peer.household, prefix: peer.sitePrefix) }
         let isNamed = prefix != client.sitePrefix
         return ClientQuotas.Client(

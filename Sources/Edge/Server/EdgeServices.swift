@@ -39,6 +39,21 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.untilServed(query, at: now) }
     }
 
+    /// About when a holder will lend more than it does now.
+    func untilLent(_ query: RoutingQuery) -> Duration? {
+        router.withLock { $0.untilLent(query) }
+    }
+
+    /// The allowance that a response with bytes of this file must leave.
+    func withheld(from file: RoutingFile, isCopy: Bool) -> ByteCount {
+        router.withLock { isCopy ? $0.withheld(fromCopiesOf: file) : $0.withheld(from: file) }
+    }
+
+    /// What other nodes were asked to send of this node's files since the last call.
+    public func takeBorrowed() -> [BorrowedTraffic] {
+        router.withLock { $0.takeBorrowed() }
+    }
+
     /// Permits sending bytes of a file to a member; nil if the member's branch has already received several copies.
     func grantCopy(of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant) -> CopyGrant? {
         router.withLock { $0.grantCopy(of: file, size: size, to: member, at: now) }

@@ -19,6 +19,7 @@ final class SharedServerState: Sendable {
     let negativeCache = NegativeCache()
     let recentRedirects = RecentRedirects()
     let quotas = ClientQuotas()
+    let answerQuotas = AnswerQuotas()
     let rate: SendingRateLimiter
     let proxies: ProxySetupReporter
     let forecast = Mutex(AllowanceForecast())

@@ -19,7 +19,8 @@ extension Connection {
     var wantsPage: Bool {
         guard services.website != nil, head.acceptsHTML, !head.isSignedByNode else { return false }
         let usage = services.account.usage
-        return !usage.cannotLease && usage.remaining(for: .answers) > usage.limits.guaranteed(.answers) / 2
+        return !usage.cannotLease
+            && (usage.spareForAnswers > .zero || usage.promise > usage.limits.guaranteed(.answers))
     }
 
     /// Lets the website answer the current request.
@@ -85,8 +86,8 @@ extension Connection {
         // The head takes less than 2048 bytes.
         let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))
         if usage.promise >= size { return .serving }
-        let kept = usage.limits.guaranteed(.answers) / (response.isEssential ? 4 : 2)
-        return usage.remaining(for: .answers) - size >= kept ? .answers : nil
+        let forEssentials = usage.remaining(for: .answers) - usage.limits.guaranteed(.answers) / 4
+        return size <= (response.isEssential ? forEssentials : usage.spareForAnswers) ? .answers : nil
     }
 
     func respond(_ response: WebResponse, traffic: TrafficClass, more: (inout ByteBuffer) -> Void) {

@@ -12,7 +12,7 @@ public struct ResourceStatus: Statement {
     public var node: ShortID
     /// Of two statuses of one node, the one with the higher version is newer.
     public var version: UInt64
-    /// The bytes that the node can still send to clients in the current period of its allowance.
+    /// The bytes that the node still lends to readers of others' files. Zero only if it has none for its own either.
     public var remaining: QuantisedByteCount
     /// How busy the node is, 0 to 7.
     public var load: UInt8

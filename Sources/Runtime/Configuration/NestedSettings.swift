@@ -24,7 +24,7 @@ struct NestedSettings: Equatable {
                 case "types": policy.mediaTypes = try reader.list(value, SettingValueParser.mediaType)
                 case "largest": policy.longestFile = try reader.one(value, SettingValueParser.amount)
                 default:
-                    policy.publisherPercent = try reader.one(
+                    policy.publisherLimit = try reader.one(
                         value, SettingValueParser.percentage, or: "is not a share of the disk; write 1 % to 100 %")
                 }
             }

@@ -8,6 +8,7 @@ final class SendingLimits: Sendable {
     struct Values: Equatable, Sendable {
         var quota: Settings.Quota
         var share: ByteCount
+        var keep: ByteCount?
         /// The limit for a day; nil if there is none.
         var daily: ByteCount?
         /// The speed limit for everything sent over HTTP; nil if there is none.
@@ -18,12 +19,13 @@ final class SendingLimits: Sendable {
         init(_ settings: Settings) {
             quota = settings.quota
             share = settings.share
+            keep = settings.keep
             daily = settings.daily
             rate = settings.rate
             timeZone = settings.timeZone
         }
 
-        var limits: AllowanceLimits { AllowanceLimits(share: share, daily: daily) }
+        var limits: AllowanceLimits { AllowanceLimits(share: share, daily: daily, keep: keep) }
 
         /// The period that contains a moment.
         func period(containing now: WallTime) -> Period { quota.period.period(containing: now) }

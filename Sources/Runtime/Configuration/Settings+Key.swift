@@ -22,6 +22,7 @@ extension Settings {
         case location
         case allowance
         case share
+        case keep
         case daily
         case rate
         case timeZone
@@ -139,6 +140,9 @@ extension Settings.Key {
             "How much of the allowance is for the network; the rest stays yours. Potluck never sends more than this. "
                 + "One reader gets at most a quarter of what is left, or the same file twice if that is more. Default: "
                 + "80 % of the allowance."
+        case .keep:
+            "How much of the share is only for readers of the files posted here; the rest is lent to other members. "
+                + "Default: auto, which keeps what these readers will probably take until the period ends."
         case .daily:
             "How much of the share may be sent in one day, from midnight to midnight in 'timeZone'. Default: unlimited."
         case .rate:
@@ -173,7 +177,7 @@ extension Settings.Key {
                 + "by their full IDs. 'types': only these media types, such as video/ or application/pdf. 'largest': "
                 + "only files up to this size. 'publisherShare': how much of 'disk' the files of one publisher may "
                 + "fill; a single file may be larger. Default: all files, and \(HoldingPolicy.publisherPercentDefault) % for "
-                + "one publisher."
+                + "one publisher, which may borrow the space that no other one needs."
         case .deny:
             "Which files this node never takes copies of. 'publishers': files of these nodes, by their full IDs. "
                 + "'types': files of these media types. Default: none."
@@ -214,6 +218,7 @@ extension Settings.Key {
         case .location: "auto"
         case .allowance: "10GB/month"
         case .share: "8GB"
+        case .keep: "auto"
         case .daily: "500MB"
         case .rate: "100Mbit"
         case .timeZone: "UTC"
@@ -261,6 +266,8 @@ extension Settings.Key {
                 + "200GiB/week or 2GB/day"
         case .share, .disk:
             "is not an amount; write for example 8GB or 500MiB"
+        case .keep:
+            "is not an amount; write for example 2GB, 0, or auto"
         case .daily:
             "is not an amount; write for example 500MB, or unlimited"
         case .rate:

@@ -48,6 +48,7 @@ extension Settings {
         quota = try layers.value(of: .allowance, SettingValueParser.quota) ?? Self.quotaDefault
         share =
             try layers.value(of: .share, SettingValueParser.amount) ?? quota.limit.percent(Self.shareDefaultPercent)
+        keep = try layers.value(of: .keep, or: "auto") { ByteCount($0) }
         daily = try layers.value(of: .daily, or: "unlimited", SettingValueParser.dailyAmount)
         rate = try layers.value(of: .rate, or: "unlimited") { BitRate($0) }
         timeZone = try layers.value(of: .timeZone, SettingValueParser.timeZone) ?? .gmt

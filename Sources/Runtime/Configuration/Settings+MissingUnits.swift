@@ -16,6 +16,9 @@ extension Settings {
             // At most a tenth of the share is suggested, since a higher daily limit would hardly limit anything.
             found.append((.daily, Self.sentence(on: daily, each: " a day", atMost: share / 10)))
         }
+        if let keep, keep > .zero, keep < Self.amountMinimum {
+            found.append((.keep, Self.sentence(on: keep, atMost: share)))
+        }
         if let disk, disk > .zero, disk < Self.amountMinimum { found.append((.disk, Self.sentence(on: disk))) }
         if let rate, rate < Self.rateMinimum {
             let start = "\(rate) a second is too little for a node to work with; "

@@ -1,6 +1,6 @@
 extension Settings {
     /// The settings that a running node reloads from `node.yaml` when it gets SIGHUP.
-    private static let reloadable: [Key] = [.allowance, .share, .daily, .rate, .replicas, .lists]
+    private static let reloadable: [Key] = [.allowance, .share, .keep, .daily, .rate, .replicas, .lists]
 
     private static let comparisons: [(key: Key, isEqual: @Sendable (Settings, Settings) -> Bool)] = [
         (.name, { $0.name == $1.name }),
@@ -18,6 +18,7 @@ extension Settings {
         (.location, { $0.location == $1.location }),
         (.allowance, { $0.quota == $1.quota }),
         (.share, { $0.share == $1.share }),
+        (.keep, { $0.keep == $1.keep }),
         (.daily, { $0.daily == $1.daily }),
         (.rate, { $0.rate == $1.rate }),
         (.timeZone, { $0.timeZone == $1.timeZone }),
@@ -38,7 +39,7 @@ extension Settings {
 
     /// Copies from `new` the settings that can change while the node runs.
     mutating func takeOver(_ new: Settings) {
-        (quota, share, daily, rate) = (new.quota, new.share, new.daily, new.rate)
+        (quota, share, keep, daily, rate) = (new.quota, new.share, new.keep, new.daily, new.rate)
         (replicas, lists) = (new.replicas, new.lists)
     }
 

@@ -43,6 +43,8 @@ public struct Settings: Equatable, Sendable {
     public var quota: Quota
     /// The part of `quota` that is for the network. Default: `shareDefaultPercent` per cent of the quota.
     public var share: ByteCount
+    /// The part of the share that is only for readers of the files posted here; nil if the node decides.
+    public var keep: ByteCount?
     /// How much may be sent for the network in a day; nil if there is no limit.
     public var daily: ByteCount?
     /// The speed limit for everything that is sent; nil if there is none.

@@ -8,7 +8,7 @@ struct SettingsEdit {
     let settings: Settings
 
     /// The settings that a command can change while a node runs.
-    static let keys: [Settings.Key] = [.allowance, .share, .daily, .rate]
+    static let keys: [Settings.Key] = [.allowance, .share, .keep, .daily, .rate]
 
     /// - Parameter launchOptions: the settings that the node was started with, from the command line and the
     ///   environment.
@@ -55,7 +55,7 @@ extension Settings.LaunchOptions {
     /// Tells the operator how to keep a new value after a restart. Nil if the node was started without a flag or
     /// variable for this setting.
     func advice(on key: Settings.Key) -> String? {
-        let names: [Settings.Key: String] = [.daily: "daily limit", .rate: "speed limit"]
+        let names: [Settings.Key: String] = [.keep: "amount to keep", .daily: "daily limit", .rate: "speed limit"]
         let start: String
         if let value = overrides[key.rawValue] {
             start = "with `\(key.flag) \(value)`"

@@ -63,6 +63,7 @@ struct PendingWrites {
     /// records were added in between.
     private enum Key: Hashable {
         case ledger
+        case ownDemand
         case ownVersion
         /// Forgetting a member deletes all news about it. News from before the deletion and news from after it have
         /// different generations, so that they do not replace each other.
@@ -81,6 +82,7 @@ struct PendingWrites {
         init(_ record: StoredChange, _ forgotten: [ShortID: Int]) {
             switch record {
             case .ledger: self = .ledger
+            case .ownDemand: self = .ownDemand
             case .member(.ownVersion): self = .ownVersion
             case .member(.statement(let statement)): self = .statement(statement.value.key)
             case .member(.statementForgotten(let key)): self = .statement(key)

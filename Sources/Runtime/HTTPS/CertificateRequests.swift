@@ -50,7 +50,7 @@ struct CertificateRequests: Sendable {
             body: request.body)
         sent.timeLimit = .seconds(30)
         do throws(HTTPClientError) {
-            let answer = try await client.send(sent)
+            let answer = try await client.send(sent, isEssential: true)
             return ACMEResponse(
                 status: answer.status, fields: answer.head.fields.map { ($0.name, $0.value) }, body: answer.body)
         } catch {

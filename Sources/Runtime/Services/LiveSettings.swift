@@ -79,7 +79,7 @@ final class LiveSettings: Sendable {
     func change(_ question: LimitsRequest) async throws(AdminError) -> [String] {
         let wishes: [Settings.Key: String?] = [
             .allowance: question.allowance, .share: question.share, .daily: question.daily, .rate: question.rate,
-            .replicas: question.replicas,
+            .keep: question.keep, .replicas: question.replicas,
         ]
         let given = unsavedValues.merging(wishes.compactMapValues(\.self)) { _, wish in wish }
         let before = launchOptions.withLock(\.self)

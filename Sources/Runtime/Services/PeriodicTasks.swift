@@ -26,7 +26,7 @@ struct PeriodicTasks: Service {
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
-        .networkNameCertificate, .networkName, .strangers, .accessLog,
+        .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.
@@ -69,6 +69,8 @@ struct PeriodicTasks: Service {
                 if !busy.isEmpty { inbox.post(.redirected(busy)) }
                 let traffic = routing.traffic.take()
                 if !traffic.isEmpty { inbox.post(.sent(traffic, remaining: account.remaining)) }
+                let borrowed = routing.takeBorrowed()
+                if !borrowed.isEmpty { inbox.post(.borrowed(borrowed)) }
                 reviewed = moment
                 // When a new day begins, the overlay is told how much was sent before. Without a daily limit, this need
                 // not be exact, so the usage of a second ago is good enough.
@@ -91,6 +93,7 @@ struct PeriodicTasks: Service {
                 Self.check(inbox, &dropped, alerts)
                 Self.check(account, limits.current, alerts, at: SystemClock.wallTime)
                 inbox.post(.remaining(account.remaining))
+                Self.check(refused: await inbox.ask { $0.refusedFiles } ?? [], alerts)
                 inbox.post(.canAnswer(account.canAnswerRequests))
                 measure(held: held)
             }
@@ -123,6 +126,7 @@ struct PeriodicTasks: Service {
         inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead))
         account.end(by: status)
         account.settle(&bytesInBoth, status)
+        account.setPartOfPeriodLeft(state.period.partLeft(at: reading.time))
         guard status != .uncertain, let certain = reading.certain else { return }
         let limits = limits.current
         inbox.post(.period(limits.period(containing: certain)))
@@ -188,6 +192,17 @@ struct PeriodicTasks: Service {
             "Nodes that are not members have used up the \(shortage.part) that this node keeps for them; they get no "
                 + "answers until \(end.minute). Nothing needs to be done: members, readers and new nodes with an invite "
                 + "are not affected.")
+    }
+
+    /// Tells the publisher that readers of these files are turned away.
+    static func check(refused names: [String], _ alerts: ActiveAlerts) {
+        guard let first = names.first else { return alerts.clear(.readersRefused) }
+        let others = names.count > 1 ? " and \(names.count - 1) more" : ""
+        alerts.raise(
+            .readersRefused,
+            "Readers of “\(first.excerpt)”\(others) are turned away, because this node and the members with copies have "
+                + "too little allowance to spare; raise this node's limits, ask members to lend more, or invite new ones."
+        )
     }
 
     private func measure(held: ByteCount) {

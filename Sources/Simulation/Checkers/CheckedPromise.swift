@@ -19,6 +19,8 @@ enum CheckedPromise: String, CaseIterable {
     /// Each allowance period begins only once, after all earlier periods, and not early. The node records each period
     /// on its disk before the period begins.
     case periodOrder = "period-order"
+    /// A node that has posted files never lends the last sixteenth of what it may send to readers, unless it is told to.
+    case keptAllowance = "kept-allowance"
 
     // MARK: Messages
 

@@ -44,7 +44,7 @@ extension VirtualNetwork {
             guard node.disk.hasWhole(file), !denies(index, postings), canAnswerRequests(currentRun(of: index)) else {
                 return false
             }
-            let left = node.process?.publicServer.meter.usage.promise ?? .zero
+            let left = node.allowance(forFilesOf: postings[0].publisher)
             return left >= postings[0].length + .megabytes(1) && postings.contains { $0.permits(node.id) }
                 && node.honesty == .honest
         }
@@ -54,8 +54,9 @@ extension VirtualNetwork {
     /// The running holders of a file that have enough allowance to send it.
     func ableHolders(of file: FileID) -> Set<Int> {
         let able = holders(of: file).filter { index in
-            let left = nodes[index].process?.publicServer.meter.usage.promise ?? .zero
-            return manifest(of: file, at: index).map { left >= $0.posting.length + .megabytes(1) } ?? false
+            manifest(of: file, at: index).map {
+                nodes[index].allowance(forFilesOf: $0.posting.publisher) >= $0.posting.length + .megabytes(1)
+            } ?? false
         }
         return Set(able)
     }

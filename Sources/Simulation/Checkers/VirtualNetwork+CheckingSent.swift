@@ -3,6 +3,7 @@ internal import Catalogue
 internal import Membership
 internal import Overlay
 internal import Primitives
+internal import Routing
 
 /// Checks everything that nodes send.
 extension VirtualNetwork {
@@ -149,7 +150,18 @@ extension VirtualNetwork {
             judge(.missingBytes, at: run.node, "serves bytes that it does not have")
         }
         checkOffer(of: file, at: run)
-        if isClient { checkPermitted(file, nodes[run.node].id) }
+        guard isClient else { return }
+        checkPermitted(file, nodes[run.node].id)
+        checkKept(serving: file, at: run.node)
+    }
+
+    private mutating func checkKept(serving file: FileID, at index: Int) {
+        guard let process = nodes[index].process, nodes[index].machine.keep == nil, process.overlay.catalogue.hasPosted,
+            process.publicServer.router[file]?.publisher != nodes[index].id
+        else { return }
+        let usage = process.publicServer.meter.usage
+        guard usage.remaining < usage.limits.ceiling(.serving) / 16 else { return }
+        judge(.keptAllowance, at: index, "lends so much that only \(usage.remaining) is left for its own files")
     }
 
     /// A node must not offer clients a file that it knows to be withdrawn.

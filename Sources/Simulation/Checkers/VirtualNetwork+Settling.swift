@@ -78,7 +78,7 @@ extension VirtualNetwork {
                 !copies.contains(index),
                 node.honesty == .honest, !denies(index, postings)
             else { return false }
-            let left = node.process?.publicServer.meter.usage.promise ?? .zero
+            let left = node.allowance(forFilesOf: postings[0].publisher)
             let publisherShare = node.freeDisk.percent(HoldingPolicy.publisherPercentDefault)
             return left / 20 > length && node.freeDisk / 20 > length
                 && node.disk.taken(by: branches(of: publishers, seenFrom: index)) + length <= publisherShare

@@ -23,6 +23,8 @@ struct Measures: Sendable {
     var serving = RequestResults()
     var copying = ReplicationStatistics()
     var demand = HourlyFileRequests()
+    /// By the index of the node.
+    var publishers: [Int: PublisherResults] = [:]
     var nearestHolderBaseline = NearestHolderBaseline()
     var coordinates = CoordinateSamples()
     var history = TimeSeries()

@@ -139,7 +139,7 @@ struct RequestResults: Sendable {
             case .unavailable(.filling): self = .filling
             case .unavailable(.unproven): self = .unproven
             case .unavailable(.passedOver): self = .passedOver
-            // Simulated clients do not use HTTPS, so `withoutHTTPS` never occurs.
+            // Every simulated node has a certificate, so `withoutHTTPS` never occurs.
             case .unavailable(.unreachable), .unavailable(.withoutHTTPS), .unavailable(.redirectedEnough):
                 self = .unreachable
             case .cutOff, .spoilt: self = .cutOff

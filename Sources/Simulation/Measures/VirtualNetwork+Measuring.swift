@@ -48,7 +48,7 @@ extension VirtualNetwork {
             case .holding(.complete(let file, _)), .holding(.pieces(let file, _)): observe(file, at: node)
             case .holding(.holding(let holding)): observe(holding.file, at: node)
             case .holding(.removed(let file)): measures.copying.removed(file, at: node, when: now)
-            case .member, .holding, .ledger: break
+            case .member, .holding, .ledger, .ownDemand: break
             }
         }
     }

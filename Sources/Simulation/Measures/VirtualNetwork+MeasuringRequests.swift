@@ -1,5 +1,6 @@
 internal import Allowance
 internal import Catalogue
+internal import Membership
 internal import Primitives
 
 /// Measurements of clients' requests.
@@ -9,6 +10,9 @@ extension VirtualNetwork {
     /// rule.
     mutating func observeRequest(of id: ClientID) {
         guard let client = clients[id], let length = measures.copying.files[client.file]?.length else { return }
+        if let publisher = measures.copying.files[client.file]?.publisher, !nodes[publisher].troubles.isHTTPClosed {
+            clients[id]?.publishersPeriod = nodes[publisher].process?.publicServer.period
+        }
         var nearest: (roundTrip: Duration, payment: NearestHolderBaseline.Payment)?
         for holder in measures.copying.holders[client.file] ?? [] {
             guard let period = nodes[holder].process?.publicServer.period,
@@ -33,7 +37,7 @@ extension VirtualNetwork {
         let roundTrip = roundTrip(from: source, to: client.location)
         var nearest = roundTrip
         for holder in measures.copying.holders[client.file] ?? [] where holder != source {
-            guard canPay(length, from: holder) else { continue }
+            guard canPay(length, of: client.file, from: holder) else { continue }
             nearest = min(nearest, self.roundTrip(from: holder, to: client.location))
         }
         measures.serving.routed(roundTrip, nearest: nearest)
@@ -51,7 +55,10 @@ extension VirtualNetwork {
             if let payment = client.nearestHolderBaseline { measures.nearestHolderBaseline.refund(payment) }
             return
         }
-        guard let length else { return }
+        guard let length, let publisher = measures.copying.files[client.file]?.publisher else { return }
+        let node = nodes[publisher]
+        measures.publishers[publisher, default: PublisherResults(name: node.card.value.name)]
+            .add(length, isServed: refusal == nil, in: client.publishersPeriod, share: node.share)
         measures.demand.add(client.file, hour: RequestResults.hour(of: client.asked))
         if let refusal, refusal != .cutOff, lacksCopies(client.file, length) {
             measures.serving.lackedCopies(isEarly: isCrowdBeginning(for: client.file, at: client.asked))
@@ -60,14 +67,16 @@ extension VirtualNetwork {
         measures.serving.flowed(length, from: index(of: id), to: place)
     }
 
-    private func canPay(_ size: ByteCount, from node: Int) -> Bool {
-        nodes[node].process.map { $0.publicServer.meter.usage.promise >= size } ?? false
+    private func canPay(_ size: ByteCount, of file: FileID, from node: Int) -> Bool {
+        guard nodes[node].isUp, let publisher = measures.copying.files[file]?.publisher else { return false }
+        return nodes[node].allowance(forFilesOf: nodes[publisher].id) >= size
     }
 
     /// Whether all holders have too little allowance to send the file, while another running node has enough.
     private func lacksCopies(_ file: FileID, _ length: ByteCount) -> Bool {
         let holders = measures.copying.holders[file] ?? []
-        return !holders.contains { canPay(length, from: $0) } && nodes.indices.contains { canPay(length, from: $0) }
+        return !holders.contains { canPay(length, of: file, from: $0) }
+            && nodes.indices.contains { canPay(length, of: file, from: $0) }
     }
 
     /// For this long after a flash crowd has begun, refusals for lack of copies are counted separately, because it

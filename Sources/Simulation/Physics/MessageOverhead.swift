@@ -10,6 +10,8 @@ enum MessageOverhead {
     /// the overlay, and `fileHead` for a file.
     static let callHead = 500
     static let fileHead = 600
+    /// A server's part of a TLS handshake with a usual chain of certificates, including the headers of its packets.
+    static let tlsHandshake = 4400
 
     /// The size of a datagram with this payload, including the headers of IPv4 and UDP.
     static func datagram(_ payload: Int) -> ByteCount {

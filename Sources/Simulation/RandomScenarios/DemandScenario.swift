@@ -21,8 +21,10 @@ struct DemandScenario {
     /// How long each step of the scenario waits for copies to be completed.
     private static let copyPatience = Duration.seconds(120)
 
-    /// - Parameter eventHasher: the hash of earlier events. The events of this scenario are added to it.
-    init(seed: UInt64, eventHasher: EventHasher = EventHasher(), isLogging: Bool = false) {
+    /// - Parameters:
+    ///   - keep: what each node keeps for its own files; nil if it decides that itself.
+    ///   - eventHasher: the hash of earlier events. The events of this scenario are added to it.
+    init(seed: UInt64, keep: ByteCount? = nil, eventHasher: EventHasher = EventHasher(), isLogging: Bool = false) {
         chance = SeededGenerator(seed: SeededGenerator.mix(seed ^ 0x4445_4D41_4E44))
         let share = ByteCount.megabytes([100, 200, 400].randomElement(using: &chance) ?? 100)
         length = share.percent(Int64.random(in: 3...5, using: &chance))
@@ -34,7 +36,7 @@ struct DemandScenario {
         for _ in 0..<Int.random(in: 7...10, using: &chance) {
             network.create(
                 Topology.Node(
-                    place: Self.place(&chance), share: share, period: .seconds(86_400),
+                    place: Self.place(&chance), share: share, keep: keep, period: .seconds(86_400),
                     // The disk has room for four files, which is too little for one file from every other publisher.
                     // Half a file's length is added, because nodes report their free space rounded down.
                     disk: length * 9 / 2, uplink: .megabytes(Int64.random(in: 2...20, using: &chance))))

@@ -93,6 +93,7 @@ extension WireWriter {
         case .member(.statementForgotten(let key)): tag(16, key.issuer.short.word) { $0.write(key.subject) }
         case .member(.ownVersion(let version)): tag(3, version)
         case .holding(let record): write(record)
+        case .ownDemand(let demand): tag(18) { $0.write(demand.taken) }
         case .ledger(let state):
             tag(4)
             write(state.period)
@@ -169,6 +170,7 @@ extension WireWriter {
         case .fileGone(let file): tag(5) { $0.write(file) }
         // The tree of invitations follows from the cards, which are hashed already.
         case .invitations: tag(7)
+        case .withheld(let withheld): tag(8, UInt64(withheld.heldBack.count)) { $0.write(withheld.kept) }
         }
     }
 
@@ -214,6 +216,7 @@ extension WireWriter {
         case .leaseLow(let usage): tag(5) { $0.write(usage) }
         case .remaining(let size): tag(6) { $0.write(size) }
         case .canAnswer(let canAnswer): tag(40, canAnswer ? 1 : 0)
+        case .borrowed(let traffic): tag(42, UInt64(traffic.count))
         case .stopping: tag(36)
         case .stop(let usage): tag(7) { $0.write(usage) }
         case .measured(let freeDisk, let load): tag(8, UInt64(load)) { $0.write(freeDisk) }

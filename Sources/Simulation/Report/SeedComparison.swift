@@ -41,6 +41,8 @@ public struct SeedComparison: Equatable, Sendable {
         Column(title: "round trip", key: "meanRoundTripMilliseconds", unit: .milliseconds),
         Column(title: "ratio", key: "meanRoundTripRatio", unit: .ratio),
         Column(title: "copying", key: "copyingBytesPerServedByte", unit: .part),
+        Column(title: "lost", key: "lostByJoining", unit: .part),
+        Column(title: "by one", key: "mostLostByOnePublisher", unit: .part),
     ]
 
     /// The worst value of each column.
@@ -64,7 +66,9 @@ public struct SeedComparison: Equatable, Sendable {
         text += "The optimum is the most that could have been sent if all requests had been known in advance.\n"
         text +=
             "In percent of the optimum, “pool” is what was sent, “alone” is what publishers could have sent alone,\n"
-        text += "and “nearest” is what the nearest holders with enough allowance could have sent.\n\n"
+        text += "and “nearest” is what the nearest holders with enough allowance could have sent.\n"
+        text +=
+            "“lost” are the readers that publishers lost by joining, and “by one” the most that one of them lost.\n\n"
         for row in rows {
             let cells = zip(row, widths).map { String(repeating: " ", count: $1 - $0.count) + $0 }
             text += cells.joined(separator: "  ") + "\n"

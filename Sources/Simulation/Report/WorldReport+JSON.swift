@@ -145,6 +145,16 @@ extension WorldReport {
             json.member("sentBytes", service.sent)
             json.member("optimumBytes", service.optimum)
             json.member("shareOfOptimum", service.shareOfOptimum, decimals: 6)
+            json.member("lostByJoining", service.lostByJoining, decimals: 6)
+            json.member("mostLostByOnePublisher", service.notablePublishers.first?.lostByJoining, decimals: 6)
+            json.list("publishers", service.publishers) { json, publisher in
+                json.member("name", publisher.name)
+                json.member("requests", publisher.requests)
+                json.member("served", publisher.served)
+                json.member("servedAlone", publisher.servedAlone)
+                json.member("lost", publisher.lost)
+                json.member("lostByJoining", publisher.lostByJoining, decimals: 6)
+            }
             json.member("aloneBytes", service.alone)
             json.member("aloneShareOfOptimum", service.partOfOptimum(service.alone), decimals: 6)
             json.member("nearestRuleBytes", service.byNearestRule)

@@ -26,6 +26,17 @@ extension WorldReport {
                 ? "and no node sent more than its share." : "and nodes that had used up their share stopped.")
     }
 
+    /// For all publishers together, and for the most notable ones: the name, the readers that were served, those that
+    /// would have been served alone, and the part of these that was lost by joining.
+    var publisherRows: [[String]] {
+        guard !service.publishers.isEmpty else { return [] }
+        let all = (
+            "all together", service.served, service.publishers.reduce(0) { $0 + $1.servedAlone }, service.lostByJoining
+        )
+        return ([all] + service.notablePublishers.map { ($0.name, $0.served, $0.servedAlone, $0.lostByJoining) })
+            .map { [$0, NumberFormat.count($1), NumberFormat.count($2), NumberFormat.percent($3)] }
+    }
+
     /// The bytes that the nodes served together, and the bytes that other methods would have served for the same
     /// requests.
     var comparison: [(name: String, size: ByteCount, part: Double)] {

@@ -114,6 +114,8 @@ extension WorldReport {
         guard !comparison.isEmpty else { return }
         page.title("Served bytes compared", "bytes", "of optimum")
         for row in comparison { page.row(row.name, "\(row.size)", NumberFormat.percent(row.part)) }
+        page.title("Readers of each publisher", "served", "alone", "lost")
+        for row in publisherRows { page.row(row[0], row[1], row[2], row[3]) }
     }
 
     private func writeSpending(on page: inout TextPage) {

@@ -141,6 +141,7 @@ public struct WorldReport: Sendable {
         /// The bytes that would have been sent if the nearest holder with enough allowance had served each request. The
         /// holders are the same as in the run.
         var byNearestRule: ByteCount = .zero
+        var publishers: [PublisherResults] = []
         var lackingCopies = 0
         var lackingCopiesLater = 0
         /// How many clients were served after they had been told to retry later, and how long they waited on average.

@@ -8,6 +8,8 @@ extension Topology {
         var place: Place?
         /// The bytes that the node may send for the network in one allowance period.
         var share: ByteCount = .gigabytes(8)
+        /// The bytes of each period that are only for the node's own files; nil if the node decides.
+        var keep: ByteCount?
         /// The length of the node's allowance period. The first period begins at the simulation's epoch, and the others
         /// follow without gaps.
         var period: Duration = .month

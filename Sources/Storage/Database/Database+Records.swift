@@ -16,6 +16,7 @@ extension Database {
                 switch record {
                 case .member(let record): try database.write(record)
                 case .holding(let record): try database.write(record)
+                case .ownDemand(let demand): try database.write(demand)
                 case .ledger(let state):
                     let entry = ledgerBackup.entry(for: state)
                     try database.write(entry)
@@ -46,7 +47,8 @@ extension Database {
                 holdings: try database.holdings(), withdrawals: try database.withdrawals(),
                 owed: try database.values("SELECT statement FROM owed_withdrawals ORDER BY file"),
                 denials: try database.denials(), misbehaviour: try database.misbehaviour(),
-                ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state)
+                ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state,
+                ownDemand: try database.ownDemand())
         }
     }
 }

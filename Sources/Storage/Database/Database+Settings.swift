@@ -3,9 +3,7 @@ import GRDB
 extension Database {
     /// The value that was stored under a key.
     public func setting(_ key: String) throws(StorageError) -> String? {
-        try read { database in
-            try String.fetchOne(database, sql: "SELECT value FROM settings WHERE key = ?", arguments: [key])
-        }
+        try read { database in try database.setting(key) }
     }
 
     /// Stores a text under a key, or deletes the key if the text is nil.
@@ -15,6 +13,10 @@ extension Database {
 }
 
 extension GRDB::Database {
+    func setting(_ key: String) throws -> String? {
+        try String.fetchOne(self, sql: "SELECT value FROM settings WHERE key = ?", arguments: [key])
+    }
+
     func set(_ value: String?, for key: String) throws {
         if let value {
             try run(

@@ -191,8 +191,7 @@ public struct PeerClient: Sendable {
     /// Sends download counts to a publisher. They are paid for like redirects, so that they cannot use up the
     /// allowance that keeps this node in the network. The last half of the allowance for redirects is kept for readers.
     public func deliver(counts: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
-        let usage = allowance.usage
-        guard usage.remaining(for: .answers) > usage.limits.guaranteed(.answers) / 2 else { return .failure(.untried) }
+        guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
         return await tell(
             counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .answers)
     }
@@ -218,10 +217,13 @@ public struct PeerClient: Sendable {
     // MARK: Other servers
 
     /// Sends a request to a server that need not be a member, and charges the allowance for it.
-    public func send(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTPClientResponse {
+    /// - Parameter isEssential: whether readers depend on it. It is then paid like a redirect, from all that is left.
+    public func send(_ request: HTTPClientRequest, isEssential: Bool = false) async throws(HTTPClientError)
+        -> HTTPClientResponse
+    {
         let size = Self.headSize + ByteCount(request.body?.count ?? 0)
         let metering = await RequestMetering.paying(
-            for: size, answer: Self.usualAnswerSize, from: .overlay, of: allowance)
+            for: size, answer: Self.usualAnswerSize, from: isEssential ? .answers : .overlay, of: allowance)
         guard let metering else { throw .unaffordable }
         defer { metering.settle() }
         var request = request

@@ -44,6 +44,10 @@ extension Visit {
         let copies = NumberFormat.count(status.files.held, "copy", "copies")
         let figures = [
             (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shownDate)"),
+            (
+                (allowance.kept ?? .zero).shown,
+                "of that kept for your own readers; \((allowance.lendable ?? .zero).shown) can be lent"
+            ),
             (allowance.spent.shown, "sent in this period, of a share of \(allowance.share.shown)"),
             (exchange.given.shown, "given to the readers of other nodes’ files"),
             (exchange.received.shown, "received by your readers from other nodes"),

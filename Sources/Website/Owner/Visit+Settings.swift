@@ -20,6 +20,9 @@ extension Visit {
                 "Share", "share", now: allowance.share.shown,
                 "The part of the allowance that is for Potluck, such as 80GB."),
             field(
+                "Keep", "keep", now: allowance.keep?.shown ?? "auto",
+                "The part of the share that is only for your own readers, such as 2GB, 0, or auto."),
+            field(
                 "Daily limit", "daily", now: allowance.today?.limit.shown ?? "unlimited", "Such as 5GB, or unlimited."),
             field(
                 "Rate", "rate", now: snapshot.facts.rate.map { "\($0)" } ?? "unlimited",
@@ -46,6 +49,7 @@ extension Visit {
         var request = LimitsRequest(
             allowance: try value("allowance"), share: try value("share"), daily: try value("daily"),
             rate: try value("rate"))
+        request.keep = try value("keep")
         request.replicas = try value("replicas")
         let notes = request == LimitsRequest() ? [] : try await site.node.administration.setLimits(request)
         site.node.forgetSnapshot()

@@ -27,10 +27,8 @@ struct Asset {
 
     static func response(named name: String) throws(HTTPError) -> WebResponse {
         guard let asset = [style, script, icon].first(where: { $0.name == name }) else { throw .notFound }
-        var response = WebResponse(
+        return WebResponse(
             .ok, contentType: asset.contentType, body: asset.bytes,
             fields: [("Cache-Control", "public, max-age=31536000, immutable")])
-        response.isEssential = true
-        return response
     }
 }

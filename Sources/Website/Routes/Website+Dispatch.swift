@@ -32,7 +32,7 @@ extension Website {
             response = try await respond(to: visit, at: route)
         }
         try limits.admit(response, to: request, by: account)
-        response.isEssential = response.isEssential || account != nil || route.access == .signingIn
+        response.isEssential = account != nil || route.access == .signingIn
         return response
     }
 

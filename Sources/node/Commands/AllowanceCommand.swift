@@ -14,9 +14,9 @@ struct AllowanceCommand: AsyncParsableCommand {
             nodes), "overlay" (messages between nodes) and "answers" (redirects and errors). Each of these has a guaranteed \
             part, so that none can starve the others. LEASED bytes count as spent if the node crashes.
 
-            With --set, --share, --daily or --rate, the new limits apply at once and are saved in node.yaml. Downloads and \
-            copies in progress that no longer fit are ended before they exceed the new limit; readers can resume them from \
-            other nodes that have the file. Bytes already sent still count towards a new limit.
+            With --set, --share, --keep, --daily or --rate, the new limits apply at once and are saved in node.yaml. \
+            Downloads and copies in progress that no longer fit are ended before they exceed the new limit; readers can \
+            resume them from other nodes that have the file. Bytes already sent still count towards a new limit.
             """)
 
     @OptionGroup var commonOptions: CommonOptions
@@ -29,13 +29,16 @@ struct AllowanceCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A new share for the network, such as 150GB.", valueName: "bytes"))
     var share: String?
 
+    @Option(help: ArgumentHelp("How much to keep for your own files, such as 2GB, 0, or auto.", valueName: "bytes"))
+    var keep: String?
+
     @Option(help: ArgumentHelp("A new daily limit, such as 5GB, or unlimited.", valueName: "bytes"))
     var daily: String?
 
     @Option(help: ArgumentHelp("A new speed limit, such as 100Mbit, or unlimited.", valueName: "bits"))
     var rate: String?
 
-    private var isChange: Bool { [allowance, share, daily, rate].contains { $0 != nil } }
+    private var isChange: Bool { [allowance, share, keep, daily, rate].contains { $0 != nil } }
 
     func run() async throws {
         guard isChange else { return try show(try await commonOptions.data.daemon().ask(AdminAPI.Path.allowance)) }
@@ -43,7 +46,8 @@ struct AllowanceCommand: AsyncParsableCommand {
         guard LocalNode.exists(in: data), !LocalNode.isRunning(in: data) else {
             let daemon = try commonOptions.data.daemon()
             let before: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
-            let question = LimitsRequest(allowance: allowance, share: share, daily: daily, rate: rate)
+            var question = LimitsRequest(allowance: allowance, share: share, daily: daily, rate: rate)
+            question.keep = keep
             var account: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, question)
             account.notes = (account.notes ?? []) + [remark(before.limits, account.limits, option)].compactMap(\.self)
             return try show(account)
@@ -58,7 +62,8 @@ struct AllowanceCommand: AsyncParsableCommand {
     func changeStopped(in data: String, _ option: String, environment: [String: String]) throws -> [String] {
         let before = try? Settings(environment: environment, data: data)
         let notes = try LocalNode.setLimits(
-            ["allowance": allowance, "share": share, "daily": daily, "rate": rate].compactMapValues(\.self),
+            ["allowance": allowance, "share": share, "keep": keep, "daily": daily, "rate": rate].compactMapValues(
+                \.self),
             in: data, environment: environment)
         guard let after = try? Settings(environment: environment, data: data) else { return notes }
         let note = before.flatMap {
@@ -121,6 +126,9 @@ struct AllowanceCommand: AsyncParsableCommand {
             "Left",
             Self.left(
                 account.remaining, of: account.share, used: account.spent + account.reserved, today: account.today))
+        if let kept = account.kept, let lendable = account.lendable {
+            sheet.append("Kept", "\(kept) for readers of the files posted here; \(lendable) can be lent")
+        }
         limits(account.today, account.rateBitsPerSecond, in: &sheet)
         sheet.append(
             "Period",

@@ -52,6 +52,9 @@ struct SettingsOptions: ParsableArguments {
     @Option(help: Self.help(.share, "bytes"))
     var share: String?
 
+    @Option(help: Self.help(.keep, "bytes"))
+    var keep: String?
+
     @Option(help: Self.help(.daily, "bytes"))
     var daily: String?
 
@@ -96,15 +99,18 @@ struct SettingsOptions: ParsableArguments {
 
     /// The flags on the command line, by the keys of `node.yaml`.
     var overrides: [String: String] {
+        func flag(_ isSet: Bool) -> String? { isSet ? "true" : nil }
+        let proxies = trustedProxies.isEmpty ? nil : trustedProxies.joined(separator: ",")
         let flags: [Settings.Key: String?] = [
             .name: name, .contact: contact, .notice: notice, .listen: listen, .url: url, .advertise: advertise,
             .domain: domain, .networkName: networkName,
             .tlsCertificate: tlsCertificate, .tlsKey: tlsKey, .tlsAuthority: tlsAuthority,
-            .isPrivate: isPrivate ? "true" : nil,
-            .location: location, .allowance: allowance, .share: share, .daily: daily, .rate: rate, .timeZone: timeZone,
-            .disk: disk, .replicas: replicas, .isOpen: isOpen ? "true" : nil,
+            .isPrivate: flag(isPrivate),
+            .location: location, .allowance: allowance, .share: share, .keep: keep, .daily: daily, .rate: rate,
+            .timeZone: timeZone,
+            .disk: disk, .replicas: replicas, .isOpen: flag(isOpen),
             .admitNewcomers: admitNewcomers, .followBans: followBans, .pulse: pulse, .geo: geo,
-            .trustedProxies: trustedProxies.isEmpty ? nil : trustedProxies.joined(separator: ","), .log: log,
+            .trustedProxies: proxies, .log: log,
             .accessLog: accessLog, .metrics: metrics,
         ]
         return Dictionary(uniqueKeysWithValues: flags.compactMap { key, value in value.map { (key.rawValue, $0) } })

@@ -7,7 +7,9 @@ import Testing
     private let identities = (10...19).map(Sample.node)
 
     private func bench(own: UInt64, members: [UInt64], withTree: Bool = true) -> CatalogueHarness {
-        var bench = CatalogueHarness(own: Sample.node(own), members: members.map { Sample.facts(Sample.node($0)) })
+        var bench = CatalogueHarness(
+            own: Sample.node(own), members: members.map { Sample.facts(Sample.node($0)) },
+            policy: HoldingPolicy(publisherPercent: 10))
         var tree = InviteTree(founder: Sample.node(0))
         for identity in identities.dropFirst() { tree.note(inviter: identities[0], of: identity) }
         if withTree { bench.tell(.invitations(tree)) }

@@ -20,6 +20,7 @@ struct WireTests {
         areReadersWaiting: true)
     static let requests: [CatalogueRequest] = [
         .announce([announcement], [manifest.posting]), .lookUp(manifest.file), .offer(offer), .manifest(manifest.file),
+        .firstCopy(offer, reads: 7),
         .pieces(manifest.file), .announce([announcement], [manifest.posting], [withdrawal, endingWithdrawal]),
         .announce([], [], [withdrawal]), .confirm([manifest.file, FileID(Bytes32(1, 2, 3, 4))]), .confirm([]),
         .demand([report]), .announce([], [secret.posting]),
@@ -39,7 +40,7 @@ struct WireTests {
         for answer in Self.answers { #expect(try CatalogueAnswer(wireBytes: answer.wireBytes) == answer) }
         #expect(Self.requests.allSatisfy { $0.wireCount == $0.wireBytes.count })
         #expect(Self.answers.allSatisfy { $0.wireCount == $0.wireBytes.count })
-        #expect(Self.requests.map(\.statements.count) == [2, 0, 1, 0, 0, 4, 1, 0, 0, 0, 1])
+        #expect(Self.requests.map(\.statements.count) == [2, 0, 1, 0, 1, 0, 4, 1, 0, 0, 0, 1])
     }
 
     @Test

@@ -117,6 +117,7 @@ enum Samples {
 
     static let catalogueRequests: [CatalogueRequest] = [
         .announce([announcement, announcement], postings, [withdrawal]), .confirm([file]), .lookUp(file), .offer(offer),
+        .firstCopy(offer, reads: 7),
         .manifest(file), .pieces(file),
     ]
     static let catalogueAnswers: [CatalogueAnswer] = [

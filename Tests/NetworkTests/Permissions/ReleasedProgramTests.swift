@@ -2,27 +2,8 @@ import Foundation
 import Primitives
 import Testing
 
-/// The first released program, which knows neither bans nor charters. It is too large for the repository.
-private enum ReleasedProgram {
-    private static let archive = Repository.root.deletingLastPathComponent()
-        .appending(path: "shared/released/95bd057/node.xz").path(percentEncoded: false)
-
-    static var isAvailable: Bool { FileManager.default.fileExists(atPath: archive) }
-
-    /// Returns the path of the program.
-    static func unpack(into directory: TemporaryDirectory) async throws -> String {
-        let path = directory.url.appending(path: "released-node").path(percentEncoded: false)
-        let outcome = try await Outcome.of(
-            "/bin/sh", ["-c", #"xz --decompress --stdout "$0" >"$1" && chmod +x "$1""#, archive, path])
-        guard outcome.status == 0 else { throw NeverHappened(description: "no released program: \(outcome.errors)") }
-        return path
-    }
-}
-
 extension NetworkTests {
-    @Suite(
-        "A node of the first release",
-        .enabled(if: ReleasedProgram.isAvailable, "there is no ../shared/released/95bd057/node.xz"))
+    @Suite("A node of the first release", ReleasedProgram.first.isAvailable)
     struct ReleasedNode {
         @Test
         func `keeps working, and gives a banned member no way to updated members or their readers`() async throws {
@@ -32,7 +13,7 @@ extension NetworkTests {
                 let updated = [founder, member]
                 // Readers in the banned member's country are nearer to the old node than to the updated ones.
                 let plan = NodePlan.quick(
-                    "old", "CA", program: try await ReleasedProgram.unpack(into: network.directory))
+                    "old", "CA", program: try await ReleasedProgram.first.unpack(into: network.directory))
                 let old = try await network.add(plan, joining: try await founder.succeed(["invite"]))
                 try await network.nodes.waitUntilEach("knows it") { try await $0.peer(old)?.condition == "alive" }
                 let readers = try Readers()
@@ -117,7 +98,7 @@ extension NetworkTests {
         {
             try await TestNetwork.with([.quick("plaza", "ES", flags: ["--open"])]) { network in
                 let founder = network.founder
-                let program = try await ReleasedProgram.unpack(into: network.directory)
+                let program = try await ReleasedProgram.first.unpack(into: network.directory)
                 let invited = try await network.add(
                     .quick("invited", "DE", program: program),
                     joining: try await founder.succeed(["invite"]))

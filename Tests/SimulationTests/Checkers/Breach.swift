@@ -69,6 +69,14 @@ extension Breach {
             network.nodes[0].sentBytes.add(ceiling + ByteCount(1), .overlay, in: period, at: network.now)
             network.checkSent(.overlay, by: network.currentRun(of: 0), in: period)
         },
+        Breach(.keptAllowance, "a publisher serves another one's file with its last bytes") { network, file in
+            guard let holder = network.holders(of: file).last else { return }
+            network.post(.mebibytes(1), on: holder)
+            network.run(for: .seconds(10))
+            let (run, node) = (network.currentRun(of: holder), network.nodes[holder])
+            _ = network.reserve(node.allowance(forFilesOf: node.id), for: .serving, at: run)
+            network.checkServing(file, 0..<1, from: run, toClient: true)
+        },
         Breach(.unleasedBytes, "bytes are sent without a lease on disk") { network, _ in
             let period = network.period(of: 0)
             let leased = network.nodes[0].disk.meter[period.starts]?.serving ?? .zero

@@ -6,7 +6,8 @@ import Testing
 @Suite struct DemandScenarioTests {
     @Test(arguments: 1...3 as ClosedRange<UInt64>)
     func `copies follow readers, and idle ones give way down to the minimum`(seed: UInt64) {
-        var scenario = DemandScenario(seed: seed)
+        // A node that lends nothing more takes no more copies, so its disk would not fill.
+        var scenario = DemandScenario(seed: seed, keep: .zero)
         scenario.run()
         let network = scenario.network
         #expect(network.violations.isEmpty)

@@ -3,7 +3,8 @@ internal import Primitives
 
 /// Accepts or declines the files that trackers offer, and prepares to fetch the accepted ones.
 extension FileCatalogue {
-    mutating func consider(_ offer: Verified<FileOffer>, from tracker: NodeID) -> CatalogueAnswer {
+    /// - Parameter reads: how often the file was read lately, if its publisher asks for a first copy.
+    mutating func consider(_ offer: Verified<FileOffer>, from tracker: NodeID, reads: Int? = nil) -> CatalogueAnswer {
         let posting = offer.value.posting
         let file = posting.file
         if downloads[file] != nil {
@@ -14,7 +15,7 @@ extension FileCatalogue {
             if tracker != own, files[file]?.heard(from: own) != nil { send(file, to: tracker, everything: false) }
             return .declined(.held)
         }
-        if let objection = objection(to: offer.value, from: tracker) {
+        if let objection = objection(to: offer.value, from: tracker, isFromPublisher: reads != nil) {
             let isOver = isVoid(posting) || !isInForce(posting)
             if isOver, tracker != own, !withdrawals[file].isEmpty { send(file, to: tracker, everything: true) }
             return .declined(objection)
@@ -22,26 +23,47 @@ extension FileCatalogue {
         guard !downloads.isFull, makeTableRoom(for: file, by: posting.publisher) else {
             return .declined(.busy)
         }
-        makeRoom(for: posting.length, promised: downloads.promised())
-        if let objection = objection(toLength: posting.length) { return .declined(objection) }
-        makeRoom(for: posting)
-        guard isWithinShare(posting) else {
-            noteShareTaken(by: posting)
-            return .declined(.publisherShare)
-        }
+        if let objection = makeSpace(for: offer.value, reads: reads) { return .declined(objection) }
         keepUnsolicited(file, under: posting)
         insert(offer.part(\.posting), into: file)
         begin(offer.value)
         guard downloads[file] != nil else { return .declined(.unable) }
         publisherShares.noteRoom(for: posting.publisher)
+        if let reads {
+            files[file]?.readership = ServedBytes(at: now)
+            files[file]?.readership?.reads.add(Double(reads), at: now)
+        }
         return .accepted
     }
 
+    /// Gives up copies that are worth less than the offered one, if it needs their space. Returns why it still does not
+    /// fit, or `nil` if it does.
+    private mutating func makeSpace(for offer: FileOffer, reads: Int?) -> CatalogueAnswer.Refusal? {
+        let posting = offer.posting
+        let mayBorrow = reads == nil ? mayBorrowSpace(for: offer) : rules.policy.lendsSpareDisk
+        makeRoom(for: posting.length, promised: downloads.promised())
+        if posting.length <= capacity.replication - downloads.promised() {
+            if mayBorrow || isWithinShare(posting) { takeBackSpace(for: posting) }
+            if let reads { replaceCopies(by: posting, reads: reads) }
+        }
+        if let objection = objection(toLength: posting.length) {
+            // Borrowed space counts as free in this node's status. With this refusal, trackers pause for hours.
+            return objection == .noDisk && capacity.borrowed > .zero ? .publisherShare : objection
+        }
+        guard !mayBorrow else { return nil }
+        makeRoom(for: posting)
+        guard !isWithinShare(posting) else { return nil }
+        if !rules.policy.lendsSpareDisk { noteShareTaken(by: posting) }
+        return .publisherShare
+    }
+
     /// The reason to decline this offer, or `nil` if there is none.
-    private func objection(to offer: FileOffer, from tracker: NodeID) -> CatalogueAnswer.Refusal? {
+    private func objection(to offer: FileOffer, from tracker: NodeID, isFromPublisher: Bool = false) -> CatalogueAnswer
+        .Refusal?
+    {
         let posting = offer.posting
         guard posting.audience.permits(own) else { return .notPermitted }
-        guard mayOffer(posting, tracker) else { return .notTracker }
+        guard isFromPublisher || mayOffer(posting, tracker) else { return .notTracker }
         guard leaving == nil else { return .unable }
         guard rules.policy.allows(posting), !rules.isDenied(posting), !misbehaviourLog.isRefused(posting) else {
             return .policy
@@ -165,7 +187,7 @@ extension FileCatalogue {
         // This node may know a later posting than the holder that sent the manifest, so it chooses among all postings
         // that it knows.
         guard let entry = files[file],
-            let postingToHold = postingToHold(entry, preferring: manifest.posting.publisher, if: isWithinShare)
+            let postingToHold = postingToHold(entry, preferring: manifest.posting.publisher, if: mayTakeSpace)
         else { return abandon(file) }
         let verified = postingToHold.part { Manifest(posting: $0, pieces: manifest.pieces) }
         let holding = Holding(
@@ -181,7 +203,7 @@ extension FileCatalogue {
     /// continue: another known posting must allow this node to hold the file, and there must be room for the file.
     private mutating func adopt(_ geometry: PieceGeometry, for file: FileID) -> Bool {
         guard let entry = files[file], let download = downloads[file],
-            let postingToHold = postingToHold(entry, preferring: nil, if: isWithinShare),
+            let postingToHold = postingToHold(entry, preferring: nil, if: mayTakeSpace),
             rules.policy.allows(postingToHold.value), objection(toLength: geometry.length, of: file) == nil
         else { return false }
         var swarm = swarm(geometry, download.swarm.group, download.manifestSearch.holders)

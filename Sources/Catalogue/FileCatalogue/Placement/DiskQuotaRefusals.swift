@@ -20,6 +20,8 @@ struct DiskQuotaRefusals: Sendable {
     /// The files that other members declined, by member and publisher. The latest entry is at the end.
     private var declines: OrderedDictionary<Pair, Decline> = [:]
 
+    private var timerSetAt: Instant?
+
     init(limits: FileCatalogue.Limits) {
         self.limits = limits
     }
@@ -40,6 +42,14 @@ struct DiskQuotaRefusals: Sendable {
         declines[pair] = Decline(
             length: min(posting.length, known ?? .max), until: now + FileCatalogue.Constants.shareDeclineRest)
         if declines.count > limits.declines { declines.removeFirst() }
+    }
+
+    /// Whether to look at all files again when the latest decline has expired. Files without enough copies are checked
+    /// regularly anyway, so declines that follow each other share one timer.
+    mutating func needsTimer(at now: Instant) -> Bool {
+        guard timerSetAt.map({ now - $0 >= FileCatalogue.Constants.longestShortagePause }) ?? true else { return false }
+        timerSetAt = now
+        return true
     }
 
     /// Whether the member is known to decline this posting because of the publisher's quota.

@@ -38,9 +38,10 @@ extension FileCatalogue {
         guard !whole.isEmpty, coming.count <= max(2, whole.count) else { return [] }
         let supplies = (whole + coming).map { holder in
             let known = members[holder]
+            let lent = demand.remaining(of: holder, known: known?.remaining ?? .zero, length: length, at: now)
+            let mayKeep = holder == posting.publisher && (known?.remaining ?? .zero) > .zero && !areReadersWaiting
             return ReaderDistances.Holder(
-                place: known?.place,
-                remaining: demand.remaining(of: holder, known: known?.remaining ?? .zero, length: length, at: now))
+                place: known?.place, remaining: mayKeep ? max(lent, demand.kept(by: holder, length: length)) : lent)
         }
         let supply = supplies.reduce(0) { $0 + $1.remaining }
         let expected = max(taken, length * Constants.leastDownloads)
@@ -99,10 +100,14 @@ extension FileCatalogue {
 
     /// Whether a member may be offered this file.
     func isOpen(_ member: MemberFacts, to posting: Posting) -> Bool {
+        isAble(member, toHold: posting) && !hasDeclined(member.id, with: posting)
+    }
+
+    func isAble(_ member: MemberFacts, toHold posting: Posting) -> Bool {
         members.isAlive(member.id) && posting.audience.permits(member.id) && member.id != posting.publisher
             && member.remaining >= posting.length && member.freeDisk >= posting.length
             && !misbehaviourLog.isDistrusted(member.id) && !isExcluded(member.id)
-            && !member.isUnproven && !member.isSilent && !hasDeclined(member.id, with: posting)
+            && !member.isUnproven && !member.isSilent
             && !members.refuses(posting.file, member.id)
     }
 }

@@ -34,7 +34,7 @@ extension FileCatalogue {
 
     /// The disk space that the files of a publisher's branch take now or will take after their downloads, not counting
     /// this file.
-    private func taken(by publisher: NodeID, beside file: FileID) -> (files: Int, size: ByteCount) {
+    func taken(by publisher: NodeID, beside file: FileID) -> (files: Int, size: ByteCount) {
         var taken = (files: 0, size: ByteCount.zero)
         for (other, use) in files.occupied where sharesQuota(other, with: publisher) {
             taken.files += use.files
@@ -68,14 +68,16 @@ extension FileCatalogue {
 
     /// Notes that a member declined the file because the publisher has used up its share of the member's disk.
     mutating func noteDecline(_ member: NodeID, with file: FileID, of publisher: NodeID) {
-        guard member != own, let posting = files[file]?.postings.first(where: { $0.value.publisher == publisher })
+        guard member != own || rules.policy.lendsSpareDisk,
+            let posting = files[file]?.postings.first(where: { $0.value.publisher == publisher })
         else { return }
         publisherShares.noteDecline(of: posting.value, by: member, at: now)
-        timers.add(.room, at: now + Constants.shareDeclineRest)
+        if publisherShares.needsTimer(at: now) { timers.add(.room, at: now + Constants.shareDeclineRest) }
     }
 
     /// Whether the member is known to decline this posting because of its publisher's share.
     func hasDeclined(_ member: NodeID, with posting: Posting) -> Bool {
-        member == own ? !isWithinShare(posting) : publisherShares.hasDeclined(member, posting, at: now)
+        member == own && !rules.policy.lendsSpareDisk
+            ? !isWithinShare(posting) : publisherShares.hasDeclined(member, posting, at: now)
     }
 }

@@ -4,15 +4,17 @@ public import Primitives
 /// there is room. If a file offered to this node needs the room, idle copies are given up. Only copies beyond the
 /// number that the publisher asks for can be idle.
 extension FileCatalogue {
-    /// The disk space of idle copies, which can be given up for other files. This space is counted at most once in ten
-    /// minutes, or once a minute while the disk is filling up.
-    public var reclaimable: ByteCount { capacity.idleCopies }
+    /// The disk space that can at least be given up for other files: that of idle copies, or what publishers have
+    /// borrowed. It is counted once in ten minutes, or once a minute while the disk is filling up.
+    public var reclaimable: ByteCount { max(capacity.idleCopies, capacity.borrowed) }
 
     mutating func countIdleCopies() {
-        let isFillingUp = capacity.freeDisk < files.heldForOthers
+        let isFillingUp = capacity.freeDisk < files.heldForOthers && capacity.freeDisk != capacity.freeWhenCounted
         let pause = isFillingUp ? Self.countingPause : Self.longCountingPause
         guard capacity.idleCopiesCountedAt.map({ now - $0 >= pause }) ?? true else { return }
         capacity.idleCopiesCountedAt = now
+        capacity.freeWhenCounted = capacity.freeDisk
+        capacity.borrowed = borrowedSpace
         capacity.idleCopies = files.ids.reduce(.zero) { isIdleCopy($1) ? $0 + length(of: $1) : $0 }
     }
 
@@ -42,10 +44,14 @@ extension FileCatalogue {
     }
 
     private mutating func giveUpIdleCopy(_ file: FileID) {
-        let length = length(of: file)
+        capacity.idleCopies = max(.zero, capacity.idleCopies - length(of: file))
+        release(file)
+    }
+
+    /// Gives up a copy, and counts its space as free before the disk is measured again.
+    mutating func release(_ file: FileID) {
+        capacity.freeDisk += length(of: file)
         giveUp(file)
-        capacity.freeDisk += length
-        capacity.idleCopies = max(.zero, capacity.idleCopies - length)
     }
 
     /// The idle copies, in ascending order of the bytes that readers took from them.
@@ -64,16 +70,20 @@ extension FileCatalogue {
         let taken = entry.readership?.taken.amount(at: now) ?? 0
         guard taken < Double(length(of: file).bytes) * Constants.idlePart else { return false }
         let wanted = inForce(entry).map { Int($0.value.replicas) }.max() ?? 0
-        let rank = Rendezvous.Rank(of: own, for: file)
-        let staying = entry.holders.count { heard in
-            heard.state == .complete && heard.holder != own && !entry.isPublisher(heard.holder)
-                && members.isAlive(heard.holder) && isBelieved(heard.holder, of: entry)
-                && Rendezvous.Rank(of: heard.holder, for: file) > rank
-        }
-        return staying >= wanted
+        return stayingHolders(of: entry).count >= wanted
     }
 
-    private func length(of file: FileID) -> ByteCount {
+    /// The holders of complete copies that rank higher for the file than this node, without its publishers.
+    func stayingHolders(of entry: FileEntry) -> [NodeID] {
+        let rank = Rendezvous.Rank(of: own, for: entry.file)
+        return entry.heard.filter { heard in
+            heard.state == .complete && heard.holder != own && !entry.isPublisher(heard.holder)
+                && members.isAlive(heard.holder) && isBelieved(heard.holder, of: entry)
+                && Rendezvous.Rank(of: heard.holder, for: entry.file) > rank
+        }.map(\.holder)
+    }
+
+    func length(of file: FileID) -> ByteCount {
         files[file]?.holding?.manifest.value.geometry.length ?? .zero
     }
 }

@@ -13,6 +13,8 @@ extension FileCatalogue {
             var readership = self.files[part.file]?.readership ?? ServedBytes(at: now)
             let isTurnedAway = part.size == .zero
             if isTurnedAway { readership.turnAway(at: now) } else { readership.add(part, at: now) }
+            readership.reads.add(
+                max(.zero, part.size).fraction(of: max(length(of: part.file), ByteCount(1 as Int64))), at: now)
             let isNewsDue = isTurnedAway && !lookUps.isFull && readership.shouldAskForHolders(at: now)
             self.files[part.file]?.readership = readership
             if isNewsDue { lookUp(part.file, isWanted: false) }
@@ -21,6 +23,7 @@ extension FileCatalogue {
         }
         var reports: [(tracker: NodeID, reports: [DemandReport])] = []
         for file in files {
+            offerIfOnlyHere(file)
             guard let report = dueReport(of: file), let tracker = responsibleTracker(of: file) else { continue }
             if tracker == own {
                 note(report, from: own)
@@ -52,18 +55,18 @@ extension FileCatalogue {
             return nil
         }
         let length = manifest.geometry.length
-        let remaining = remaining(for: readership, length: length)
+        let remaining = remaining(for: readership, length: length, isOwn: manifest.posting.publisher == own)
         guard readership.isWorthReporting(length: length, remaining: remaining, at: now) else { return nil }
         return files[file]?.readership?.report(of: file, remaining: remaining, at: now)
     }
 
     /// The part of this node's remaining allowance that is available for a file. The allowance is divided among the
     /// files in proportion to how many bytes of each file readers have downloaded.
-    private func remaining(for readership: ServedBytes, length: ByteCount) -> ByteCount {
+    private func remaining(for readership: ServedBytes, length: ByteCount, isOwn: Bool) -> ByteCount {
         let all = max(capacity.taken.amount(at: now), 1)
         let length = Double(length.bytes)
         let part = min(1, (readership.taken.amount(at: now) + length) / (all + length))
-        return ByteCount(Int64(Double(max(.zero, capacity.serving).bytes) * part))
+        return ByteCount(Int64(Double(max(.zero, capacity.serving - (isOwn ? .zero : capacity.kept)).bytes) * part))
     }
 
     /// Handles a failed report. The next report contains the same information, so the failure only causes a delay. If

@@ -62,6 +62,13 @@ struct ReaderDemand: Sendable {
         return (bytes / length).rounded(.down) * length
     }
 
+    /// Gossip does not show what a publisher keeps for its files. It is assumed to cover the next few readers, unless
+    /// the publisher has reported less.
+    func kept(by publisher: NodeID, length: Double) -> Double {
+        let reported = reports.first { $0.holder == publisher }?.remaining ?? .max
+        return min(Constants.leastDownloads, (Double(reported.bytes) / length).rounded(.down)) * length
+    }
+
     /// Divides the `expected` bytes among the readers' regions, in proportion to their recent downloads.
     func regions(expected: Double, at now: Instant) -> [(region: ReaderRegion, bytes: Double)] {
         var sums: [ReaderRegion: Double] = [:]

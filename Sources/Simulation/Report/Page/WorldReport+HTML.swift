@@ -119,6 +119,9 @@ extension WorldReport {
             heads: ["served, with the same requests", "bytes", "of the optimum"],
             rows: comparison.map { [$0.name, "\($0.size)", NumberFormat.percent($0.part)] })
         write(table, "The pool compared with other methods", comparisonSentence, to: &page)
+        write(
+            MarkupTable(heads: ["publisher", "readers served", "alone", "lost by joining"], rows: publisherRows),
+            "What joining did for each publisher", "The publishers that lost most come first.", to: &page)
     }
 
     /// Writes a table with a title and an explanation, if it has rows.

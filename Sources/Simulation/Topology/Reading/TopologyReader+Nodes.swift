@@ -3,7 +3,7 @@ internal import Primitives
 extension TopologyReader {
     private static let nodeKeys = [
         "name", "count", "location", "spread", "allowance", "share", "disk", "uplink", "skew", "honesty", "starts",
-        "host",
+        "host", "keep",
     ]
 
     mutating func readNodes(_ written: YAMLValue) throws(TopologyError) {
@@ -59,6 +59,7 @@ extension TopologyReader {
         var honesty = Topology.Honesty.honest
         var starts = Duration.zero ... .zero
         var host: Int?
+        var keep: ByteCount?
 
         /// A smaller share is rejected, because its unit is probably missing.
         static let leastShare = ByteCount.megabytes(1)
@@ -88,6 +89,7 @@ extension TopologyReader {
                 throw (entries["share"] ?? entries["allowance"] ?? entries.whole).complaint(
                     "the share has to be at least \(Self.leastShare) per period; raise it")
             }
+            keep = try entries.read("keep", TopologyValueParsers.keep) ?? nil
             disk = try entries.read("disk", TopologyValueParsers.sizes) ?? disk
             uplink = try entries.read("uplink", TopologyValueParsers.rates) ?? uplink
             skew = try entries.read("skew", TopologyValueParsers.shifts) ?? skew
@@ -108,7 +110,8 @@ extension TopologyReader {
             place = place ?? host.flatMap { matrix.hosts[$0].place }
         }
         return Topology.Node(
-            name: name, place: place, share: draw(template.share, using: &generator), period: template.period,
+            name: name, place: place, share: draw(template.share, using: &generator), keep: template.keep,
+            period: template.period,
             disk: draw(template.disk, using: &generator), uplink: draw(template.uplink, using: &generator),
             clockSkew: draw(template.skew, using: &generator), honesty: template.honesty,
             startsAt: draw(template.starts, using: &generator), host: host)

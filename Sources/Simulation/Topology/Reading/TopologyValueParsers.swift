@@ -15,6 +15,10 @@ enum TopologyValueParsers {
         return ByteCount(text).flatMap { $0 > .zero && $0 <= longestSize ? $0 : nil }
     }
 
+    static let keep = Unit(wanted: "is not a size; write for example 2GB, 0, or auto") { text -> ByteCount?? in
+        text.lowercased() == "auto" ? .some(nil) : ByteCount(text).map { .some($0) }
+    }
+
     static let sizes = Unit(wanted: "is not a size; write for example 8GB, or a range such as 2GB..32GB") { text in
         range(text, size.read)
     }

@@ -1,0 +1,96 @@
+public import Primitives
+
+/// Divides what a node lends among the branches whose files it serves, if they want more than there is. A branch has to
+/// leave enough for each one that has taken less to catch up, as far as that one's readers will probably come. This
+/// approaches max-min fairness, and holds nothing back for a branch without readers.
+public struct Borrowers: Sendable {
+    private struct Borrower {
+        /// Nil for all publishers that belong to no branch.
+        let branch: NodeID?
+        /// What its readers took from this node in this period, and what it gave to this node's readers.
+        var taken = 0.0
+        var given = 0.0
+        /// What its readers will probably still take.
+        var wanted = 0.0
+        /// The length of its file that was read last.
+        var length = ByteCount.zero
+
+        /// The lowest comes first. Giving counts little, so it decides between those that have taken about as much.
+        var rank: Double { taken - min(given, taken) / 16 }
+    }
+
+    /// The result of dividing.
+    public struct Division: Equatable, Sendable {
+        /// The bytes that a branch has to leave for others. Branches that may take everything are not listed.
+        public var heldBack: [NodeID?: ByteCount] = [:]
+        /// The bytes that every branch may borrow.
+        public var forAll: ByteCount
+        /// Whether a branch may still borrow enough for a download that `forAll` does not cover.
+        public var favoursSome = false
+    }
+
+    private var borrowers: [Borrower] = []
+
+    /// Beyond this many branches, the one that has taken least is forgotten. It comes first anyway.
+    private static let limit = 64
+    /// Readers are expected to take `growth` times what they took within about `memory`. With less growth, a fast crowd
+    /// would take most before a slow one has shown its size.
+    private static let memory = Duration.seconds(6 * 3600)
+    private static let growth = 4.0
+
+    public init() {}
+
+    /// Counts bytes that this node sent to readers of a branch's file.
+    public mutating func lend(_ size: ByteCount, ofFileWith length: ByteCount, to branch: NodeID?) {
+        let index = index(of: branch)
+        borrowers[index].taken += Double(size.bytes)
+        borrowers[index].wanted += Double(size.bytes) * Self.growth
+        borrowers[index].length = length
+    }
+
+    /// Counts bytes that a branch sent to readers of this node's files.
+    public mutating func borrow(_ size: ByteCount, from branch: NodeID?) {
+        let index = index(of: branch)
+        borrowers[index].given += Double(size.bytes)
+    }
+
+    public mutating func age(by elapsed: Duration) {
+        let fading = 1 / (1 + elapsed / Self.memory)
+        for index in borrowers.indices { borrowers[index].wanted *= fading }
+    }
+
+    /// Takes time quadratic in the number of branches with readers, but only while they want more than is lent.
+    public func divide(_ lendable: ByteCount) -> Division {
+        var division = Division(forAll: lendable)
+        guard lendable > .zero, borrowers.reduce(0, { $0 + $1.wanted }) > Double(lendable.bytes) else {
+            return division
+        }
+        let active = borrowers.filter { $0.wanted > Double($0.length.bytes) }
+        for borrower in active {
+            let size = active.reduce(0) { sum, other in
+                // Less than a download is of no use to the other branch.
+                let claim = min(other.wanted, borrower.rank - other.rank)
+                return claim > Double(other.length.bytes) && other.length <= lendable ? sum + claim : sum
+            }
+            guard size > 0 else { continue }
+            let heldBack = min(lendable, ByteCount(clamping: size))
+            division.heldBack[borrower.branch] = heldBack
+            division.forAll = min(division.forAll, lendable - heldBack)
+        }
+        division.favoursSome = active.contains {
+            division.forAll < $0.length && $0.length <= lendable - (division.heldBack[$0.branch] ?? .zero)
+        }
+        return division
+    }
+
+    private mutating func index(of branch: NodeID?) -> Int {
+        if let index = borrowers.firstIndex(where: { $0.branch == branch }) { return index }
+        if borrowers.count >= Self.limit,
+            let least = borrowers.indices.min(by: { borrowers[$0].taken < borrowers[$1].taken })
+        {
+            borrowers.remove(at: least)
+        }
+        borrowers.append(Borrower(branch: branch))
+        return borrowers.count - 1
+    }
+}

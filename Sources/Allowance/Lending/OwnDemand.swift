@@ -1,0 +1,105 @@
+public import Primitives
+
+/// What a node has learned about the readers of the files that were posted there. It is stored on disk.
+///
+/// The demand is a moving average over the time in which the node ran, so a wrong wall clock cannot erase it.
+public struct OwnDemand: Hashable, Sendable {
+    /// The bytes that the readers took from any node, and the time in which they did. Both fade at the same rate.
+    public private(set) var taken: ByteCount
+    public private(set) var observed: Duration
+    /// The bytes that this node itself sent them in the period that began at `periodStarts`.
+    public private(set) var served: ByteCount
+    public private(set) var periodStarts: WallTime
+
+    /// The time over which demand is averaged. Just before the next episode of a weekly show, the average is still
+    /// three quarters of the true rate, which the margin covers.
+    private static let memory = Duration.seconds(14 * 86_400)
+    /// The readers of a shorter time are taken for those of a whole day.
+    private static let shortestObservation = Duration.seconds(86_400)
+    /// A node keeps at least this many times the expected demand.
+    private static let margin = 1.5
+    /// For surprises, a node keeps a part of what it may send to readers. The part falls in this range as time runs out.
+    private static let floor = 1.0 / 16...1.0 / 4
+
+    /// Values out of range are clamped, since they come from the disk.
+    public init(
+        taken: ByteCount = .zero, observed: Duration = .zero, served: ByteCount = .zero,
+        periodStarts: WallTime = WallTime(milliseconds: 0)
+    ) {
+        self.taken = ByteCount(clamping: Double(taken.bytes))
+        self.observed = min(max(.zero, observed), Self.memory)
+        self.served = ByteCount(clamping: Double(served.bytes))
+        self.periodStarts = periodStarts
+    }
+
+    /// Counts bytes that this node sent to the readers.
+    public mutating func add(served size: ByteCount, in period: Period) {
+        served = ByteCount(clamping: Double(served(in: period).bytes) + Double(size.bytes))
+        periodStarts = period.starts
+        add(borrowed: size)
+    }
+
+    /// Counts bytes that other nodes sent to the readers.
+    public mutating func add(borrowed size: ByteCount) {
+        taken = ByteCount(clamping: Double(taken.bytes) + Double(size.bytes))
+    }
+
+    /// Lets time pass. Demand above twice the share is forgotten: the node keeps everything anyway, and one crowd
+    /// would otherwise stop it from lending for months.
+    public mutating func age(by elapsed: Duration, _ limits: AllowanceLimits, in period: Period) {
+        let fading = 1 / (1 + elapsed / Self.memory)
+        observed = .milliseconds(Int64(Double((observed + elapsed).wholeMilliseconds) * fading))
+        let most = 2 * Double(limits.share.bytes) * (window / (period.ends - period.starts))
+        taken = ByteCount(clamping: min(Double(taken.bytes) * fading, most))
+    }
+
+    /// The bytes that the readers will probably take in the rest of a period.
+    public func expected(in period: Period, at now: WallTime) -> ByteCount {
+        ByteCount(clamping: Double(taken.bytes) * period.partLeft(at: now) * ((period.ends - period.starts) / window))
+    }
+
+    /// How much of what it may send to readers now the node does not lend. It can be more than is left.
+    /// - Parameters:
+    ///   - hasPosted: whether the node offers any file of its own.
+    ///   - members: the number of other members.
+    public func kept(_ limits: AllowanceLimits, _ state: LedgerState, hasPosted: Bool, members: Int, at now: WallTime)
+        -> ByteCount
+    {
+        guard hasPosted || limits.keep != nil else { return .zero }
+        // A short history misleads, and a few members cannot make up for that from their own margins.
+        let margin = Self.margin + (Self.shortestObservation / window).squareRoot() / Double(max(2, members))
+        let ofPeriod =
+            limits.keep.map { max(.zero, min($0, limits.share) - served(in: state.period)) }
+            ?? automatic(of: limits.ceiling(.serving), margin, in: state.period, at: now)
+        guard let day = limits.day?.period, let ceiling = limits.ofDay?.ceiling(.serving),
+            let today = limits.roomToday(for: .serving, beside: state.leased)
+        else { return ofPeriod }
+        let partOfRest = min(1, max(.zero, day.ends - now) / state.period.retryAdvice(at: now))
+        let ofDay =
+            limits.keep == nil
+            ? automatic(of: min(ceiling, limits.ceiling(.serving)), margin, in: day, at: now)
+            : ByteCount(clamping: Double(ofPeriod.bytes) * partOfRest)
+        let inPeriod = limits.roomInPeriod(for: .serving, beside: state.leased)
+        return min(inPeriod, today) - min(inPeriod - ofPeriod, today - ofDay)
+    }
+
+    private func automatic(of ceiling: ByteCount, _ margin: Double, in period: Period, at now: WallTime) -> ByteCount {
+        let floor = max(Self.floor.lowerBound, Self.floor.upperBound * period.partLeft(at: now))
+        let forReaders = margin * Double(expected(in: period, at: now).bytes)
+        let size = ByteCount(clamping: max(forReaders, floor * Double(ceiling.bytes)))
+        // Whole steps, so that the value does not change with every reading of the clock.
+        let step = max(1, ceiling.bytes / 1024)
+        return min(ceiling, ByteCount((size.bytes + step - 1) / step * step))
+    }
+
+    private var window: Duration { max(observed, Self.shortestObservation) }
+
+    private func served(in period: Period) -> ByteCount { period.starts == periodStarts ? served : .zero }
+}
+
+extension ByteCount {
+    /// A count from zero to the largest share, so that sums of a few do not overflow.
+    init(clamping bytes: Double) {
+        self.init(Int64(Swift.min(Swift.max(0, bytes), Double(AllowanceLimits.largestShare.bytes))))
+    }
+}

@@ -1,0 +1,113 @@
+internal import Primitives
+
+/// A branch may borrow disk space beyond its share. It gives the space back when a branch with less needs it, and within
+/// its space, files that are read replace those that are not.
+extension FileCatalogue {
+    /// The space that branches take beyond their shares.
+    var borrowedSpace: ByteCount {
+        guard rules.policy.lendsSpareDisk else { return .zero }
+        return spaceByBranch.values.reduce(.zero) { $1.files > 1 ? $0 + max(.zero, $1.size - publisherShare) : $0 }
+    }
+
+    /// Whether the file fits into its publisher's share, or may borrow space.
+    func mayTakeSpace(_ posting: Posting) -> Bool { rules.policy.lendsSpareDisk || isWithinShare(posting) }
+
+    /// Whether a tracker's offer may borrow space. A first copy may not if its publisher needs all its allowance for
+    /// readers: copies of an archive that nobody reads would use it up.
+    func mayBorrowSpace(for offer: FileOffer) -> Bool {
+        let posting = offer.posting
+        return rules.policy.lendsSpareDisk
+            && (offer.holders.contains { $0 != posting.publisher }
+                || members[posting.publisher].map { $0.remaining >= posting.length } ?? false)
+    }
+
+    /// Makes room for the file with space that other branches have borrowed.
+    mutating func takeBackSpace(for posting: Posting) {
+        let missing = missingSpace(for: posting)
+        guard rules.policy.lendsSpareDisk, missing > .zero else { return }
+        var spaces = spaceByBranch
+        let needed = (spaces[members.quotaGroup(of: posting.publisher)]?.size ?? .zero) + posting.length
+        let isEntitled = isWithinShare(posting)
+        guard spaces.values.contains(where: { $0.size > (isEntitled ? publisherShare : needed) }) else { return }
+        let copies = replaceableCopies { !sharesQuota($0.publisher, with: posting.publisher) }
+        let borrowed = copies.sorted { ($0.reads, $1.posting.postedAt) < ($1.reads, $0.posting.postedAt) }.filter {
+            copy in
+            let branch = members.quotaGroup(of: copy.posting.publisher)
+            // Borrowers only even out, so that two of them do not take the same space from each other in turn.
+            guard let space = spaces[branch], space.files > 1, space.size > publisherShare,
+                isEntitled || space.size - copy.posting.length >= needed
+            else { return false }
+            spaces[branch] = KnownFiles.DiskUse(files: space.files - 1, size: space.size - copy.posting.length)
+            return true
+        }
+        for copy in Self.first(of: borrowed, freeing: missing) { release(copy.posting.file) }
+    }
+
+    /// Makes room for the first copy of a file, by giving up copies of the same publisher that others have too, or that
+    /// are read clearly less. A copy costs its publisher a download, so a small difference is not worth it.
+    mutating func replaceCopies(by posting: Posting, reads: Int) {
+        var missing = missingSpace(for: posting)
+        if !mayTakeSpace(posting) {
+            missing = max(
+                missing, taken(by: posting.publisher, beside: posting.file).size + posting.length - publisherShare)
+        }
+        guard missing > .zero else { return }
+        let copies = replaceableCopies { $0.publisher == posting.publisher }
+            .sorted { ($0.isDuplicate ? 0 : 1, $0.reads) < ($1.isDuplicate ? 0 : 1, $1.reads) }
+        let replaced = Self.first(of: copies, freeing: missing)
+        guard replaced.allSatisfy({ $0.isDuplicate || Double(reads) >= 1.5 * $0.reads + 2 }) else { return }
+        for copy in replaced { release(copy.posting.file) }
+    }
+
+    // MARK: -
+
+    private struct Copy {
+        let posting: Posting
+        let reads: Double
+        /// Whether a holder with ample allowance, other than the publisher, will keep the file if this node does not.
+        let isDuplicate: Bool
+    }
+
+    /// A holder's allowance is ample if it covers this many downloads. The number is a guess.
+    private static let ampleDownloads: Int64 = 16
+
+    private var spaceByBranch: [NodeID?: KnownFiles.DiskUse] {
+        files.occupied.reduce(into: [:]) { spaces, publisher in
+            let branch = members.quotaGroup(of: publisher.key)
+            spaces[branch, default: KnownFiles.DiskUse()].files += publisher.value.files
+            spaces[branch, default: KnownFiles.DiskUse()].size += publisher.value.size
+        }
+    }
+
+    private func missingSpace(for posting: Posting) -> ByteCount {
+        posting.length + downloads.promised() - capacity.freeDisk
+    }
+
+    /// The copies that can go without the file being lost: its publisher has it, or a holder that ranks higher.
+    private func replaceableCopies(where isIncluded: (Posting) -> Bool) -> [Copy] {
+        files.ids.compactMap { file in
+            guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
+                entry.revalidation == nil, downloads[file] == nil, isIncluded(holding.manifest.value.posting)
+            else { return nil }
+            let (posting, staying) = (holding.manifest.value.posting, stayingHolders(of: entry))
+            let isAtPublisher =
+                entry.heard(from: posting.publisher)?.state == .complete && members.isAlive(posting.publisher)
+            guard isAtPublisher || !staying.isEmpty else { return nil }
+            return Copy(
+                posting: posting, reads: entry.readership?.reads.count(at: now) ?? 0,
+                isDuplicate: staying.contains {
+                    (members[$0]?.remaining ?? .zero) / Self.ampleDownloads >= posting.length
+                })
+        }
+    }
+
+    /// As many copies as it takes; none if all together are too small.
+    private static func first(of copies: [Copy], freeing size: ByteCount) -> ArraySlice<Copy> {
+        var freed = ByteCount.zero
+        for (index, copy) in copies.enumerated() {
+            freed += copy.posting.length
+            if freed >= size { return copies[...index] }
+        }
+        return []
+    }
+}

@@ -1,0 +1,42 @@
+public import Primitives
+
+/// The part of this node's allowance that readers of other publishers' files must leave.
+public struct WithheldAllowance: Equatable, Sendable {
+    /// Kept for the files that were posted here.
+    public var kept: ByteCount
+    /// What a branch must leave in addition, for branches that have taken less.
+    public var heldBack: [NodeID?: ByteCount]
+
+    public init(kept: ByteCount = .zero, heldBack: [NodeID?: ByteCount] = [:]) {
+        self.kept = kept
+        self.heldBack = heldBack
+    }
+}
+
+extension WithheldAllowance: CustomStringConvertible {
+    /// The same in every process, since the logs of simulations are compared.
+    public var description: String { "kept \(kept), held back \(heldBack.values.sorted())" }
+}
+
+/// A status has a single number for the allowance: what the node lends to everybody. If that is nothing, these values
+/// say who may still ask. Nodes that do not know them take them for too little to serve a file.
+public enum LendingSignal {
+    /// The node serves only its own files.
+    public static let ownFilesOnly = ByteCount(1 as Int64)
+    /// The node also serves the files of branches that have taken less than others.
+    public static let someBorrowers = ByteCount(2 as Int64)
+
+    /// What a node with this value in its status lends to everybody.
+    public static func lent(_ value: ByteCount) -> ByteCount { value > someBorrowers ? value : .zero }
+}
+
+/// Bytes of this node's own files that readers requested from other nodes.
+public struct BorrowedTraffic: Equatable, Sendable {
+    public let lender: NodeID
+    public let size: ByteCount
+
+    public init(lender: NodeID, size: ByteCount) {
+        self.lender = lender
+        self.size = size
+    }
+}

@@ -1,0 +1,59 @@
+public import Primitives
+
+/// Nodes keep allowance for their own files, and their statuses show only what they lend.
+extension Router {
+    /// The bytes of this node's allowance that readers of this file must leave.
+    public func withheld(from file: RoutingFile) -> ByteCount {
+        guard file.publisher != own else { return .zero }
+        return withheld.kept
+            + (withheld.heldBack.isEmpty ? .zero : withheld.heldBack[branch(of: file.publisher)] ?? .zero)
+    }
+
+    /// The bytes of this node's allowance that copies of this file must leave.
+    public func withheld(fromCopiesOf file: RoutingFile) -> ByteCount { file.publisher == own ? .zero : withheld.kept }
+
+    /// What other nodes were asked to send of this node's files since the last call, in ascending order of the nodes.
+    public mutating func takeBorrowed() -> [BorrowedTraffic] {
+        guard !borrowed.isEmpty else { return [] }
+        defer { borrowed = [:] }
+        return borrowed.sorted { $0.key < $1.key }.map { BorrowedTraffic(lender: $0.key, size: $0.value) }
+    }
+
+    /// About when a holder will lend enough for this request, because it keeps less as its period ends; nil if no holder
+    /// is known to keep anything. A node that hardly has readers releases a quarter of its share in a month.
+    public func untilLent(_ query: RoutingQuery) -> Duration? {
+        guard let file = files[query.file] else { return nil }
+        let size = Self.size(of: query, in: file)
+        let holders = file.holders.map(\.id) + (file.own == .none ? [] : [own])
+        return holders.compactMap { id -> Duration? in
+            guard id != file.publisher, file.isPermitted(id), let node = nodes[id]?.node, node.isAlive,
+                node.remaining > .zero, node.remaining < size, size < node.share / 4,
+                id == own ? withheld.kept > .zero : node.remaining <= LendingSignal.someBorrowers || postings[id] != nil
+            else { return nil }
+            return max(.seconds(3600), Duration.month * (size - node.remaining).fraction(of: node.share / 4))
+        }.min()
+    }
+
+    /// Whether a holder may serve the file although its status shows too little.
+    func mayHaveMore(_ node: RoutingNode, for file: RoutingFile, _ query: RoutingQuery) -> Bool {
+        if node.id == file.publisher { return node.remaining > .zero }
+        return node.remaining == LendingSignal.someBorrowers && query.tried.isEmpty
+    }
+
+    mutating func noteBorrowed(_ size: ByteCount, from lender: NodeID) {
+        borrowed[lender] = min(borrowed[lender, default: .zero] + size, .max / 2)
+    }
+
+    /// A reader of this node's file has opened the link at another node. This node never sees the readers whom that node
+    /// sends to other holders, and assumes that each holder gets as many.
+    mutating func noteUnseenReaders(like query: RoutingQuery, _ decision: Decision) {
+        guard query.tried.count == 1, let file = files[query.file], file.publisher == own else { return }
+        for candidate in decision.candidates where candidate.node.id != own {
+            noteBorrowed(Self.size(of: query, in: file), from: candidate.node.id)
+        }
+    }
+
+    func branch(of member: NodeID) -> NodeID? {
+        (invitations ?? InviteTree(founder: own)).branch(of: member, seenFrom: own)
+    }
+}

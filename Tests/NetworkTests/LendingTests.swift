@@ -1,0 +1,90 @@
+import Foundation
+import Primitives
+import Testing
+
+extension NetworkTests {
+    @Suite("Lending") struct Lending {
+        private struct Allowance: Decodable {
+            var remaining: Int64
+            var kept: Int64
+            var lendable: Int64
+        }
+
+        private static let length = ByteCount.megabytes(2)
+
+        @Test func `one member's crowd gets what the others lend, and leaves them their own readers`() async throws {
+            try await crowd(atPublisherWith: Program.path)
+        }
+
+        @Test(ReleasedProgram.second.isAvailable)
+        func `so does the crowd of a member that runs the second release`() async throws {
+            let directory = try TemporaryDirectory("release")
+            defer { directory.remove() }
+            try await crowd(atPublisherWith: try await ReleasedProgram.second.unpack(into: directory))
+        }
+
+        private func crowd(atPublisherWith program: String) async throws {
+            var plans = ["anna", "ben", "cleo", "studio"].map {
+                NodePlan(name: $0, country: "DE", allowance: "100MB/month")
+            }
+            plans[3].program = program
+            try await TestNetwork.with(plans) { network in
+                let (quiet, studio) = (Array(network.nodes.prefix(3)), network.nodes[3])
+                var posts: [(file: URL, link: String)] = []
+                for (number, node) in quiet.enumerated() {
+                    let file = try network.makeFile("\(node.name).bin", ByteCount(150_000), seed: UInt64(number + 2))
+                    posts.append((file, try await node.post(file, replicas: 3)))
+                }
+                let film = try network.makeFile("film.bin", Self.length)
+                let link = try await studio.post(film, replicas: 3)
+                let readers = try Readers()
+                defer { readers.leave() }
+                var addresses = try CountryAddresses().neighbourhoods(in: "DE", count: 10_000)[...]
+                func read(_ file: URL, at link: String, times: Int) async throws -> Int {
+                    let questions = (0..<times).map { _ in
+                        Readers.Question(link: link, address: addresses.removeFirst())
+                    }
+                    return try await readers.ask(questions).count { $0.isRight(file) }
+                }
+                var downloads = 0
+                try await quiet.waitUntilEach("has lent what it does not keep", within: .seconds(90)) { node in
+                    downloads += try await read(film, at: link, times: 4)
+                    return try await node.query("allowance", as: Allowance.self).lendable < Self.length.bytes * 5 / 4
+                }
+                downloads += try await read(film, at: link, times: 40)
+                figure("downloads of the film, of about 130 that all shares pay for:", downloads)
+                #expect(downloads >= 90)
+                for post in posts {
+                    var served = 0
+                    for _ in 0..<20 { served += try await read(post.file, at: post.link, times: 1) }
+                    #expect(served == 20)
+                }
+                guard program == Program.path else { return }
+                try await eventually("the publisher is told", within: .seconds(60), every: .seconds(1)) {
+                    _ = try await read(film, at: link, times: 1)
+                    return try await studio.status().trouble("readersRefused")?.contains("film.bin") == true
+                }
+            }
+        }
+
+        @Test func `the owner sets what is kept, and what readers took of it survives a restart`() async throws {
+            try await TestNetwork.with([.quick("home")]) { network in
+                let node = network.founder
+                #expect(try await node.ask(["allowance"], as: Allowance.self).kept == 0)
+                let link = try await node.post(try network.makeFile("post.bin", Self.length), replicas: 0)
+                let set: Allowance = try await node.ask(["allowance", "--keep", "10MB"])
+                #expect(set.kept == 10_000_000 && set.lendable == set.remaining - set.kept)
+                #expect(try await node.run(["allowance", "--keep", "2"]).errors.contains("did you mean 2GB?"))
+                let readers = try Readers()
+                defer { readers.leave() }
+                #expect(try await readers.open(link).status == 200)
+                try await eventually("the download counts", within: .seconds(20)) {
+                    try await node.query("allowance", as: Allowance.self).kept == 8_000_000
+                }
+                try await node.restart()
+                #expect(try await node.ask(["allowance"], as: Allowance.self).kept == 8_000_000)
+                #expect(try await node.ask(["allowance", "--keep", "0"], as: Allowance.self).kept == 0)
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import Allowance
+import Catalogue
+import Overlay
+import Primitives
+import Testing
+
+@testable import Simulation
+
+@Suite("Lending") struct LendingTests {
+    private func world(_ yaml: String, hours: Int) throws -> World {
+        var world = World(try Topology(yaml: yaml, file: "lending.yaml", seed: 1) { _ in nil })
+        world.run(for: .seconds(hours * 3600))
+        #expect(world.report().violations == [])
+        return world
+    }
+
+    @Test(arguments: [("auto", "publisher"), ("auto", "anybody"), ("0", "publisher")])
+    func `a crowd costs a quiet publisher its readers only if that keeps nothing`(keep: String, entry: String) throws {
+        var world = try world(
+            """
+            nodes: [{name: quiet, count: 3, share: 1GB, keep: \(keep)}, {name: studio, share: 1GB}]
+            clients: [Berlin]
+            files:
+              - {name: post, length: 8MB, publisher: quiet-1, posted: 10min}
+              - {name: film, length: 10MB, publisher: studio, posted: 10min}
+            demand:
+              ask: \(entry)
+              crowds: [{file: film, at: 1h, for: 2h, requests: 500}, {file: post, at: 4h, for: 1h, requests: 20}]
+            """, hours: 6)
+        let service = world.report().service
+        #expect(service.publishers.map(\.servedAlone) == [20, 86])
+        #expect(keep == "0" ? service.publishers[0].lost >= 16 : service.lostByJoining == 0)
+        #expect(service.publishers[1].served >= 300)
+        #expect(world.network.nodes[3].process?.overlay.refusedFiles.count == 1)
+    }
+
+    @Test func `a node lends its last gigabytes, however large its share is`() throws {
+        let network = try world(
+            """
+            nodes: [{name: home}, {name: server, share: 4TB, keep: 3438GB}]
+            files: [{name: show, length: 80MB, publisher: home, posted: 10min}]
+            """, hours: 1
+        ).network
+        #expect(network.replicaHolders(ofFile: 0) == [1])
+    }
+
+    @Test func `a slow crowd gets about as much as a fast one`() throws {
+        var world = try world(
+            """
+            nodes: [{name: studio, count: 2, share: 300MB}, {name: friend, count: 3, share: 2GB}]
+            clients: [Berlin]
+            files:
+              - {name: fast, length: 10MB, publisher: studio-1, posted: 10min, replicas: 4}
+              - {name: slow, length: 10MB, publisher: studio-2, posted: 10min, replicas: 4}
+            demand:
+              crowds: [{file: fast, at: 1h, for: 4h, requests: 1600}, {file: slow, at: 1h, for: 4h, requests: 400}]
+            """, hours: 6)
+        let served = world.report().service.publishers.map(\.served)
+        #expect(served[0] + served[1] >= 520 && served[1] >= 230, "\(served)")
+    }
+
+    @Test func `a publisher counts the readers that others serve, and remembers them after a crash`() throws {
+        var network = try world(
+            """
+            nodes: [{name: home, location: Tokyo, share: 8GB}, {name: friend, location: Berlin}]
+            clients: [Berlin]
+            files: [{name: post, length: 10MB, publisher: home, posted: 10min}]
+            demand: {crowds: [{file: post, at: 1h, for: 1h, requests: 10}]}
+            """, hours: 4
+        ).network
+        network.crash(0)
+        network.start(0)
+        let kept = try #require(network.nodes[0].process?.overlay.kept)
+        #expect(network.measures.spent[0].serving < .megabytes(1))
+        #expect((ByteCount.gigabytes(5) ... .gigabytes(6)).contains(kept))
+    }
+
+    @Test func `an archive borrows the whole disk, and gives way to a file that is read and to another publisher`()
+        throws
+    {
+        let network = try world(
+            """
+            nodes: [{name: station, disk: 1MB}, {name: blog, disk: 1MB}, {name: friend, disk: 105MB}]
+            clients: [Berlin]
+            files:
+              - {name: hit, length: 10MB, publisher: station, posted: 2h}
+              - {name: post, length: 10MB, publisher: blog, posted: 4h}
+              - {name: old, count: 14, length: 10MB, publisher: station, posted: 10min..1h}
+            demand: {crowds: [{file: hit, at: 3h, for: 1h, requests: 6}]}
+            """, hours: 6
+        ).network
+        let isHeld = network.workload.posted.map { $0.map { network.holders(of: $0).contains(2) } }
+        #expect(isHeld.prefix(2) == [true, true] && isHeld.count { $0 == true } == 10, "\(isHeld)")
+    }
+}

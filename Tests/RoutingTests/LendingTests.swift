@@ -1,0 +1,42 @@
+import Primitives
+import Routing
+import Testing
+
+@Suite("Nodes that keep allowance") struct LendingTests {
+    private let query = Table.query(from: Table.berlin)
+
+    @Test func `get the readers of their own files if no holder lends enough, unless they have nothing at all`() {
+        func chosen(publisher: ByteCount, other: ByteCount) -> NodeID? {
+            Table.router([
+                Table.node(1, Table.berlin, remaining: publisher), Table.node(2, Table.tokyo, remaining: other),
+            ])
+            .explain(query, at: Table.now).chosen
+        }
+        #expect(chosen(publisher: LendingSignal.ownFilesOnly, other: .gigabytes(1)) == Table.id(2))
+        #expect(chosen(publisher: LendingSignal.ownFilesOnly, other: LendingSignal.someBorrowers) == Table.id(1))
+        #expect(chosen(publisher: .zero, other: LendingSignal.someBorrowers) == Table.id(2))
+        #expect(chosen(publisher: .zero, other: LendingSignal.ownFilesOnly) == nil)
+    }
+
+    @Test func `serve their own readers rather than send them to a holder that is nearly exhausted`() {
+        func choice(other: ByteCount) -> Choice {
+            let holder = Table.node(2, Table.berlin, remaining: other)
+            let file = Table.file(
+                holders: [RoutingHolder(id: holder.id, isComplete: true)], own: .complete, publisher: 0)
+            var router = Table.router([holder], file: file)
+            router.apply(.withheld(WithheldAllowance(kept: .gigabytes(1))))
+            return router.explain(query, at: Table.now).choice
+        }
+        #expect(choice(other: .megabytes(30)) == .here)
+        #expect(choice(other: .megabytes(300)) == .redirect(Table.node(2, Table.berlin, remaining: .megabytes(300))))
+    }
+
+    @Test func `will lend more before the period ends, and a refused reader is told about when`() {
+        func hours(_ remaining: ByteCount) -> Int64? {
+            Table.router([Table.node(2, Table.berlin, remaining: remaining)]).untilLent(query).map {
+                $0.components.seconds / 3600
+            }
+        }
+        #expect([hours(LendingSignal.ownFilesOnly), hours(.zero)] == [28, nil])
+    }
+}
