@@ -209,7 +209,9 @@ extension NetworkTests {
                 try founder.start()
                 try await founder.isUp()
                 _ = try await founder.succeed(["join", invite])
-                #expect(try await member.status().members.alive == 1)
+                try await eventually("the inviter knows the newcomer", within: .seconds(10)) {
+                    try await member.status().members.alive == 1
+                }
             }
         }
 
