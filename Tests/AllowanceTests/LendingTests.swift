@@ -29,9 +29,9 @@ import Testing
         }
     }
 
-    @Test func `is a shrinking floor without a history, and nothing without files`() {
+    @Test func `is a shrinking floor without a history, and a fiftieth without files`() {
         #expect([0, 15, 29].map { kept(OwnDemand(), onDay: $0) } == [17, 8, 4])
-        #expect(kept(OwnDemand(), onDay: 0, hasPosted: false) == 0)
+        #expect(kept(OwnDemand(), onDay: 0, hasPosted: false) == 1)
     }
 
     @Test func `is half as much again as its readers will take, also in the next period`() {

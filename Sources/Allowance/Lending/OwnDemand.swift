@@ -20,6 +20,8 @@ public struct OwnDemand: Hashable, Sendable {
     private static let margin = 1.5
     /// For surprises, a node keeps a part of what it may send to readers. The part falls in this range as time runs out.
     private static let floor = 1.0 / 16...1.0 / 4
+    /// A node without files keeps one in this many bytes, in case it posts one after a crowd has taken what is lent.
+    private static let partForFirstFile: Int64 = 50
 
     /// Values out of range are clamped, since they come from the disk.
     public init(
@@ -65,7 +67,9 @@ public struct OwnDemand: Hashable, Sendable {
     public func kept(_ limits: AllowanceLimits, _ state: LedgerState, hasPosted: Bool, members: Int, at now: WallTime)
         -> ByteCount
     {
-        guard hasPosted || limits.keep != nil else { return .zero }
+        guard hasPosted || limits.keep != nil else {
+            return min(limits.ceiling(.serving), limits.most) / Self.partForFirstFile
+        }
         // A short history misleads, and a few members cannot make up for that from their own margins.
         let margin = Self.margin + (Self.shortestObservation / window).squareRoot() / Double(max(2, members))
         let ofPeriod =
