@@ -90,6 +90,6 @@ extension RoutingFile {
             id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
             publisher: posting.publisher, permittedServers: permittedServers,
             holders: route.holders.map { RoutingHolder(id: $0.id, isComplete: $0.isComplete) }, own: own,
-            sha256: route.sha256, postedAt: posting.postedAt)
+            sha256: route.sha256, postedAt: posting.postedAt, expires: posting.expires)
     }
 }

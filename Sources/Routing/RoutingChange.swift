@@ -115,6 +115,8 @@ public struct RoutingFile: Equatable, Sendable {
     public let sha256: Bytes32?
     /// When the file was posted. The time comes from the posting, so `Last-Modified` is the same at all holders.
     public let postedAt: WallTime?
+    /// When the file expires; nil for never.
+    public let expires: WallTime?
 
     /// The nodes that the publisher permits to serve the file to ordinary browsers. The publisher itself is always
     /// permitted.
@@ -134,7 +136,7 @@ public struct RoutingFile: Equatable, Sendable {
     public init(
         id: FileID, length: ByteCount, name: String, mediaType: String, publisher: NodeID,
         permittedServers: PermittedServers,
-        holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil
+        holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil, expires: WallTime? = nil
     ) {
         self.id = id
         self.length = length
@@ -146,6 +148,7 @@ public struct RoutingFile: Equatable, Sendable {
         self.own = own
         self.sha256 = sha256
         self.postedAt = postedAt
+        self.expires = expires
     }
 
     /// Whether the publisher permits this node to hold and serve the file.
