@@ -213,4 +213,8 @@ struct ClientQuotasTests {
         quotas.settle(reservation, sent: most, at: day)
         #expect(take(noise + 1, for: client(), scarce).answer != .taken)
     }
+
+    @Test func `one address gets 10 GB of a small file, although terabytes are left`() {
+        #expect((0..<2000).count { _ in download(for: client(), allowance(.gigabytes(20_000), false)) } == 1000)
+    }
 }

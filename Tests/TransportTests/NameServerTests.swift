@@ -117,4 +117,22 @@ struct NameServerTests {
         #expect(allowance.usage.spent.sum == ByteCount(length + 5 * 66))
         await server.close()
     }
+
+    @Test func `stops at a hundredth of the share, and takes nothing from gossip`() async throws {
+        let earlier = TinyServer { _ in .stall("") }
+        earlier.close()
+        let limits = AllowanceLimits(share: .megabytes(1))
+        let allowance = LockedAllowance(
+            AllowanceMeter(limits: limits, spent: .zero, durable: ClassTotals(answers: limits.share / 2)),
+            onLow: { _ in })
+        let server = try #require(
+            await NameServer.open(
+                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
+                current: { Self.addresses }))
+        let connection = connection(to: earlier.port)
+        defer { close(connection) }
+        for _ in 0..<100 where answerLength(on: connection) == 0 { break }
+        #expect((9000...10_000).contains(allowance.usage.spent.answers.bytes) && allowance.usage.spent.overlay == .zero)
+        await server.close()
+    }
 }
