@@ -2,6 +2,7 @@ import ArgumentParser
 import Console
 import Foundation
 import Glibc
+import Primitives
 import Runtime
 
 struct BackupCommand: AsyncParsableCommand {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Console
+import Primitives
 
 struct DenyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,5 @@
 import Console
+import Primitives
 
 /// Whether a file will get more copies.
 enum MissingCopiesForecast: Equatable {

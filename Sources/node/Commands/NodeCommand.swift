@@ -1,5 +1,6 @@
 import ArgumentParser
 import Console
+import Primitives
 
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

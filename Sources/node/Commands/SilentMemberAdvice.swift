@@ -1,5 +1,6 @@
 import Console
 import Foundation
+import Primitives
 
 /// The advice of `node status` on members that do not answer.
 struct SilentMemberAdvice {

@@ -1,4 +1,5 @@
 import Foundation
+import Primitives
 import Synchronization
 
 /// Runs this program in child processes to simulate worlds. One process runs on each core.

@@ -181,7 +181,7 @@ extension WorldReport {
         page.element("footer") { page in
             page.element("p") { page in
                 page.add("The same topology and seed give the same page, byte for byte: <code>")
-                page.add(Markup.escaped("node simulate <topology> --seed \(world.seed) --report <page>"))
+                page.add(Markup.escaped("\(program) simulate <topology> --seed \(world.seed) --report <page>"))
                 page.add("</code>")
             }
             page.element(
