@@ -176,6 +176,10 @@ public struct AllowanceMeter: Sendable {
     /// requests.
     public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
 
+    /// Whether a look-up that the overlay's class cannot pay for may be paid like the redirect that it leads to. Anybody
+    /// can cause look-ups, so they never take more than the guarantee for answers.
+    public var canLookUpAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
+
     private func hasForQuestions(eighths: Int64) -> Bool {
         let used = spent[.overlay] + reserved[.overlay]
         let whole = limits.guaranteed(.overlay)

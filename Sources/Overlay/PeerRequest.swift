@@ -1,3 +1,4 @@
+public import Allowance
 public import Catalogue
 public import Membership
 public import Primitives
@@ -34,6 +35,13 @@ public enum PeerRequest: Hashable, Sendable {
     /// Whether the request is an announcement, which says which members hold some files.
     public var isAnnouncement: Bool {
         if case .catalogue(.announce) = self { true } else { false }
+    }
+
+    /// The class that pays for sending this request; nil if the node cannot afford it.
+    public func trafficClass(within meter: AllowanceMeter) -> TrafficClass? {
+        if isAnnouncement ? meter.canAnnounce : meter.canSendRequests { return .overlay }
+        guard case .catalogue(.lookUp) = self, meter.canLookUpAsAnswer else { return nil }
+        return .answers
     }
 
     /// Whether the request withdraws files. A node acts on such a request even if it has no allowance left for the

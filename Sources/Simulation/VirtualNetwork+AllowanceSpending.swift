@@ -14,12 +14,6 @@ extension VirtualNetwork {
         return isPaid
     }
 
-    /// Whether the node has allowance left for this call.
-    func mayCall(_ request: PeerRequest, by run: Run) -> Bool {
-        guard let meter = nodes[run.node].process?.publicServer.meter else { return false }
-        return request.isAnnouncement ? meter.canAnnounce : meter.canSendRequests
-    }
-
     /// Whether the node has allowance left to answer requests of other nodes.
     func canAnswerRequests(_ run: Run) -> Bool { nodes[run.node].process?.publicServer.meter.canAnswerRequests == true }
 

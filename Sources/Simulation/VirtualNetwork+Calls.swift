@@ -33,7 +33,9 @@ extension VirtualNetwork {
     /// Returns false if the node has no allowance left for requests.
     private mutating func ask(_ request: PeerRequest, _ id: CallID, from run: Run, to index: Int) -> Bool {
         let size = ByteCount(request.wireCount + MessageOverhead.callHead)
-        guard mayCall(request, by: run), reserve(size, for: .overlay, at: run) else {
+        guard let meter = nodes[run.node].process?.publicServer.meter, let kind = request.trafficClass(within: meter),
+            reserve(size, for: kind, at: run)
+        else {
             note("\(run.node) has nothing left to ask with: \(id)")
             return false
         }
@@ -42,7 +44,7 @@ extension VirtualNetwork {
         let arrival = SimulationEvent.request(request, size, from: run, id, to: index)
         pay(
             VirtualServer.UnpaidMessage(
-                size: size, kind: .overlay, then: arrival, delay: delay(from: run.node, to: index)),
+                size: size, kind: kind, then: arrival, delay: delay(from: run.node, to: index)),
             at: run)
         return true
     }

@@ -1,4 +1,5 @@
 public import Allowance
+internal import Overlay
 public import Primitives
 internal import Synchronization
 
@@ -83,10 +84,10 @@ public final class LockedAllowance: Sendable {
     /// other nodes.
     public var canSendRequests: Bool { state.withLock(\.meter.canSendRequests) }
 
-    /// Whether the overlay's part of the allowance still covers announcements to other nodes. An announcement tells
-    /// other nodes which files this node has. Announcements have a higher limit than other requests, so that a
-    /// publisher can still withdraw a file.
-    public var canAnnounce: Bool { state.withLock(\.meter.canAnnounce) }
+    /// The class that pays for a request to another node; nil if this node cannot afford it.
+    func trafficClass(of request: PeerRequest) -> TrafficClass? {
+        state.withLock { request.trafficClass(within: $0.meter) }
+    }
 
     /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers have a lower
     /// limit than this node's own requests.

@@ -67,10 +67,9 @@ public struct PeerClient: Sendable {
         _ request: PeerRequest, to card: ContactCard, at url: String, within limit: Duration
     ) async -> Result<VerifiedAnswer, CallFailure> {
         let body = request.wireBytes
-        guard request.isAnnouncement ? allowance.canAnnounce : allowance.canSendRequests else {
-            return .failure(.untried)
-        }
-        let result = await post(body, to: PeerProtocol.path(of: request), at: url, receiver: card.nodeID) {
+        guard let traffic = allowance.trafficClass(of: request) else { return .failure(.untried) }
+        let path = PeerProtocol.path(of: request)
+        let result = await post(body, to: path, at: url, receiver: card.nodeID, paying: traffic) {
             $0.timeLimit = limit
             if case .prove = request { $0.opensConnection = true }
             $0.refusesPrivate = refusesPrivate
@@ -194,6 +193,11 @@ public struct PeerClient: Sendable {
         guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
         return await tell(
             counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .answers)
+    }
+
+    /// Tells a member how much of a file's budget is spent. Readers cause these messages, so they are paid like redirects.
+    public func deliver(budget: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
+        await tell(budget, as: PeerProtocol.fileBudgetName, to: card, within: Self.callLimit, paying: .answers)
     }
 
     /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know

@@ -16,6 +16,9 @@ public enum PeerProtocol {
     /// The name of the request with which a member tells a publisher how often it has served the publisher's files.
     /// Older nodes refuse it.
     public static let downloadCountsName = "download-counts"
+    /// The name of the request with which a publisher and a holder tell each other how much of a file's budget is spent.
+    /// Older nodes refuse it.
+    public static let fileBudgetName = "file-budget"
     /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member.
