@@ -66,6 +66,7 @@ extension NodeRunner {
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
         services.website = website
         services.downloads = website
+        services.budgets = budgets
         if let path = settings.accessLog {
             let accessLog = AccessLog(at: path, alerts: alerts)
             services.accessLog = { accessLog.write($0) }

@@ -45,6 +45,7 @@ struct NodeRunner {
     private let certificates: CertificatesInUse
     let secureAddress: OwnHTTPSURL
     let website: Website
+    let budgets: FileBudgets
 
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
@@ -131,6 +132,9 @@ struct NodeRunner {
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
         fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
+        budgets = FileBudgets(
+            own: identity.nodeID,
+            stored: try database.setting(FileBudgetService.key).flatMap { Base32.decode($0) } ?? [])
         website = Website(
             Website.Settings(settings, node: identity.nodeID, locator), stored: try database.websiteRecords(),
             database: writeQueue, uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime })
@@ -194,6 +198,9 @@ struct NodeRunner {
         let networkName = settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) }
         let proxyTimer = CheckTimer(shortest: .seconds(1))
         let networkNameTimer = CheckTimer(shortest: DialBackService.pause)
+        let budgetService = FileBudgetService(
+            budgets: budgets, inbox: inbox, routing: routing, client: client, writeQueue: writeQueue, alerts: alerts,
+            clock: clock)
         let admin = OperatorCommands(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             folder: folder,
@@ -210,7 +217,7 @@ struct NodeRunner {
             postedFileNames: FileNameHistory(try database.setting(FileNameHistory.posted)),
             privateLinks: PrivateLinks(try database.keptPrivateLinks()),
             leftNetworks: try LeftNetwork.all(in: database), reachabilityChecks: timer, proxyChecks: proxyTimer,
-            initial: overlay)
+            budgets: budgetService, initial: overlay)
         let reachabilityCheck = ReachabilityCheck(
             inbox: inbox, client: client, statementVerifier: statementVerifier, node: identity.nodeID,
             currentNetwork: currentNetwork,
@@ -256,7 +263,7 @@ struct NodeRunner {
             interval: settings.pulse ?? ExpiredMemberBans.usualInterval, logger: logger)
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
-            certificateExpiry,
+            certificateExpiry, budgetService,
             WebsiteService(website: website, node: admin, interval: settings.pulse ?? WebsiteService.usualInterval),
         ]
         try await serve(

@@ -67,10 +67,40 @@ extension NetworkTests {
             }
         }
 
+        @Test func `a budget holds at all nodes and across restarts, until it is lifted`() async throws {
+            try await TestNetwork.with([.quick("home"), .quick("friend")]) { network in
+                let (home, friend) = (network.nodes[0], network.nodes[1])
+                let file = try network.makeFile("film.bin", Self.length)
+                #expect(try await home.run(["post", "--budget", "50", file.path()]).errors.contains("such as 50GB"))
+                _ = try await home.succeed(["post", "--budget", "10MB", file.path()])
+                let link = try await home.post(file, replicas: 1)
+                let readers = try Readers()
+                defer { readers.leave() }
+                var served = 0
+                try await eventually("the budget is spent", within: .seconds(60), every: .seconds(1)) {
+                    if try await readers.open(link).status == 200 { served += 1 }
+                    return try await home.status().trouble("budget")?.contains("film.bin") == true
+                }
+                #expect((5...9).contains(served))
+                for node in [friend, home] {
+                    try await node.restart()
+                    try await eventually("\(node.name) refuses", within: .seconds(20)) {
+                        let answer = try await Outcome.of("/usr/bin/curl", ["-s", "-r", "0-0", node.link(like: link)])
+                        return answer.output.contains("used up the budget")
+                    }
+                }
+                _ = try await home.succeed(["post", "--budget", "none", file.path()])
+                try await network.nodes.waitUntilEach("serves again", within: .seconds(30)) {
+                    try await readers.open($0.link(like: link)).isRight(file)
+                }
+            }
+        }
+
         @Test func `the owner sets what is kept, and what readers took of it survives a restart`() async throws {
             try await TestNetwork.with([.quick("home")]) { network in
                 let node = network.founder
-                #expect(try await node.ask(["allowance"], as: Allowance.self).kept == 0)
+                let new: Allowance = try await node.ask(["allowance"])
+                #expect(new.remaining / new.kept >= 49)
                 let link = try await node.post(try network.makeFile("post.bin", Self.length), replicas: 0)
                 let set: Allowance = try await node.ask(["allowance", "--keep", "10MB"])
                 #expect(set.kept == 10_000_000 && set.lendable == set.remaining - set.kept)

@@ -63,6 +63,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case accessLog
         /// No holder can afford to send a file that was posted here, and readers ask for it.
         case readersRefused
+        /// A file that was posted here has used up its budget.
+        case budget
     }
 
     public var kind: Kind
@@ -113,6 +115,7 @@ extension Alert.Kind {
         case .networkNameCertificate: "There is a valid certificate for the network's name."
         case .networkName: "Several nodes answer to the network's name."
         case .readersRefused: "Readers of the files posted here are no longer turned away."
+        case .budget: "No file is at the end of its budget any more."
         case .accessLog: "The access log can be written again."
         }
     }

@@ -81,6 +81,8 @@ public struct FileDetailView: Codable, Equatable, Sendable {
     public var withoutCopy: [MemberWithoutCopyView]?
     /// The reports of other members about the file, the latest first; nil if there are none.
     public var reports: [ReceivedReportView]?
+    /// Nil unless the file was posted here with a budget.
+    public var budget: FileBudgetView?
 }
 
 /// A member that may hold the file and has no complete copy.
@@ -182,6 +184,8 @@ public struct PostedView: Codable, Equatable, Sendable {
     public var openLink: String?
     /// After `node post --as`: the link that leads to the latest file of that name.
     public var stableLink: String?
+    /// Nil unless the file was posted here with a budget.
+    public var budget: FileBudgetView?
 }
 
 /// The properties of a file whose content was posted here before, with another name, type or expiry. The earlier name
@@ -221,4 +225,17 @@ public struct EarlierPostView: Codable, Equatable, Sendable {
 extension NodeReference {
     /// The node's name, or the beginning of its ID.
     public var shown: String { name?.printable ?? id.short.description }
+}
+
+/// What all nodes together may send to a file's readers in a period, and about how much they have sent.
+public struct FileBudgetView: Codable, Equatable, Sendable {
+    public var limit: ByteCount
+    public var sent: ByteCount
+    public var periodEnds: WallTime
+
+    public init(limit: ByteCount, sent: ByteCount, periodEnds: WallTime) {
+        self.limit = limit
+        self.sent = sent
+        self.periodEnds = periodEnds
+    }
 }

@@ -26,7 +26,7 @@ extension NodeSnapshot {
             file: view(route, among: presentCount), pieceSize: geometry.pieceSize, pieceCount: geometry.count,
             sha256: route.sha256?.hexadecimal, holders: holders(route),
             trackers: overlay.catalogue.trackers(of: id).map(name), withoutCopy: withoutCopy(route),
-            reports: facts.reports[id])
+            reports: facts.reports[id], budget: facts.budgets[id])
     }
 
     /// This node's own posting of a file; nil if it offers none.

@@ -146,11 +146,12 @@ struct AdminRoutes: Sendable {
         let facts = reading.facts
         let expires = try query.optionalInteger("expires", in: 0...Int(WallTime.latest.milliseconds))
             .map { WallTime(milliseconds: Int64($0)) }
-        let question = PostRequest(
+        var question = PostRequest(
             name: name, mediaType: mediaType, length: ByteCount(length),
             replicas: try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit),
             audience: try query.optionalText("to").map { try reading.audience(named: $0) }, expires: expires,
             isReplacing: try query.optionalInteger("replace", in: 0...1) == 1, isPrivate: isPrivate)
+        question.budget = try query.optionalInteger("budget", in: 0...Int.max).map { ByteCount($0) }
         if let expires, expires <= facts.wallClock {
             throw AdminError(.unusable, "“\(name)” would have expired already; give a future time with --expires.")
         }
@@ -170,6 +171,7 @@ struct AdminRoutes: Sendable {
             length: posting.length,
             sha256: posting.sha256.hexadecimal, replicasWanted: Int(posting.replicas), expires: posting.expires,
             kept: KeptPropertiesView(posting, beside: question), earlier: reading.earlierPost(followedBy: posting))
+        view.budget = after.facts.budgets[posting.file]
         guard isPrivate else { return view }
         view.isPrivate = true
         let others = after.otherPosts(ofContentOf: posting.file)

@@ -123,6 +123,8 @@ public struct NodeFacts: Equatable, Sendable {
     public var reports: [FileID: [ReceivedReportView]] = [:]
     /// The links to the private files that were posted here, keyed by `PrivateLink.file`.
     public var privateLinks: [FileID: PrivateLink] = [:]
+    /// The budgets of the files that were posted here.
+    public var budgets: [FileID: FileBudgetView] = [:]
 
     public init(
         id: NodeID, name: String, url: String, listen: String, dataDirectory: String, software: String, place: Place?,
@@ -181,6 +183,8 @@ public struct PostRequest: Equatable, Sendable {
     /// Whether an earlier post of the same content keeps its number of copies if that is higher. The earlier post may
     /// be another person's.
     public var keepsCopies = false
+    /// What all nodes together may send to the file's readers in a period; `ByteCount.max` lifts an earlier budget.
+    public var budget: ByteCount?
 
     /// The most copies that can be asked for.
     public static let replicasLimit = 255

@@ -40,7 +40,7 @@ extension Connection {
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
         let isStranger = isStranger(signed.signer)
-        let isAnswered = services.account.canAnswerRequests
+        let isAnswered = services.account.canAnswerRequests || name == PeerProtocol.fileBudgetName
         let mayWithdraw =
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
@@ -156,7 +156,8 @@ extension Connection {
             let isBanned = connection.services.statementVerifier.ban(of: signer) != nil
             let isStranger = isBanned || response.isRefusal && connection.isStranger(signer)
             // Statistics must not use up the allowance that keeps this node in the network.
-            let isOptional = isStranger || body.name == PeerProtocol.downloadCountsName
+            let isOptional =
+                isStranger || [PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName].contains(body.name)
             connection.respond(
                 response.status, traffic: isOptional ? .answers : .overlay, isStranger: isStranger,
                 contentType: response.isRefusal ? "text/plain; charset=utf-8" : "application/vnd.potluck",
@@ -198,6 +199,7 @@ extension Connection {
             try await downloads.accept(counts: bytes, from: signer)
             return PeerResponse(status: .ok, body: [])
         }
+        if body.name == PeerProtocol.fileBudgetName { return try keepBudget(bytes, signedBy: signer, services) }
         let decoded: PeerRequest
         do throws(WireError) {
             decoded = try PeerProtocol.request(bytes, name: body.name)
@@ -245,6 +247,20 @@ extension Connection {
         }
         guard await services.backend.keep(report, by: signer) else {
             throw HTTPError(.tooManyRequests, "This node takes no more reports from your node today.")
+        }
+        return PeerResponse(status: .ok, body: [])
+    }
+
+    private static func keepBudget(_ bytes: [UInt8], signedBy signer: NodeID, _ services: EdgeServices)
+        throws(HTTPError) -> PeerResponse
+    {
+        try checkMembership(of: signer, services)
+        guard let count = try? BudgetCount(wireBytes: bytes) else {
+            throw HTTPError(.badRequest, "The budget cannot be read; update the older of the two nodes.")
+        }
+        let isPublisher = services.routing.file(count.file)?.publisher == signer
+        guard services.budgets?.accept(count, from: signer, isPublisher: isPublisher) == true else {
+            throw HTTPError(.conflict, "This node keeps no such budget with your node.")
         }
         return PeerResponse(status: .ok, body: [])
     }

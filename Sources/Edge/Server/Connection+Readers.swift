@@ -7,6 +7,12 @@ import Transport
 // Readers are served here, redirected to a better holder, or asked to retry later.
 extension Connection {
     func serveReader(_ request: FileRequest) {
+        if let renewal = services.budgets?.renewal(of: request.file.id, by: request.file.publisher) {
+            let pause = max(.seconds(1), renewal - services.wallTime())
+            return askToRetry(
+                after: pause,
+                "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
+        }
         let now = services.now()
         var query = query(for: request)
         query.hasWaited = request.isResolved
@@ -133,6 +139,9 @@ extension Connection {
     }
 
     private func redirect(_ request: FileRequest, to node: RoutingNode, tried: [ShortID]) {
+        if head.method == .get {
+            services.budgets?.redirected(Int64(request.bytes.count), of: request.file.id, to: node.id)
+        }
         let token = services.via().token(for: request.file.id, tried: tried, at: services.wallTime())
         let text = "The file is at the address in the Location field; curl follows it with -L."
         respond(.found, text: text) { buffer in

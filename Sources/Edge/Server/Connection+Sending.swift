@@ -72,8 +72,16 @@ extension Connection {
     private func beginCounting(_ request: FileRequest) -> ((Int64) -> Void)? {
         guard request.signer == nil, let downloads = services.downloads else { return { _ in } }
         let userAgent = head.only("user-agent").map(head.text) ?? ""
-        return downloads.begin(
-            ReaderDownload(file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent))
+        let download = ReaderDownload(
+            file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
+        guard let count = downloads.begin(download) else { return nil }
+        guard let settle = services.budgets?.begin(Int64(request.bytes.count), of: request.file.id) else {
+            return count
+        }
+        return { sent in
+            count(sent)
+            settle(sent)
+        }
     }
 
     private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {

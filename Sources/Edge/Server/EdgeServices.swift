@@ -125,6 +125,7 @@ public struct EdgeServices: Sendable {
     /// Without a website, browsers get the same plain texts as other programs.
     public var website: (any WebsiteBackend)?
     public var downloads: (any DownloadObserver)?
+    public var budgets: FileBudgets?
     public var ownRequestToken = OwnRequestToken()
     /// The certificates for connections with TLS. Without one, the server answers only over HTTP.
     public var certificates = ServerCertificates()

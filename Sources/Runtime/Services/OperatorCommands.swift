@@ -48,6 +48,7 @@ struct OperatorCommands: NodeAdministration {
     let leftNetworks: [LeftNetwork]
     let reachabilityChecks: CheckTimer
     let proxyChecks: CheckTimer
+    let budgets: FileBudgetService
     /// The overlay's state when the node started. It is shown once the driver has stopped, since no newer state is
     /// available then.
     let initial: OverlayNode
@@ -78,6 +79,7 @@ struct OperatorCommands: NodeAdministration {
         facts.networkName = networkName?.report
         facts.reports = receivedReports(naming: overlay.membership)
         facts.privateLinks = privateLinks.all
+        facts.budgets = budgets.views
         return facts
     }
 
@@ -131,6 +133,7 @@ struct OperatorCommands: NodeAdministration {
                 try await refuseBlocked(id)
                 await noteLink(request.name, to: id)
                 let manifest = try await manifest(of: file, as: id, request)
+                try await setBudget(of: id, request)
                 try await store(file, as: manifest)
                 await noteEnd(of: manifest.value.posting)
                 return manifest
@@ -139,6 +142,15 @@ struct OperatorCommands: NodeAdministration {
             alerts.raise(error)
             throw AdminError(.failed, "The file was not posted: \(error)")
         }
+    }
+
+    /// A file that is posted again keeps its budget, unless the request has one or replaces the posting.
+    private func setBudget(of file: FileID, _ request: PostRequest) async throws {
+        guard
+            let (wasPosted, period) = await inbox.ask({ ($0.catalogue.isPosted(here: file), $0.ledger.state.period) }),
+            request.budget != nil || request.isReplacing || !wasPosted
+        else { return }
+        try await budgets.set(request.budget, for: file, in: period)
     }
 
     /// Refuses a file that is denied for legal reasons: its link would not work.

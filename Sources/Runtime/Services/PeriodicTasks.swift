@@ -26,7 +26,7 @@ struct PeriodicTasks: Service {
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
-        .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused,
+        .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.

@@ -88,10 +88,16 @@ struct PostCommand: AsyncParsableCommand {
                 + "Default: never.", valueName: "when"))
     var expires: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "About how much all nodes together may send to the readers of each file in a period, such as 50GB. "
+                + "Default: none.", valueName: "bytes"))
+    var budget: String?
+
     @Flag(
         help: ArgumentHelp(
-            "If the same content is already posted here, replace its name, type, expiry, list and number of copies. "
-                + "With --private, also replace its link."))
+            "If the same content is already posted here, replace its name, type, expiry, list, budget and number "
+                + "of copies. With --private, also replace its link."))
     var replace = false
 
     @Flag(help: "Wait until the copies are complete, and show their progress.")
@@ -121,9 +127,11 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let postingOptions = try postingOptions()
+        var postingOptions = try postingOptions()
         let stableName = try stableName.map { try StableName(checking: $0) }
         let sources = try Self.sources(files, name: name, mediaType: mediaType)
+        let longest = sources.map(\.length).max() ?? .zero
+        postingOptions["budget"] = try budget.map { "\(try Self.budget($0, forFilesUpTo: longest).bytes)" }
         let daemon = try data.daemon()
         let interrupt = InterruptHandler { "Nothing was posted; run the command again to share it." }
         var known: [FileView] = try await daemon.ask(AdminAPI.Path.files)
@@ -136,6 +144,11 @@ struct PostCommand: AsyncParsableCommand {
             if !json { Terminal.print(view.link) }
             if let stableName { view.stableLink = try await assign(stableName, to: view, daemon) }
             posted.append(view)
+            if let budget = view.budget {
+                Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
+            } else if budget != nil {
+                Terminal.remark("“\(view.name)” has no budget.")
+            }
             if let earlier = view.earlier {
                 Terminal.remark(
                     replace
@@ -185,6 +198,17 @@ struct PostCommand: AsyncParsableCommand {
         try files.map {
             try PostSource(path: $0, name: name, mediaType: mediaType, isAmongOthers: files.count > 1)
         }
+    }
+
+    static func budget(_ text: String, forFilesUpTo length: ByteCount) throws(CommandError) -> ByteCount {
+        guard text.lowercased() != "none" else { return .max }
+        guard let size = ByteCount(text) else {
+            throw CommandError("“\(text.excerpt)” is not a size; give one such as 50GB with --budget, or none.")
+        }
+        guard size > .zero, size >= length else {
+            throw CommandError("A budget of \(size) does not pay for one download of \(length); give one such as 50GB.")
+        }
+        return size
     }
 
     /// The options of the posting, as parameters for the daemon.

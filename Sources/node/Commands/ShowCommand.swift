@@ -34,6 +34,7 @@ struct ShowCommand: AsyncParsableCommand {
         sheet.append("SHA-256", detail.sha256 ?? "not verified here yet")
         sheet.append("Posted", "\(HumanReadable.time(file.postedAt)) at \(ListCommand.publisher(file))")
         if let expires = file.expires { sheet.append("Expires", HumanReadable.time(expires)) }
+        if let budget = detail.budget { sheet.append("Budget", budget.summary) }
         sheet.append("Here", ListCommand.here(file))
         sheet.append("Copies", copies(detail, option: option))
         if !detail.trackers.isEmpty {
@@ -75,4 +76,8 @@ struct ShowCommand: AsyncParsableCommand {
         }
         return Table([.flexible("HOLDER"), "COPY", "STATE", "PLACE", .right("TO SPARE")], rows: rows)
     }
+}
+
+extension FileBudgetView {
+    var summary: String { "\(limit) until \(HumanReadable.time(periodEnds)), of which about \(sent) are spent" }
 }

@@ -1,0 +1,86 @@
+import Allowance
+import Primitives
+
+/// One node's view of a file's budget in one period.
+struct FileBudget: Sendable {
+    /// Further holders are treated like those that know no budgets.
+    static let holderLimit = 1024
+    /// Counts fall when readers give up. That is passed on slowly, so that one reader cannot cause many messages.
+    private static let pauseBeforeDecrease = Duration.seconds(60)
+    private static let longestRetryPause = Duration.seconds(6 * 3600)
+
+    private struct Exchange {
+        var told: (count: BudgetCount, wasSpent: Bool, at: Instant)?
+        var isUnderWay = false
+        var retry: (at: Instant, pause: Duration)?
+    }
+
+    var publisher: NodeID
+    /// What this node has counted. Responses in progress count in full.
+    var own: BudgetCount
+    /// At the publisher, the count of each holder that keeps the budget. At a holder, the publisher's sum of all others.
+    var others: [NodeID: ByteCount] = [:]
+    private var exchanges: [NodeID: Exchange] = [:]
+
+    init(_ file: FileID, of publisher: NodeID, limit: ByteCount, in period: Period) {
+        self.publisher = publisher
+        own = BudgetCount(file: file, period: period, limit: limit, sent: .zero)
+    }
+
+    var total: BudgetCount {
+        var total = own
+        total.sent = others.values.reduce(own.sent, +)
+        return total
+    }
+
+    var isSpent: Bool { own.limit < BudgetCount.unlimited && total.sent >= own.limit }
+
+    mutating func add(_ bytes: Int64) { own.sent = min(max(.zero, own.sent + ByteCount(bytes)), BudgetCount.unlimited) }
+
+    /// The count to send to a node now, if any. The publisher hears of each hundredth of the budget, and holders of each
+    /// tenth. The caller must report the outcome to `delivered`.
+    mutating func takeDue(for node: NodeID, at now: Instant) -> BudgetCount? {
+        let exchange = exchanges[node] ?? Exchange()
+        guard !exchange.isUnderWay, exchange.retry?.at ?? now <= now else { return nil }
+        var count = total
+        count.sent -= others[node] ?? .zero
+        if let told = exchange.told, told.count.limit == count.limit {
+            let change = (count.sent - told.count.sent).bytes
+            let step = own.limit.bytes / (node == publisher ? 100 : 10)
+            guard abs(change) > (isSpent == told.wasSpent ? step : 0),
+                change > 0 || now - told.at >= Self.pauseBeforeDecrease
+            else { return nil }
+        }
+        exchanges[node] = Exchange(told: (count, isSpent, now), isUnderWay: true, retry: exchange.retry)
+        return count
+    }
+
+    mutating func delivered(to node: NodeID, isAccepted: Bool, at now: Instant) {
+        guard let exchange = exchanges[node] else { return }
+        let pause = min((exchange.retry?.pause ?? .seconds(1)) * 2, Self.longestRetryPause)
+        exchanges[node] = isAccepted ? Exchange(told: exchange.told) : Exchange(retry: (now + pause, pause))
+        if isAccepted, others[node] == nil, others.count < Self.holderLimit { others[node] = .zero }
+    }
+}
+
+/// The form in which a budget is stored.
+extension FileBudget: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(publisher)
+        writer.write(own)
+        writer.write(UInt16(others.count))
+        for (node, sent) in others.sorted(by: { $0.key < $1.key }) {
+            writer.write(node)
+            writer.write(sent)
+        }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        publisher = try reader.nodeID()
+        own = try reader.value()
+        for _ in 0..<min(Int(try reader.uint16()), Self.holderLimit) {
+            let node = try reader.nodeID()
+            others[node] = min(try reader.byteCount(), BudgetCount.unlimited)
+        }
+    }
+}

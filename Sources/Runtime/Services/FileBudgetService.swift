@@ -1,0 +1,91 @@
+import Allowance
+import Catalogue
+import Console
+import Edge
+import Membership
+import Overlay
+import Primitives
+import Routing
+import ServiceLifecycle
+import Storage
+import Transport
+
+/// Exchanges the counts of files' budgets with other nodes, saves them, and tells the publisher when one is spent.
+struct FileBudgetService: Service {
+    static let key = "files.budgets"
+    /// A crash loses the counts of this many seconds.
+    private static let turnsBetweenSaves = 10
+
+    let budgets: FileBudgets
+    let inbox: Inbox
+    let routing: Edge.RoutingTable
+    let client: PeerClient
+    let writeQueue: DurableWriteQueue
+    let alerts: ActiveAlerts
+    let clock: SystemClock
+
+    var views: [FileID: FileBudgetView] {
+        budgets.posted.reduce(into: [:]) {
+            $0[$1.file] = FileBudgetView(limit: $1.limit, sent: $1.sent, periodEnds: $1.period.ends)
+        }
+    }
+
+    /// Sets or lifts the budget of a file that is being posted. Returns once the change is on disk.
+    func set(_ limit: ByteCount?, for file: FileID, in period: Period) async throws {
+        let hadBudget = views[file] != nil
+        guard budgets.set(limit, for: file, in: period) else {
+            throw AdminError(
+                .conflict,
+                "\(FileBudgets.limitOfPublisher) files can have a budget in one period; post this one without.")
+        }
+        if hadBudget || limit != nil { try await save() }
+    }
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown {
+            var (saved, turn) = (budgets.stored, 0)
+            await withDiscardingTaskGroup { deliveries in
+                while (try? await Task.sleep(for: .seconds(1))) != nil {
+                    guard !budgets.isEmpty else { continue }
+                    await review()
+                    let due = budgets.takeDue(at: clock.now) { routing.file($0)?.holders.map(\.id) ?? [] }
+                    for (count, node) in due { deliveries.addTask { await deliver(count, to: node) } }
+                    turn += 1
+                    let current = turn.isMultiple(of: Self.turnsBetweenSaves) ? budgets.stored : saved
+                    if current != saved, (try? await save()) != nil { saved = current }
+                }
+            }
+        }
+        if !budgets.isEmpty { try? await save() }
+    }
+
+    private func review() async {
+        let posted = budgets.posted
+        let answer = await inbox.ask { overlay in
+            var names: [FileID: String] = [:]
+            for count in posted { names[count.file] = overlay.catalogue.posting(here: count.file)?.name }
+            return (overlay.ledger.state.period, names)
+        }
+        guard let (period, names) = answer else { return }
+        budgets.review(in: period, at: SystemClock.wallTime) { names[$0] != nil }
+        let spent = budgets.posted.filter { $0.sent >= $0.limit }.compactMap { names[$0.file] }
+        guard let first = spent.min() else { return alerts.clear(.budget) }
+        let others = spent.count > 1 ? " and \(spent.count - 1) more" : ""
+        alerts.raise(
+            .budget,
+            "Readers of “\(first.excerpt)”\(others) are turned away until \(period.ends.minute), because the budget is "
+                + "spent; post the file again with a larger --budget, or with --budget none.")
+    }
+
+    private func deliver(_ count: BudgetCount, to node: NodeID) async {
+        var isAccepted = false
+        if let card = await inbox.ask({ $0.membership[node]?.card.value }) ?? nil {
+            isAccepted = (try? await client.deliver(budget: count, to: card).get()) != nil
+        }
+        budgets.delivered(count, to: node, isAccepted: isAccepted, at: clock.now)
+    }
+
+    private func save() async throws {
+        try await writeQueue.perform { [budgets] in try $0.set(Base32.encode(budgets.stored), for: Self.key) }
+    }
+}
