@@ -55,7 +55,7 @@ struct IdentityRenewal: Sendable {
             throw AdminError(
                 .conflict,
                 "This node founded its network, which is named after its key, so the key cannot be replaced; if it was "
-                    + "stolen, use `node leave`, which gives this node a new key and a new network, and invite the "
+                    + "stolen, use `\(program) leave`, which gives this node a new key and a new network, and invite the "
                     + "members to that.")
         }
         guard try database.setting(LeavingGate.key) == nil else {

@@ -68,7 +68,7 @@ struct NodeRunner {
             alerts.raise(
                 .database,
                 "\(data.databasePath) lacks the latest records, but the allowance record is complete; check the disk, "
-                    + "and post again the files that 'node list' does not show.")
+                    + "and post again the files that '\(program) list' does not show.")
         }
         folder = try PieceFolder(at: data.filesPath)
         identity = try Identity(in: data, database)

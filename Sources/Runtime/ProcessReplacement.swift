@@ -3,6 +3,7 @@ import Console
 import Edge
 import Foundation
 import Glibc
+import Primitives
 import Synchronization
 
 /// Starts the node's program again in a new process, while this process finishes the downloads that are in progress. So
@@ -38,7 +39,7 @@ final class ProcessReplacement: Sendable {
             throw AdminError(
                 .conflict,
                 "Only a systemd service can be restarted like this, with `NotifyAccess=main` in its settings; stop this node, "
-                    + "and start it with `node run`.")
+                    + "and start it with `\(program) run`.")
         }
         let stop = state.withLock { state in
             state.isWanted = true

@@ -31,11 +31,12 @@ extension NodeSnapshot {
     func ban(_ request: BanRequest) throws(AdminError) -> Ban {
         let node = try node(named: request.node)
         guard node != facts.id else {
-            throw AdminError(.conflict, "That is this node itself; `node leave` takes it out of the network.")
+            throw AdminError(.conflict, "That is this node itself; `\(program) leave` takes it out of the network.")
         }
         guard node != facts.network else {
             throw AdminError(
-                .conflict, "That node founded the network, and cannot be banned; `node leave` leaves its network.")
+                .conflict, "That node founded the network, and cannot be banned; `\(program) leave` leaves its network."
+            )
         }
         let ban = rules.draftBan(
             of: node, reason: request.reason ?? "", includingInvited: request.withInvited == true, at: facts.wallClock)
@@ -56,7 +57,7 @@ extension NodeSnapshot {
         let applied = overlay.membership.banned.first { $0.node == node }?.ban
         let issuers = rules.bans.filter { $0.subject == node }.map(\.issuer) + [applied?.issuer].compactMap(\.self)
         guard let issuer = applied?.issuer ?? issuers.first else {
-            throw AdminError(.conflict, "“\(shown)” is not banned; `node ban --list` shows all bans.")
+            throw AdminError(.conflict, "“\(shown)” is not banned; `\(program) ban --list` shows all bans.")
         }
         guard issuers.contains(facts.id) || facts.id == facts.network,
             let pardon = rules.draftPardon(of: node, at: facts.wallClock)
@@ -84,7 +85,8 @@ extension NodeSnapshot {
         }
         guard let node = named.first else {
             let advice =
-                ItemLookup.advice(onShort: text, ids: nodes.map(\.description)) ?? "give one that `node peers` shows."
+                ItemLookup.advice(onShort: text, ids: nodes.map(\.description))
+                ?? "give one that `\(program) peers` shows."
             throw AdminError(.unknown, "“\(text.excerpt)” is not a member that is known here; \(advice)")
         }
         return node

@@ -31,7 +31,7 @@ extension NodeSnapshot {
             let deputy = try node(named: text)
             guard deputies.contains(deputy) else {
                 throw AdminError(
-                    .conflict, "“\(name(of: deputy).shown)” is not a deputy; `node network` shows who is.")
+                    .conflict, "“\(name(of: deputy).shown)” is not a deputy; `\(program) network` shows who is.")
             }
             deputies.removeAll { $0 == deputy }
         }
@@ -43,13 +43,13 @@ extension NodeSnapshot {
             throw AdminError(
                 .conflict,
                 "This node founded the network, so its setting counts; write “open: \(isOpen)” into node.yaml, and use "
-                    + "`node restart`.")
+                    + "`\(program) restart`.")
         }
         guard rules.deputies.contains(facts.id) else {
             throw AdminError(
                 .conflict,
                 "Only the operators of “\(name(of: facts.network).shown)”, which founded the network, and of its deputies "
-                    + "can do that; `node network` shows who they are.")
+                    + "can do that; `\(program) network` shows who they are.")
         }
         return try charter(isOpen: isOpen, deputies: [])
     }

@@ -50,7 +50,7 @@ extension NodeSnapshot {
         case .withdrawn: "its publisher has withdrawn this file"
         case .expired: "this file has expired"
         case .denied where overlay.catalogue.ending(of: file) == .banned:
-            "its publisher is banned; `node ban --list` shows who banned it"
+            "its publisher is banned; `\(program) ban --list` shows who banned it"
         case .denied: "this node denies it; \(lifting(of: file))"
         case .blocked: "this node denies it for legal reasons; \(lifting(of: file))"
         }
@@ -70,7 +70,7 @@ extension NodeSnapshot {
             }
         }
         guard !words.isEmpty else { return "remove its publisher from “deny” in node.yaml to allow it" }
-        return words.map { "`node deny --undo \($0)`" }.joined(separator: " and ")
+        return words.map { "`\(program) deny --undo \($0)`" }.joined(separator: " and ")
             + (words.count == 1 ? " allows it again" : " allow it again")
     }
 

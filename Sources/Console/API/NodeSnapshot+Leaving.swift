@@ -25,11 +25,11 @@ extension NodeSnapshot {
             throw AdminError(
                 .conflict,
                 "All other members have left, so none can take over the copies that this node holds for others; type "
-                    + "`node leave --now` to leave without handing them over.")
+                    + "`\(program) leave --now` to leave without handing them over.")
         }
         throw AdminError(
             .conflict,
             "No other member answers, so none can take over the copies that this node holds for others; wait for one, "
-                + "or type `node leave --now` to leave without handing them over.")
+                + "or type `\(program) leave --now` to leave without handing them over.")
     }
 }

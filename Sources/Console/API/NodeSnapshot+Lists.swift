@@ -12,7 +12,7 @@ extension NodeSnapshot {
                 "There is no list “\(list.excerpt)” in node.yaml; "
                     + (known.isEmpty
                         ? "write one under “lists:”, such as “lists: {friends: [<node>, <node>]}” with the 52 letters "
-                            + "of each, as `node peers --json` shows them, and start the node again."
+                            + "of each, as `\(program) peers --json` shows them, and start the node again."
                         : "its lists are \(known)."))
         }
         return .named(nodes)

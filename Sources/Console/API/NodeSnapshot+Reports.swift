@@ -10,7 +10,7 @@ extension NodeSnapshot {
         let name = try known(file).file.name
         guard !overlay.catalogue.isPosted(here: file) else {
             throw AdminError(
-                .conflict, "“\(name.printable)” was posted here; `node unpost` withdraws it from all nodes.")
+                .conflict, "“\(name.printable)” was posted here; `\(program) unpost` withdraws it from all nodes.")
         }
         let publishers = overlay.catalogue.postingsByOthers(of: file).map(\.publisher)
         let holders = overlay.catalogue.route(of: file)?.holders.map(\.id) ?? []

@@ -15,7 +15,7 @@ extension NodeSnapshot {
         if rules.isRevoked(node), isExcluded {
             throw AdminError(
                 .conflict,
-                "This key of “\(shown)” was revoked, which cannot be undone; `node peers` shows the ID of its successor."
+                "This key of “\(shown)” was revoked, which cannot be undone; `\(program) peers` shows the ID of its successor."
             )
         }
         guard isExcluded || !rules.revocations(naming: node).isEmpty else { return nil }

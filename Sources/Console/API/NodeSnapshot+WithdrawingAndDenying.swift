@@ -18,17 +18,18 @@ extension NodeSnapshot {
         let ending = overlay.catalogue.ending(of: file)
         let isDenied = if case .denied? = ending { true } else { false }
         let isNamed = overlay.catalogue.denials.contains(.file(file))
-        let advice = isNamed ? "`node deny --undo \(file)` allows it again" : lifting(of: file)
+        let advice = isNamed ? "`\(program) deny --undo \(file)` allows it again" : lifting(of: file)
         return switch !isDenied && expiry(of: file) != nil ? .expired : ending {
         case .withdrawn: AdminError(.gone, "\(what) was withdrawn by its publisher; no node offers it any more.")
         case .expired:
             AdminError(.gone, "This file has expired; no node offers it any more.")
         case .denied(.unwanted)?: AdminError(.gone, "This file is denied here; \(advice).")
         case .denied(.legal)?: AdminError(.gone, "This file is denied here for legal reasons; \(advice).")
-        case .banned: AdminError(.gone, "The publisher of this file is banned; `node ban --list` shows who banned it.")
+        case .banned:
+            AdminError(.gone, "The publisher of this file is banned; `\(program) ban --list` shows who banned it.")
         case nil where overlay.catalogue.isWithdrawn(file):
             AdminError(.gone, "\(what) was withdrawn by its publisher; this node knows no other node that offers it.")
-        case nil: AdminError(.unknown, "This node knows no file \(file); `node list` shows those it knows.")
+        case nil: AdminError(.unknown, "This node knows no file \(file); `\(program) list` shows those it knows.")
         }
     }
 
@@ -56,7 +57,7 @@ extension NodeSnapshot {
             throw AdminError(
                 .conflict,
                 "“\(detail.file.name.printable)” was not posted here but at \(name(of: detail.file.publisher).shown), "
-                    + "where it can be withdrawn; `node deny` keeps it away from this node.")
+                    + "where it can be withdrawn; `\(program) deny` keeps it away from this node.")
         }
         let others = overlay.catalogue.postingsByOthers(of: file).map { name(of: $0.publisher) }
         let holders = others.isEmpty ? detail.holders.filter { !$0.isThisNode } : []
@@ -119,13 +120,13 @@ extension NodeSnapshot {
     public func denial(of text: String, for reason: DenialReason = .unwanted) throws(AdminError) -> DenyRule {
         let denial = try meant(by: text)
         guard overlay.catalogue.reason(for: denial) != reason else {
-            throw AdminError(.conflict, "That is already denied; `node deny --list` shows all denials.")
+            throw AdminError(.conflict, "That is already denied; `\(program) deny --list` shows all denials.")
         }
         switch denial {
         case .publisher(facts.id):
-            throw AdminError(.conflict, "That is this node itself; `node unpost` withdraws its files.")
+            throw AdminError(.conflict, "That is this node itself; `\(program) unpost` withdraws its files.")
         case .file(let file) where reason == .unwanted && overlay.catalogue.isPosted(here: file):
-            throw AdminError(.conflict, "That file was posted here; `node unpost` withdraws it.")
+            throw AdminError(.conflict, "That file was posted here; `\(program) unpost` withdraws it.")
         case .file, .publisher: return denial
         }
     }
@@ -137,7 +138,7 @@ extension NodeSnapshot {
         if let denial = try one(of: denials, named: text) { return denial }
         let advice =
             ItemLookup.advice(onShort: text, ids: views(of: denials).map(\.id))
-            ?? "`node deny --list` shows all denials."
+            ?? "`\(program) deny --list` shows all denials."
         throw AdminError(.unknown, "“\(text.excerpt)” is not denied; \(advice)")
     }
 
@@ -159,7 +160,7 @@ extension NodeSnapshot {
             throw AdminError(
                 .unknown,
                 "“\(text)” is neither a node nor a file that is known here; give the whole link of a file, or a node "
-                    + "that `node peers` shows.")
+                    + "that `\(program) peers` shows.")
         }
         let files = overlay.catalogue.routes.map { DenyRule.file($0.posting.file) }
         let known = nodes.map { DenyRule.publisher($0) } + files
@@ -175,7 +176,7 @@ extension NodeSnapshot {
         }
         let advice =
             ItemLookup.advice(onShort: text, ids: views(of: candidates).map(\.id))
-            ?? "give one that `node list` or `node peers` shows."
+            ?? "give one that `\(program) list` or `\(program) peers` shows."
         throw AdminError(.unknown, "“\(text.excerpt)” is neither a file nor a node that is known here; \(advice)")
     }
 

@@ -31,7 +31,7 @@ struct Archive {
     /// Extracts everything into an empty directory. Throws if the file is not a backup of a node.
     func extract(into directory: String) throws {
         let notABackup = AdminError(
-            .unusable, "This file is not a backup of a node; give one that `node backup` has written.")
+            .unusable, "This file is not a backup of a node; give one that `\(program) backup` has written.")
         let list = Pipe()
         let names = try run(["--list", "--file=-"], input: file, output: list.fileHandleForWriting, reading: list)
         let entries = String(decoding: names, as: UTF8.self).split(separator: "\n")

@@ -162,7 +162,7 @@ extension Settings.Key {
                 + "open. Default: true."
         case .followBans:
             "Whether this node excludes the members that the founder of the network or its deputies have banned. Members "
-                + "that you ban with 'node ban' are always excluded. Default: true."
+                + "that you ban with '\(program) ban' are always excluded. Default: true."
         case .pulse:
             "How often this node tells its neighbours that it is alive: 'auto', or a fixed time from 1s to 600s, for "
                 + "tests. Default: auto."
@@ -182,8 +182,8 @@ extension Settings.Key {
             "Which files this node never takes copies of. 'publishers': files of these nodes, by their full IDs. "
                 + "'types': files of these media types. Default: none."
         case .lists:
-            "Named lists of nodes: with 'node post --to friends', only the nodes on the list 'friends' get copies. A "
-                + "list has at most \(PermittedHolders.namedLimit) nodes, by their full IDs, which 'node peers --json' "
+            "Named lists of nodes: with '\(program) post --to friends', only the nodes on the list 'friends' get copies. A "
+                + "list has at most \(PermittedHolders.namedLimit) nodes, by their full IDs, which '\(program) peers --json' "
                 + "shows. Default: none."
         case .log:
             "How much to write to the log: trace, debug, info, notice, warning, error or critical. Default: info."
@@ -285,7 +285,7 @@ extension Settings.Key {
         case .accept, .deny, .tls, .acme:
             "is not valid here; write for example “\(line(example))”"
         case .lists:
-            "is not a node; write its full ID, as `node peers --json` shows it"
+            "is not a node; write its full ID, as `\(program) peers --json` shows it"
         case .log:
             "is not a level; write trace, debug, info, notice, warning, error or critical"
         case .metrics:

@@ -1,4 +1,5 @@
 import Foundation
+import Primitives
 
 extension Settings {
     /// The `node.yaml` for a new data directory. It explains every key. Settings from the command line are written with
@@ -10,7 +11,7 @@ extension Settings {
         let layers = SettingsLayers(overrides: overrides, environment: [:], file: nil)
         _ = try Settings(layers, data: "/")
         let head = """
-            # The settings of this Potluck node. A flag of “node run” (such as --name) or an environment
+            # The settings of this Potluck node. A flag of “\(program) run” (such as --name) or an environment
             # variable (such as NODE_NAME) takes precedence over this file. To change a setting,
             # remove the “#” in front of it and start the node again.
             """
@@ -21,11 +22,7 @@ extension Settings {
             let line = overrides[key.rawValue].map { key.line($0) } ?? "#" + key.line(key.example)
             return comment + "\n" + line
         }
-        let text = ([head] + sections).joined(separator: "\n\n") + "\n"
-        // On machines with Node.js, `node` is another program. Operators there start this program as `potluck`, so the
-        // comments in the file then use that name too.
-        let isPotluck = CommandLine.arguments.first.map { URL(filePath: $0).lastPathComponent } == "potluck"
-        return isPotluck ? text.replacing(#/([“`'])node (?=[a-z])/#) { "\($0.output.1)potluck " } : text
+        return ([head] + sections).joined(separator: "\n\n") + "\n"
     }
 
     private static func wrapped(_ text: String, width: Int) -> [String] {

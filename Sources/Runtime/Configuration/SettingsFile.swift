@@ -169,7 +169,7 @@ struct SettingsFile {
     }
 
     private static func unknown(_ word: String?) -> String {
-        guard let word else { return "a key is one word; see the comments that “node init” writes" }
+        guard let word else { return "a key is one word; see the comments that “\(program) init” writes" }
         let written = "there is no setting “\(word.excerpt)”"
         if let nearest = SpellingSuggestion.word(to: word, of: Settings.Key.allCases.map(\.rawValue)) {
             return "\(written); did you mean “\(nearest)”?"

@@ -124,8 +124,8 @@ final class DamagedFileRegistry: Sendable {
             .lostFiles,
             files.count == 1
                 ? "\(names.inSentence), posted here, cannot be read completely from the disk and is not served; post "
-                    + "it again, or withdraw it with `node unpost`."
+                    + "it again, or withdraw it with `\(program) unpost`."
                 : "\(names.inSentence), posted here, cannot be read completely from the disk and are not served; post "
-                    + "them again, or withdraw them with `node unpost`.")
+                    + "them again, or withdraw them with `\(program) unpost`.")
     }
 }

@@ -67,7 +67,7 @@ struct DuplicateIdentityDetector: Service {
         let place = twin.url.map { " at \($0)" } ?? ""
         return "Another process runs with this node's identity\(place), so neither serves files; stop one of them "
             + "(this one is process \(getpid())). A second node needs a new data directory, not a copy. If the other "
-            + "process is not yours, the key was stolen: `node renew-identity` excludes it.\(outlook)"
+            + "process is not yours, the key was stolen: `\(program) renew-identity` excludes it.\(outlook)"
     }
 
     /// Contacts the twin at its own URL.

@@ -22,7 +22,7 @@ struct ExpiredMemberBans: Service {
     static let usualInterval = Duration.seconds(60)
     static let reason =
         "Its certificate has expired, because it was away for a year. The founder's operator renews it with "
-        + "`node ban --undo`."
+        + "`\(program) ban --undo`."
 
     func run() async throws {
         await cancelWhenGracefulShutdown {

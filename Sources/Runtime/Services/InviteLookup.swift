@@ -32,7 +32,7 @@ struct InviteLookup {
                 ? "“\(word.excerpt)” is not an invite that can still be used" : "This invite can no longer be used"
             let advice =
                 ItemLookup.advice(onShort: letters, ids: usable.map(\.id))
-                ?? "`node invite --list` shows those that can."
+                ?? "`\(program) invite --list` shows those that can."
             throw AdminError(.unknown, "\(problem), so nothing was revoked; \(advice)")
         }
         guard meant.count == 1 else {

@@ -175,7 +175,7 @@ struct Joiner: Sendable {
         throw AdminError(
             .conflict,
             "This node belongs to the network of \(name ?? "\(membership.founder.short)"), and cannot also join the "
-                + "network of \(network.short); leave with `node leave` first, or run a second node "
+                + "network of \(network.short); leave with `\(program) leave` first, or run a second node "
                 + "with its own --data.")
     }
 

@@ -43,7 +43,7 @@ final class LeavingGate: Sendable {
         throw AdminError(
             .conflict,
             "This node founded its network and gets a new identity when it leaves; after that, it could not withdraw "
-                + "the \(count == 1 ? "file" : "\(count) files") that it posted. First use `node unpost`; `node list` "
+                + "the \(count == 1 ? "file" : "\(count) files") that it posted. First use `\(program) unpost`; `\(program) list` "
                 + "shows what this node has posted.")
     }
 
@@ -60,7 +60,7 @@ final class LeavingGate: Sendable {
             guard gate.leaves == 0 else {
                 throw AdminError(
                     .conflict,
-                    "This node is leaving its network and then stops; start it with `node run` after that, and try "
+                    "This node is leaving its network and then stops; start it with `\(program) run` after that, and try "
                         + "again.")
             }
             gate.inside += 1
@@ -82,7 +82,8 @@ final class LeavingGate: Sendable {
         guard !isFirst else { return }
         exit()
         throw AdminError(
-            .conflict, "This node is joining a network already; wait until it has joined, then see `node status`.")
+            .conflict, "This node is joining a network already; wait until it has joined, then see `\(program) status`."
+        )
     }
 
     func exitJoining() {
@@ -121,6 +122,6 @@ final class LeavingGate: Sendable {
         throw AdminError(
             .failed,
             "The node has not left its network in time. It keeps trying, and stops when it has; wait for that, or stop "
-                + "it and run `node leave --now`.")
+                + "it and run `\(program) leave --now`.")
     }
 }

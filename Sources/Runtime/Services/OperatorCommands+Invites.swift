@@ -10,7 +10,7 @@ extension OperatorCommands {
         guard settings.admitsNewcomers else {
             throw AdminError(
                 .conflict,
-                "This node admits no newcomers; remove “admitNewcomers” from its settings and use `node restart`, or ask "
+                "This node admits no newcomers; remove “admitNewcomers” from its settings and use `\(program) restart`, or ask "
                     + "another member for an invite.")
         }
         let now = SystemClock.wallTime

@@ -158,7 +158,8 @@ struct OperatorCommands: NodeAdministration {
         guard await snapshot().catalogue.reason(for: .file(file)) == .legal else { return }
         throw AdminError(
             .conflict,
-            "The file was not posted: it is denied here for legal reasons; `node deny --undo \(file)` allows it again.")
+            "The file was not posted: it is denied here for legal reasons; `\(program) deny --undo \(file)` allows it again."
+        )
     }
 
     /// Returns once the file is in the catalogue and its record is on disk. Its link must not be given out earlier.

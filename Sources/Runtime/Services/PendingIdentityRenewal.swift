@@ -24,7 +24,8 @@ final class PendingIdentityRenewal: Sendable {
             return state.stop
         }
         guard let stop else {
-            throw AdminError(.conflict, "This node is renewing its identity already; `node status` shows the new one.")
+            throw AdminError(
+                .conflict, "This node is renewing its identity already; `\(program) status` shows the new one.")
         }
         stop()
     }

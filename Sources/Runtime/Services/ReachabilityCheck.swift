@@ -115,7 +115,7 @@ struct ReachabilityCheck: Service {
     /// Adds the time of the next check to a complaint, for operators who have just opened a port.
     static func sentence(_ complaint: String, next: Duration) -> String {
         "\(complaint) This is checked again within \(next.inWords)"
-            + (next > shortPause ? ", or sooner if you run `node status`." : ".")
+            + (next > shortPause ? ", or sooner if you run `\(program) status`." : ".")
     }
 
     /// Asks a member to contact this node. Returns the result, or nil if the member does not answer.

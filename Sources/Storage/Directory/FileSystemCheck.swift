@@ -1,4 +1,5 @@
 import Glibc
+import Primitives
 
 /// The error for a file system that lacks features that a node needs, as is usual on USB sticks. The description is one
 /// sentence that says which features are missing, and what to do.
@@ -26,7 +27,7 @@ extension DataDirectory {
         unlink(probe)
         defer { unlink(probe) }
         var reasons: [String] = []
-        if !hasSockets(probe) { reasons.append("has no sockets for commands such as `node status`") }
+        if !hasSockets(probe) { reasons.append("has no sockets for commands such as `\(program) status`") }
         if let file = try? OpenFile(probe, O_RDWR | O_CREAT) {
             if !keepsSecrets(file) { reasons.append("lets other users read secret keys") }
             if !hasLocks(file) { reasons.append("has no locks") }

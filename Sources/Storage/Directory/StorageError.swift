@@ -45,7 +45,7 @@ extension StorageError: CustomStringConvertible {
         case .notADirectory(let path):
             "\(path) is not a directory; choose another data directory, or move it away."
         case .noSuchDirectory(let path):
-            "There is no node in \(path); create one with `node init`, or give the right directory with --data."
+            "There is no node in \(path); create one with `\(program) init`, or give the right directory with --data."
         case .noPermission(let path):
             "There is no permission to use \(path); grant it to the user who runs the node, or choose another data directory."
         case .readOnly(let path):
@@ -61,9 +61,9 @@ extension StorageError: CustomStringConvertible {
         case .inUse(let path, nil):
             "A node runs in \(path) already; stop it first, or choose another data directory."
         case .identityMissing(let path):
-            "The identity \(path) is missing; restore it from a backup, or make a new node with `node init`."
+            "The identity \(path) is missing; restore it from a backup, or make a new node with `\(program) init`."
         case .identityExists(let path):
-            "There is a node already, with the identity \(path); start it with `node run`, or choose another data directory."
+            "There is a node already, with the identity \(path); start it with `\(program) run`, or choose another data directory."
         case .identityExposed(let path, let mode):
             "\(path) holds secret keys, but others can use it (mode 0\(String(mode, radix: 8))); run `chmod 600 \(path)`."
         case .identityMalformed(let path):

@@ -92,7 +92,7 @@ extension JoinRefusal: CustomStringConvertible {
         case .anotherSigner: "The join request is not signed by the node that it names; sign it again."
         case .itself: "A node cannot join itself; give the address of another node."
         case .badProof: "The invite is not valid for this node; ask for a new one."
-        case .inviteNeeded: "This network needs an invite; ask one of its members to run `node invite`."
+        case .inviteNeeded: "This network needs an invite; ask one of its members to run `\(program) invite`."
         case .inviteVoid: "The invite has expired, was used up, was revoked, or was not made here; ask for a new one."
         case .notHere: "This node admits no newcomers; ask another member of the network for an invite."
         case .issuerLimit:

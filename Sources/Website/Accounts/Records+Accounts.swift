@@ -5,7 +5,8 @@ import Primitives
 extension Records {
     func account(named name: String) throws(AdminError) -> Account {
         guard let account = accounts[try StableName.account(named: name)] else {
-            throw AdminError(.unknown, "There is no account “\(name.excerpt)”; `node account list` shows all of them.")
+            throw AdminError(
+                .unknown, "There is no account “\(name.excerpt)”; `\(program) account list` shows all of them.")
         }
         return account
     }

@@ -4,7 +4,7 @@ import Primitives
 
 /// Advice for commands and options that do not exist here, such as those of other programs.
 enum CommandAdvice {
-    private static let version = "`node --version` prints the version"
+    private static let version = "`\(program) --version` prints the version"
     private static let list = "use `\(program) list` to see the files, or `\(program) peers` to see the members"
     private static let status = "use `\(program) status` to see how the node is doing"
     private static let start = "use `\(program) run` to start the node, after `\(program) init` has created it"
