@@ -83,8 +83,8 @@ extension NetworkTests {
                     return first.troubles.isEmpty && second.troubles.isEmpty
                 }
                 figure("opened, no longer told after", clearing)
-                #expect(try String(contentsOf: deaf.log, encoding: .utf8).contains("Datagrams reach this node again."))
-                #expect(try String(contentsOf: mute.log, encoding: .utf8).contains("Others reach this node again."))
+                try await deaf.waitUntilLogHas("Datagrams reach this node again.")
+                try await mute.waitUntilLogHas("Others reach this node again.")
             }
         }
 

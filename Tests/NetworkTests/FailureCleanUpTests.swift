@@ -12,6 +12,7 @@ extension NetworkTests {
                 network in
                 let node = network.nodes[1]
                 try await node.restart(["--metrics", "127.0.0.1:\(network.founder.port)"])
+                try await node.waitUntilLogHas("No metrics are available")
                 let began = ContinuousClock.now
                 #expect(await node.stop() == 0)
                 reportTiming("stopping without a port for metrics", began.duration(to: .now))

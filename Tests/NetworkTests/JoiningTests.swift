@@ -76,7 +76,7 @@ extension NetworkTests {
                 let club = network.founder
                 let invite = try await club.succeed(["invite"])
                 try await network.withGuest("first", ["join", invite]) { guest in
-                    try await guest.isUp()
+                    try await guest.waitUntilJoined()
                     let late = try network.guest("late")
                     for peer in [invite, "127.0.0.1:\(club.port)"] {
                         let refused = try await late.run(["join", peer] + late.settings)
@@ -89,7 +89,7 @@ extension NetworkTests {
                     let fresh = try await club.succeed(["invite"])
                     let answer = try await guest.succeed(["join", fresh, "--name", "first"])
                     #expect(answer == "This node is already a member of that network, which has 2 members.")
-                    try await network.withGuest("second", ["join", fresh]) { try await $0.isUp() }
+                    try await network.withGuest("second", ["join", fresh]) { try await $0.waitUntilJoined() }
                     // Neither does a member that was stopped.
                     let last = try await club.succeed(["invite"])
                     #expect(await guest.stop() == 0)
@@ -99,7 +99,7 @@ extension NetworkTests {
                         try await guest.status().members.alive > 0
                     }
                     try await Task.sleep(for: .seconds(1))
-                    try await network.withGuest("third", ["join", last]) { try await $0.isUp() }
+                    try await network.withGuest("third", ["join", last]) { try await $0.waitUntilJoined() }
                 }
             }
         }
@@ -142,7 +142,7 @@ extension NetworkTests {
                 try Data(text.utf8).write(to: file)
                 let invite = try await network.founder.succeed(["invite"])
                 try guest.start(["join", invite, "--allowance", "7GB/month", "--replicas", "2"])
-                try await guest.isUp()
+                try await guest.waitUntilLogHas("Saved in")
                 #expect(await guest.stop() == 0)
                 #expect(
                     try String(contentsOf: guest.log, encoding: .utf8).contains(

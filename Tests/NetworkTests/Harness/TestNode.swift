@@ -219,3 +219,17 @@ final class TestNode: Sendable {
         return try await succeed(["post", "--wait", "--replicas", "\(replicas)", path])
     }
 }
+
+// A node answers at its socket before it has joined, and before its log is written.
+extension TestNode {
+    func waitUntilJoined() async throws {
+        try await isUp()
+        try await eventually("\(name) has joined", within: .seconds(20)) { try await peers().count > 1 }
+    }
+
+    func waitUntilLogHas(_ text: String) async throws {
+        try await eventually("\(name) logs “\(text)”", within: .seconds(30)) {
+            try String(contentsOf: log, encoding: .utf8).contains(text)
+        }
+    }
+}
