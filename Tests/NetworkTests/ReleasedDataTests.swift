@@ -7,6 +7,24 @@ extension NetworkTests {
         /// Data directories of released versions that were killed, one for each data format: `Tests/Released`.
         private static let folder = Repository.root.appending(path: "Tests/Released")
 
+        @Test(arguments: ["format-2", "restored"])
+        func `keeps its stable names and the GUIDs of its feed, and so does its backup`(name: String) async throws {
+            let directory = try TemporaryDirectory("old")
+            defer { directory.remove() }
+            let archive = Self.folder.appending(path: "format-2.tar.gz").path(percentEncoded: false)
+            let path = directory.url.path(percentEncoded: false)
+            #expect(try await Outcome.of("/usr/bin/tar", ["-xzf", archive, "-C", path]).status == 0)
+            let node = TestNode(NodePlan(name: name, country: "DE"), in: directory.url, port: try FreePorts.take(1)[0])
+            if name == "restored" { _ = try await node.succeed(["restore", "--used", "1MB", path + "/backup.tar"]) }
+            try node.start(["run", "--listen", "127.0.0.1:\(node.port)"])
+            try await node.isUp()
+            let urls = ["episode.txt", "feed.xml"].map { "\(node.url)/show/\($0)" }
+            let text = try await Outcome.of("/usr/bin/curl", ["-sfL", "--retry", "5"] + urls).output
+            #expect(text.hasPrefix("An episode from an earlier release.\n"))
+            #expect(text.contains("b7a1fa1c-5ab8-570f-9e16-bbb77e219e6a") && text.contains("potluck-dttk2r35elbbw6mg"))
+            #expect(await node.stop() == 0)
+        }
+
         @Test
         func `opens whole: its identity, its files under their links, and what was withdrawn`() async throws {
             let directory = try TemporaryDirectory("old")
