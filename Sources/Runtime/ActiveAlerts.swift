@@ -29,7 +29,9 @@ final class ActiveAlerts: Sendable {
             alerts.append((alert, .now))
             return true
         }
-        if isNew { logger.error("\(sentence)", metadata: ["trouble": "\(kind.rawValue)"]) }
+        if isNew, current.contains(where: { $0.kind == kind }) {
+            logger.error("\(sentence)", metadata: ["trouble": "\(kind.rawValue)"])
+        }
     }
 
     /// Does nothing if there is no alert of this kind.
@@ -48,11 +50,15 @@ final class ActiveAlerts: Sendable {
         if let sentence { raise(kind, sentence) } else { clear(kind) }
     }
 
-    var current: [Alert] { state.withLock { $0.map(\.alert) } }
+    /// Files whose disk is not mounted are not reported as lost, since the operator might withdraw them.
+    var current: [Alert] {
+        let all = state.withLock { $0.map(\.alert) }
+        return all.contains { $0.kind == .diskNotMounted } ? all.filter { $0.kind != .lostFiles } : all
+    }
 
     /// The alert that explains to the operator why the disk takes no writes.
     var diskAlert: Alert? {
-        current.first { [.diskFull, .diskReadOnly, .diskFailing].contains($0.kind) }
+        current.first { [.diskFull, .diskReadOnly, .diskFailing, .diskNotMounted].contains($0.kind) }
     }
 
     /// The alert that explains to the operator why the database takes no writes.
@@ -70,6 +76,7 @@ extension ActiveAlerts {
         switch notice {
         case .unconfirmed: raise(.proxyUnconfirmed, notice.sentence)
         case .unnamed: raise(.proxySilent, notice.sentence)
+        case .further: raise(.proxyChain, notice.sentence)
         case .named: clear(.proxySilent)
         case .buffering: raise(.proxyBuffering, notice.sentence)
         case .streaming: clear(.proxyBuffering)
@@ -89,6 +96,7 @@ extension ActiveAlerts {
 extension Alert.Kind {
     init?(_ error: StorageError) {
         switch error {
+        case .notMounted: self = .diskNotMounted
         case .full: self = .diskFull
         case .readOnly, .noPermission: self = .diskReadOnly
         case .system, .databaseBusy: self = .diskFailing

@@ -27,6 +27,7 @@ struct DiskReconciliation {
 
     func reconcile(_ holdings: inout [Holding]) throws {
         for index in holdings.indices { try check(&holdings[index]) }
+        guard (try? folder.checkMounted()) != nil else { return }
         try clear(keeping: Set(holdings.map(\.file)))
     }
 

@@ -11,6 +11,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case diskReadOnly
         /// Reading or writing fails because of a fault of the disk.
         case diskFailing
+        /// The disk with the stored files is not mounted.
+        case diskNotMounted
         /// The database is damaged or has lost data.
         case database
         /// The allowance record cannot be written, so little or nothing is sent.
@@ -65,6 +67,14 @@ public struct Alert: Codable, Hashable, Sendable {
         case readersRefused
         /// A file that was posted here has used up its budget.
         case budget
+        /// The system refuses calls that the node needs in order to work well.
+        case systemCalls
+        /// A setting has no effect, because of the machine or another setting.
+        case ignoredSettings
+        /// Readers are turned away because of a limit of this machine, or a limit for their address.
+        case readersLimited
+        /// Requests pass a further proxy, so that many readers count as one.
+        case proxyChain
     }
 
     public var kind: Kind
@@ -116,6 +126,11 @@ extension Alert.Kind {
         case .networkName: "Several nodes answer to the network's name."
         case .readersRefused: "Readers of the files posted here are no longer turned away."
         case .budget: "No file is at the end of its budget any more."
+        case .diskNotMounted: "The disk with the stored files is there."
+        case .systemCalls: "The system refuses no calls any more."
+        case .ignoredSettings: "All settings apply."
+        case .readersLimited: "No readers were turned away by limits lately."
+        case .proxyChain: "No requests passed an unknown proxy lately."
         case .accessLog: "The access log can be written again."
         }
     }

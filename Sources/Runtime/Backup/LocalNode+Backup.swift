@@ -6,121 +6,140 @@ import Glibc
 import Overlay
 public import Primitives
 import Storage
-import Transport
 
 extension LocalNode {
     /// A summary of a new backup, for the operator.
     public struct Backup: Equatable, Sendable {
         /// How much of the share the node had sent in the current period.
-        public let used: ByteCount
-        public let fileCount: Int
+        public internal(set) var used = ByteCount.zero
+        /// The posted files that the backup has whole.
+        public internal(set) var fileCount = 0
+        /// A sentence for each thing that belongs in the backup, but is missing or damaged.
+        public internal(set) var gaps: [String] = []
+        /// A sentence for each thing that the node uses, but that no backup contains.
+        public internal(set) var remarks: [String] = []
     }
 
     /// Writes everything that the node needs on another machine: settings, keys, records, certificates, and the files
     /// that were posted here. Copies held for others are left out, since the node fetches them again. The node may be
-    /// running.
-    /// - Parameter target: receives the archive.
+    /// running, and its disk may be full or read-only.
+    /// - Parameter target: a file or pipe that receives the archive.
     public static func backUp(_ data: String, to target: FileHandle, withFiles: Bool = true) throws -> Backup {
-        let directory = try DataDirectory(existing: data)
+        let directory = DataDirectory(named: data)
         _ = try directory.identity()
-        return try withTemporaryFolder(in: data, named: "backup") { temporary in
-            let copy = temporary + "/potluck.sqlite"
-            try Database.copy(directory.databasePath, to: copy)
-            let restored = try Database(at: copy).load()
-            let posted = withFiles ? restored.holdings.filter { $0.isOwn && $0.isComplete }.map(\.file) : []
-            let certificates = access(directory.certificatesPath, F_OK) == 0 ? ["certificates"] : []
-            try Archive(file: target).write(
-                [
-                    (temporary, ["potluck.sqlite"]),
-                    (
-                        data,
-                        ["node.yaml"] + certificates + posted.map { "files/\("\($0)".prefix(2))/\($0)" } + [
-                            "identity.key"
-                        ]
-                    ),
-                ], in: temporary)
-            return Backup(used: restored.ledger?.leased.sum ?? .zero, fileCount: posted.count)
+        let identity = try Data(contentsOf: URL(filePath: directory.identityPath))
+        var (backup, archive) = (Backup(), ArchiveWriter(descriptor: target.fileDescriptor))
+        let (database, records, damage) = try snapshot(of: directory)
+        backup.used = records.ledger?.leased.sum ?? .zero
+        backup.gaps = damage.map { [$0] } ?? []
+        try archive.add(database, as: "potluck.sqlite")
+        var checksums = [database.checksumLine(for: "potluck.sqlite"), identity.checksumLine(for: "identity.key")]
+        for name in settingsFiles(in: directory, &backup) {
+            guard let content = FileManager.default.contents(atPath: "\(data)/\(name)") else {
+                backup.gaps.append("\(data)/\(name) cannot be read.")
+                continue
+            }
+            try archive.add(content, as: name)
+            checksums.append(content.checksumLine(for: name))
         }
+        try archive.add(Data((checksums.joined(separator: "\n") + "\n").utf8), as: Archive.checksumsName)
+        for manifest in records.offered where withFiles {
+            let sound = try add(manifest, from: PieceFolder(reading: directory.filesPath), to: &archive)
+            if let gap = manifest.gap(sound) { backup.gaps.append(gap) } else { backup.fileCount += 1 }
+        }
+        try archive.add(identity, as: "identity.key")
+        try archive.finish()
+        return backup
     }
 
-    /// A summary of a restored node, for the operator.
-    public struct RestoredNode: Equatable, Sendable {
-        public let id: NodeID
-        /// How much of the share counts as sent in the current period, which ends at `periodEnds`.
-        public let used: ByteCount
-        public let periodEnds: WallTime
+    /// A damaged file is saved too, since a member may have the pieces that it lacks.
+    private static func add(_ manifest: Manifest, from folder: PieceFolder, to archive: inout ArchiveWriter) throws
+        -> Bitfield?
+    {
+        let (name, length) = (PieceFolder(reading: "files").path(of: manifest.file), manifest.posting.length.bytes)
+        var hasBegun = false
+        let sound = try folder.soundPieces(of: manifest) { bytes in
+            if !hasBegun { try archive.begin(name, length: length) }
+            hasBegun = true
+            try archive.write(bytes)
+        }
+        if sound != nil, !hasBegun { try archive.add(Data(), as: name) }
+        return sound
     }
 
-    /// Creates a node from a backup.
-    ///
-    /// If `used` is nil, the whole share of the current period counts as sent. The node may have sent more after the
-    /// backup was made, and the same share must not be spent twice.
-    /// - Parameter used: how much the node has sent in the current period. If the backup records a larger amount, the
-    ///   larger amount counts.
-    public static func restore(
-        _ file: FileHandle, to data: String, used: ByteCount?, environment: [String: String]
-    ) throws -> RestoredNode {
-        guard !exists(in: data) else {
-            throw AdminError(
-                .conflict,
-                "There is already a node in \(data); stop it, and move the content of this "
-                    + "directory away first.")
+    /// Copies the database by way of the first place that has room for it.
+    private static func snapshot(of directory: DataDirectory) throws -> (Data, RestoredState, damage: String?) {
+        func copy(byWayOf place: String) throws -> (Data, RestoredState, damage: String?) {
+            try withPrivateFolder(at: "\(place)/potluck-backup-\(UUID())") { folder in
+                let path = folder + "/potluck.sqlite"
+                try Database.copy(directory.databasePath, to: path)
+                let database = try Database(at: path)
+                let damage = try database.setDamagedAside().sentence(path: directory.databasePath)
+                let records = try database.load()
+                // While a disk is full, only the file beside the database has the latest allowance record.
+                if let ledger = records.ledger { try database.write([.ledger(ledger)]) }
+                try database.checkpoint()
+                return (try Data(contentsOf: URL(filePath: path)), records, damage)
+            }
         }
-        let rollback = InitRollback(at: data)
-        do {
-            let directory = try DataDirectory(creating: data)
-            try directory.checkFileSystem()
-            return try withTemporaryFolder(in: data, named: "restore") { temporary in
-                try Archive(file: file).extract(into: temporary)
-                let source = try DataDirectory(existing: temporary)
-                chmod(source.identityPath, 0o600)
-                let identity = try Identity(source.identity())
-                let settings = try Settings(environment: environment, data: temporary)
-                let ledger = try count(used, in: Database(at: source.databasePath), SendingLimits.Values(settings))
-                // A directory without an identity is not a node yet. So the identity is moved last: if the process is
-                // killed earlier, no incomplete node is left.
-                for name in [
-                    "files", "certificates", "potluck.sqlite", "potluck.sqlite-account", "node.yaml", "identity.key",
-                ]
-                where access("\(temporary)/\(name)", F_OK) == 0 {
-                    guard rename("\(temporary)/\(name)", "\(data)/\(name)") == 0 else {
-                        throw AdminError(
-                            .failed, "\(data)/\(name) cannot be written: \(String(cString: strerror(errno))).")
-                    }
+        for place in [NSTemporaryDirectory(), "/dev/shm", "/var/tmp"] {
+            if let snapshot = try? copy(byWayOf: place) { return snapshot }
+        }
+        return try copy(byWayOf: directory.path)
+    }
+
+    /// The settings, the certificates, and the files in the data directory that the settings refer to.
+    private static func settingsFiles(in directory: DataDirectory, _ backup: inout Backup) -> [String] {
+        let (data, files) = (directory.path, FileManager.default)
+        func content(of folder: String) -> [String]? { try? files.contentsOfDirectory(atPath: "\(data)/\(folder)") }
+        var names = (content(of: "") ?? []).filter {
+            ["node.yaml", "certificates", "geoip", "geoip6"].contains($0) || $0.hasSuffix(".mmdb")
+        }
+        do throws(SettingsError) {
+            for path in try Settings(environment: [:], data: data).filesToRead {
+                if path.hasPrefix(data + "/"), !path.contains("/../") {
+                    names.append(
+                        path.dropFirst(data.count).split(separator: "/").filter { $0 != "." }.joined(separator: "/"))
+                } else if path != data {
+                    backup.remarks.append("The settings refer to \(path), which is not in the backup; save it too.")
                 }
-                return RestoredNode(id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends)
             }
         } catch {
-            rollback.erase()
-            throw error
+            backup.gaps.append("The settings are not valid: \(error)")
         }
+        if content(of: "uploads")?.isEmpty == false {
+            backup.remarks.append("Unfinished uploads are not in the backup.")
+        }
+        let paths = names.flatMap { name in content(of: name)?.map { "\(name)/\($0)" } ?? [name] }
+        return Set(paths).filter { !$0.hasSuffix(".new") && !$0.hasSuffix("/lost+found") && content(of: $0) == nil }
+            .sorted()
     }
 
-    /// Records how much was sent in the current period.
-    private static func count(
-        _ used: ByteCount?, in database: Database, _ limits: SendingLimits.Values
-    ) throws -> LedgerState {
-        let now = SystemClock.wallTime
-        let period = limits.period(containing: now)
-        let recorded = try database.load().ledger.flatMap { $0.period == period ? $0.leased : nil } ?? .zero
-        var leased = recorded
-        leased[.serving] += max(.zero, (used ?? limits.share) - recorded.sum)
-        // It is not known on which day the bytes were sent, so all of them count for today.
-        let state = LedgerState(
-            period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: .zero))
-        try database.write([.ledger(state)])
-        return state
-    }
-
-    /// Makes a folder that only the owner can read, and removes it afterwards.
-    private static func withTemporaryFolder<Value>(
-        in data: String, named name: String, _ body: (String) throws -> Value
-    ) throws -> Value {
-        let path = "\(data)/\(name)-\(getpid())"
+    /// Makes a folder that only the owner can read, in place of any earlier one, and removes it afterwards.
+    static func withPrivateFolder<Value>(at path: String, _ body: (String) throws -> Value) throws -> Value {
+        try? FileManager.default.removeItem(atPath: path)
         guard mkdir(path, 0o700) == 0 else {
             throw AdminError(.failed, "\(path) cannot be created: \(String(cString: strerror(errno))).")
         }
         defer { try? FileManager.default.removeItem(atPath: path) }
         return try body(path)
+    }
+}
+
+extension Settings {
+    var filesToRead: [String] { [tls?.certificate, tls?.key, tlsAuthority, geo].compactMap(\.self) }
+}
+
+extension RestoredState {
+    /// The files that were posted here, and have neither been withdrawn nor deleted after they expired.
+    var offered: [Manifest] { holdings.filter(\.isOwn).map(\.manifest.value) }
+}
+
+extension Manifest {
+    /// Says what is wrong with a file of which these pieces are sound; nil if it is whole.
+    func gap(_ sound: Bitfield?) -> String? {
+        guard sound?.isFull != true else { return nil }
+        return
+            "“\(posting.name)” (\(file.description.prefix(8))) is \(sound == nil ? "missing or unreadable" : "damaged")."
     }
 }

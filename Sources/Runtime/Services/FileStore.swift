@@ -93,6 +93,7 @@ final class FileStore: Sendable {
                 self.rereading.async {
                     self.reread(file)
                     self.inbox.post(.file(.prepared(file)))
+                    if self.damages[file]?.isOwn == true { self.awaitRepair(of: file) }
                 }
             }
         }
@@ -171,7 +172,11 @@ final class FileStore: Sendable {
                 metadata: ["file": "\(file)", "piece": "\(pieces.lowerBound)"])
         }
         inbox.post(.file(.checked(file, pieces, isSound: false)))
-        if isOwn, awaitingReread.withLock({ $0.insert(file).inserted }) { readAgain(file, after: Self.firstReread) }
+        if isOwn { awaitRepair(of: file) }
+    }
+
+    private func awaitRepair(of file: FileID) {
+        if awaitingReread.withLock({ $0.insert(file).inserted }) { readAgain(file, after: Self.firstReread) }
     }
 
     /// Reads a damaged file again, at growing intervals, until it is complete.
@@ -248,7 +253,8 @@ extension StorageError {
         case .noSuchFile, .wrongLength: .damage
         case .full, .fileTooLarge: .noRoom
         case .system: .failure
-        case .notADirectory, .noSuchDirectory, .noPermission, .readOnly, .tooManyOpenFiles, .inUse, .identityMissing,
+        case .notADirectory, .noSuchDirectory, .noPermission, .readOnly, .notMounted, .tooManyOpenFiles, .inUse,
+            .identityMissing,
             .identityExists, .identityExposed, .identityMalformed, .identityKept, .databaseNewer, .databaseDamaged,
             .databaseBusy, .ledgerBackupDamaged, .beyondLimit, .abandoned:
             .passing

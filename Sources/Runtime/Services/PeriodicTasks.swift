@@ -26,7 +26,8 @@ struct PeriodicTasks: Service {
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
-        .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget,
+        .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
+        .ignoredSettings, .readersLimited, .proxyChain,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.
@@ -150,7 +151,7 @@ struct PeriodicTasks: Service {
     private func checkDisk() {
         do throws(StorageError) {
             try folder.probe()
-            for kind in [Alert.Kind.diskFull, .diskReadOnly] { alerts.clear(kind, after: Self.quiet) }
+            for kind in [Alert.Kind.diskFull, .diskReadOnly, .diskNotMounted] { alerts.clear(kind, after: Self.quiet) }
             for kind in [Alert.Kind.diskFailing, .descriptors] { alerts.clear(kind, after: Self.longQuiet) }
         } catch {
             alerts.raise(error.at(settings.data))

@@ -10,7 +10,7 @@ import Primitives
 /// them.
 public struct Database: Sendable {
     let path: String
-    private let queue: DatabaseQueue
+    let queue: DatabaseQueue
     let ledgerBackup: LedgerBackup
     /// Whether the database has lost its last transactions. This is checked when the database is opened, and is true if
     /// `ledgerBackup` has a newer allowance record than the database. The node then uses the record from the backup.

@@ -63,7 +63,8 @@ public struct DataDirectory: Hashable, Sendable {
         return lock
     }
 
-    private init(named path: String) {
+    /// Refers to a directory without checking it, for example to read from a disk that is read-only.
+    public init(named path: String) {
         var path = path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
         self.path = path

@@ -9,6 +9,8 @@ public enum StorageError: Error, Hashable, Sendable {
     case noSuchDirectory(path: String)
     case noPermission(path: String)
     case readOnly(path: String)
+    /// The folder has none of the node's files.
+    case notMounted(path: String)
     case full(path: String)
     /// A limit on the size of files (`ulimit -f`, or the file system's own) was reached.
     case fileTooLarge(path: String)
@@ -50,6 +52,9 @@ extension StorageError: CustomStringConvertible {
             "There is no permission to use \(path); grant it to the user who runs the node, or choose another data directory."
         case .readOnly(let path):
             "\(path) is on a file system that is read-only; make it writable, then try again."
+        case .notMounted(let path):
+            "None of this node's files are in \(path), so it serves and stores none; mount their disk, or, if they are "
+                + "gone for good, run `touch \(path)/\(FolderMark.consentName)`."
         case .full(let path):
             "There is no room left on the disk for \(path); free some, then try again."
         case .fileTooLarge(let path):
@@ -98,7 +103,7 @@ extension StorageError: CustomStringConvertible {
         case .readOnly: .readOnly(path: path)
         case .full: .full(path: path)
         case .system(_, let code): .system(path: path, code: code)
-        case .notADirectory, .noSuchDirectory, .fileTooLarge, .tooManyOpenFiles, .inUse, .identityMissing,
+        case .notADirectory, .noSuchDirectory, .notMounted, .fileTooLarge, .tooManyOpenFiles, .inUse, .identityMissing,
             .identityExists, .identityExposed, .identityMalformed, .identityKept, .databaseNewer, .databaseDamaged,
             .databaseBusy, .ledgerBackupDamaged, .noSuchFile, .wrongLength, .beyondLimit, .abandoned:
             self

@@ -6,7 +6,6 @@ import Synchronization
 /// A file that is being received, under a temporary name. The file is removed when the last reference to this object is
 /// gone, unless it was moved to its final place.
 final class IncomingFile: Sendable {
-    private static let counter = Atomic<UInt64>(0)
 
     let file: OpenFile
     private let folder: PieceFolder
@@ -14,9 +13,10 @@ final class IncomingFile: Sendable {
     private let isPlaced = Mutex(false)
 
     init(in folder: PieceFolder) throws(StorageError) {
+        try folder.checkMounted()
         self.folder = folder
-        // The number is unique until the node stops. The files of earlier runs were removed when the folder was opened.
-        let number = Self.counter.wrappingAdd(1, ordering: .relaxed).newValue
+        // A disk that was mounted late may have files of earlier runs.
+        let number = UInt64.random(in: 0 ... .max)
         path = folder.incomingPath + "/\(number)"
         file = try OpenFile(path, O_RDWR | O_CREAT | O_EXCL)
     }

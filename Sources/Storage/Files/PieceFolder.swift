@@ -11,6 +11,10 @@ public import Primitives
 public struct PieceFolder: LocalFileOpener {
     /// The folder's path, without a trailing slash.
     public let path: String
+    var mark: FolderMark?
+
+    /// Refers to a folder without creating or changing anything.
+    public init(reading path: String) { self.path = path }
 
     /// Opens the folder, or creates it. Removes files that were still being posted when the node last stopped.
     public init(at path: String) throws(StorageError) {
@@ -111,6 +115,32 @@ public struct PieceFolder: LocalFileOpener {
         return (flat.finish(), damaged)
     }
 
+    /// The pieces of a file that are on the disk and match the manifest. `read` gets the bytes as they are verified, with
+    /// zeros in place of unreadable ones: the file's whole length. If no piece is sound, it gets nothing, and the result
+    /// is nil.
+    public func soundPieces(of manifest: Manifest, read: (UnsafeRawBufferPointer) throws -> Void = { _ in }) throws
+        -> Bitfield?
+    {
+        guard let opened = try? existing(manifest.file, O_RDONLY) else { return nil }
+        opened.expectSequentialRead()
+        defer { withExtendedLifetime(opened) {} }
+        let reader = PieceChecker(manifest, on: opened.descriptor, path: path(of: manifest.file))
+        var (sound, first) = (Bitfield(count: manifest.geometry.count), 0)
+        while first < sound.count, (try? reader.isSound(first)) != true { first += 1 }
+        guard first < sound.count || sound.count == 0 else { return nil }
+        for piece in 0..<sound.count {
+            var (missing, outcome) = (manifest.geometry.bytes(of: piece).count, Result<Void, any Error>.success(()))
+            let isSound = try? reader.isSound(piece) { block in
+                missing -= block.count
+                outcome = outcome.flatMap { Result { try read(block) } }
+            }
+            try outcome.get()
+            if missing > 0 { try [UInt8](repeating: 0, count: missing).withUnsafeBytes(read) }
+            sound[piece] = isSound == true
+        }
+        return sound
+    }
+
     /// Builds the Merkle proof of a block by reading the piece that contains it. Returns nil if the piece is damaged.
     public func proof(ofBlock block: Int, of manifest: Manifest) throws(StorageError) -> BlockProof? {
         guard let opened = try existing(manifest.file, O_RDONLY) else { throw .noSuchFile(manifest.file) }
@@ -125,6 +155,7 @@ public struct PieceFolder: LocalFileOpener {
 
     /// Checks that the folder can be written to; leaves no files behind.
     public func probe() throws(StorageError) {
+        try checkMounted()
         let path = incomingPath + "/probe"
         let file = try OpenFile(path, O_WRONLY | O_CREAT)
         defer { unlink(path) }
@@ -147,12 +178,13 @@ extension PieceFolder {
 
     var incomingPath: String { path + "/incoming" }
 
-    func path(of file: FileID) -> String { folderPath(of: file) + "/" + file.description }
+    public func path(of file: FileID) -> String { folderPath(of: file) + "/" + file.description }
 
     func folderPath(of file: FileID) -> String { path + "/" + folderName(of: file) }
 
     /// Creates the folder for a file, durably.
     func makeFolder(of file: FileID) throws(StorageError) {
+        try checkMounted()
         if try makeDirectory(folderPath(of: file)) { try synchronizeDirectory(path) }
     }
 

@@ -27,7 +27,7 @@ struct RestoreCommand: AsyncParsableCommand {
         help: ArgumentHelp("How much the node has sent in this period. Default: its whole share.", valueName: "bytes"))
     var used: String?
 
-    @Argument(help: "The file to read.", completion: .file())
+    @Argument(help: "The file to read, or - for standard input. It may be compressed.", completion: .file())
     var file: String
 
     func run() async throws {
@@ -40,18 +40,23 @@ struct RestoreCommand: AsyncParsableCommand {
         }
         // The file is opened before this process switches to the service's user, because that user may lack permission
         // to read it.
-        let descriptor = open(file, O_RDONLY | O_CLOEXEC)
+        let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw CommandError("\(file) cannot be read: \(String(cString: strerror(errno))).")
         }
         let source = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
         try PackagedService.becomeUser(of: directory)
+        _ = InterruptHandler {
+            LocalNode.exists(in: directory)
+                ? "The node is in \(directory)." : "The node is not restored; run this again."
+        }
         let node = try await data.addingOptionToErrors {
             try LocalNode.restore(source, to: directory, used: used, environment: ProcessInfo.processInfo.environment)
         }
         Terminal.print("Node \(node.id) is in \(directory).")
         Terminal.remark(
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
+        for sentence in node.gaps { Terminal.remark(sentence) }
         guard !PackagedService.runs(directory) else {
             try await PackagedService.waitUntilItRuns(try data.daemon())
             return Terminal.remark(

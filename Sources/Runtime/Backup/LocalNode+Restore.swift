@@ -1,0 +1,160 @@
+import Allowance
+import Catalogue
+import Console
+public import Foundation
+import Glibc
+import Overlay
+public import Primitives
+import Storage
+import Transport
+
+extension LocalNode {
+    /// A summary of a restored node, for the operator.
+    public struct RestoredNode: Equatable, Sendable {
+        public let id: NodeID
+        /// How much of the share counts as sent in the current period, which ends at `periodEnds`.
+        public let used: ByteCount
+        public let periodEnds: WallTime
+        /// A sentence for each thing that has not come back.
+        public let gaps: [String]
+    }
+
+    /// Creates a node from a backup.
+    ///
+    /// If `used` is nil, the whole share of the current period counts as sent. The node may have sent more after the
+    /// backup was made, and the same share must not be spent twice.
+    /// - Parameter used: how much the node has sent in the current period. If the backup records a larger amount, the
+    ///   larger amount counts.
+    public static func restore(
+        _ file: FileHandle, to data: String, used: ByteCount?, environment: [String: String]
+    ) throws -> RestoredNode {
+        guard !exists(in: data) else {
+            throw AdminError(
+                .conflict,
+                "There is already a node in \(data); stop it, and move the content of this "
+                    + "directory away first.")
+        }
+        let rollback = InitRollback(at: data)
+        let directory = try DataDirectory(creating: data)
+        let lock = try directory.lock()
+        defer { withExtendedLifetime(lock) {} }
+        do {
+            try directory.checkFileSystem()
+            let folder = try PieceFolder(at: directory.filesPath)
+            // The posted files are unpacked on the disk where they stay, which may not be that of the rest.
+            return try withPrivateFolder(at: folder.path + "/restoring") { unpacked in
+                let entries = try Archive(file: file).extract(into: unpacked).filter { !$0.hasPrefix("files/") }
+                return try withPrivateFolder(at: data + "/restoring") { draft in
+                    for name in entries { try move("\(unpacked)/\(name)", to: "\(draft)/\(name)") }
+                    let node = try prepare(DataDirectory(existing: draft), for: directory, unpacked, used, environment)
+                    try install(entries, from: draft, in: data)
+                    return node
+                }
+            }
+        } catch {
+            rollback.erase()
+            throw error
+        }
+    }
+
+    /// Puts the posted files in their place, and makes the draft's records true.
+    private static func prepare(
+        _ draft: DataDirectory, for directory: DataDirectory, _ unpacked: String, _ used: ByteCount?,
+        _ environment: [String: String]
+    ) throws -> RestoredNode {
+        let identity = try Identity(draft.identity())
+        let settings = try settings(of: draft, for: directory, environment)
+        let database = try Database(at: draft.databasePath)
+        var gaps = try database.setDamagedAside().sentence(path: directory.databasePath).map { [$0] } ?? []
+        let ledger = try count(used, in: database, SendingLimits.Values(settings))
+        let (saved, folder) = (
+            PieceFolder(reading: unpacked + "/files"), try PieceFolder(at: directory.filesPath, holding: [], database)
+        )
+        for manifest in try database.load().offered {
+            // The disk with the files may have outlasted the rest of the node.
+            var sound = try folder.soundPieces(of: manifest)
+            if let restored = try saved.soundPieces(of: manifest), restored.setCount >= sound?.setCount ?? 0 {
+                try move(saved.path(of: manifest.file), to: folder.path(of: manifest.file))
+                sound = restored
+            }
+            guard let gap = manifest.gap(sound) else { continue }
+            gaps.append(gap + " The node fetches it if a member has a copy; otherwise post it again.")
+            try database.write([.holding(.pieces(manifest.file, sound ?? Bitfield(count: manifest.geometry.count)))])
+        }
+        try database.checkpoint()
+        for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })
+        where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {
+            gaps.append("The settings refer to \(path), which cannot be read here.")
+        }
+        return RestoredNode(id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, gaps: gaps)
+    }
+
+    /// The backup's settings, or those that the operator has put into the directory in place of invalid ones.
+    private static func settings(of draft: DataDirectory, for directory: DataDirectory, _ environment: [String: String])
+        throws -> Settings
+    {
+        let present = FileManager.default.contents(atPath: directory.configurationPath)
+        do throws(SettingsError) {
+            return try Settings(environment: environment, data: draft.path)
+        } catch {
+            guard let present else {
+                throw AdminError(
+                    .unusable,
+                    "The settings in the backup are not valid; write valid ones into \(directory.configurationPath), and "
+                        + "restore again. \(error.description.replacing(draft.path + "/", with: ""))")
+            }
+            try present.write(to: URL(filePath: draft.configurationPath))
+            return try Settings(environment: environment, data: draft.path)
+        }
+    }
+
+    /// A directory without an identity is not a node yet. So the identity comes last, when the rest is on the disk, and a
+    /// restore that was interrupted can be repeated.
+    private static func install(_ entries: [String], from draft: String, in data: String) throws {
+        for ending in ["-wal", "-shm"] { unlink("\(data)/potluck.sqlite\(ending)") }
+        for name in entries + ["potluck.sqlite-account"] where name != "identity.key" {
+            try move("\(draft)/\(name)", to: "\(data)/\(name)")
+        }
+        chmod(data + "/node.yaml", 0o644)
+        sync()
+        try move(draft + "/identity.key", to: data + "/identity.key")
+        sync()
+    }
+
+    /// Moves a file, also to another disk, and makes it private to its owner.
+    private static func move(_ source: String, to target: String) throws(AdminError) {
+        let files = FileManager.default
+        chmod(source, 0o600)
+        try? files.createDirectory(
+            at: URL(filePath: target).deletingLastPathComponent(), withIntermediateDirectories: true,
+            attributes: [.posixPermissions: 0o700])
+        guard rename(source, target) != 0 else { return }
+        let code = errno
+        // The target may be mounted by itself, as settings are in containers.
+        guard !files.contentsEqual(atPath: source, andPath: target) else { return }
+        if code == EXDEV, unlink(target) == 0 || errno == ENOENT,
+            (try? files.copyItem(atPath: source, toPath: target)) != nil
+        {
+            return
+        }
+        let reason = code == EXDEV ? "check that its disk has room" : String(cString: strerror(code))
+        throw AdminError(.failed, "\(target) cannot be written: \(reason).")
+    }
+
+    /// Records how much was sent in the current period.
+    private static func count(
+        _ used: ByteCount?, in database: Database, _ limits: SendingLimits.Values
+    ) throws -> LedgerState {
+        let now = SystemClock.wallTime
+        let period = limits.period(containing: now)
+        let recorded = try database.load().ledger.flatMap { $0.period == period ? $0.leased : nil } ?? .zero
+        var leased = recorded
+        leased[.serving] += max(.zero, (used ?? limits.share) - recorded.sum)
+        // It is not known on which day the bytes were sent, so all of them count for today.
+        let state = LedgerState(
+            period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: .zero))
+        try database.write([.ledger(state)])
+        return state
+    }
+
+}
