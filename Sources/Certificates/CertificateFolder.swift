@@ -4,6 +4,8 @@ internal import Glibc
 /// The folder in which a node keeps its certificates, and the key of its account with the authority (`account.key`).
 /// Files are named after their host: `potluck.example.org.pem` contains the certificate chain,
 /// `potluck.example.org.key` the private key, and `potluck.example.org.failures` the failures of earlier requests.
+/// The endings `.asked` and `.issuer` have the directory of the authority that was asked last, and of the one that
+/// issued the certificate.
 ///
 /// Only the owner can read the folder, and only one process may use it at a time. Files appear only when complete.
 public struct CertificateFolder: Sendable {
@@ -59,6 +61,26 @@ public struct CertificateFolder: Sendable {
     public func save(_ schedule: RenewalSchedule, for subject: CertificateSubject) throws(CertificateError) {
         guard subject.isCheckable else { throw .uncheckable("\(subject)") }
         try write(schedule.text, to: schedulePath(subject))
+    }
+
+    /// Notes which authority is asked from now on, and forgets the failures at another one.
+    /// - Returns: whether the saved certificate is from that authority, as far as that is known.
+    public func choose(authority directory: String, for subject: CertificateSubject) -> Bool {
+        guard subject.isCheckable else { return true }
+        let (asked, issuer) = (read("\(path)/\(subject).asked"), read("\(path)/\(subject).issuer"))
+        if asked != directory {
+            if asked != nil { unlink(schedulePath(subject)) }
+            try? write(directory, to: "\(path)/\(subject).asked")
+        }
+        if let issuer { return issuer == directory }
+        guard certificate(for: subject)?.isFromStaging != true || directory.contains("staging") else { return false }
+        try? save(issuer: directory, for: subject)
+        return true
+    }
+
+    public func save(issuer directory: String, for subject: CertificateSubject) throws(CertificateError) {
+        guard subject.isCheckable else { throw .uncheckable("\(subject)") }
+        try write(directory, to: "\(path)/\(subject).issuer")
     }
 
     private func schedulePath(_ subject: CertificateSubject) -> String { "\(path)/\(subject).failures" }

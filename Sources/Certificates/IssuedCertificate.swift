@@ -34,6 +34,19 @@ extension IssuedCertificate {
             notAfter: WallTime(certificate.notValidAfter))
     }
 
+    /// How the authority knows the certificate (RFC 9773, section 4.1); nil if it does not name its issuer's key.
+    var renewalID: String? {
+        guard let certificate = try? Self.certificate(in: chain),
+            let issuer = try? certificate.extensions.authorityKeyIdentifier?.keyIdentifier
+        else { return nil }
+        let serial = Array(certificate.serialNumber.bytes)
+        // In DER, a positive number does not begin with a set bit.
+        return Array(issuer).base64URL + "." + ((serial.first ?? 0x80) >= 0x80 ? [0] + serial : serial).base64URL
+    }
+
+    /// Whether Let's Encrypt's authority for trials has issued the certificate.
+    var isFromStaging: Bool { (try? Self.certificate(in: chain))?.issuer.description.contains("(STAGING)") == true }
+
     private static func certificate(in text: String) throws(CertificateError) -> Certificate {
         guard let document = documents(in: text).first(where: { $0.discriminator == "CERTIFICATE" }),
             let certificate = try? Certificate(pemDocument: document)

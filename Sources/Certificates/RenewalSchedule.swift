@@ -6,9 +6,11 @@ public struct RenewalSchedule: Equatable, Sendable {
     /// The first pause after a failure. Each further failure doubles it.
     static let firstPause = Duration.seconds(5 * 60)
     static let longestPause = Duration.seconds(86_400)
-    /// The longest pause for a name that leads to several machines. It is shorter than `longestPause`: if one of the
-    /// machines is off, some checks fail, but the next check may succeed.
-    static let longestPauseOfSeveral = Duration.seconds(1_800)
+    /// A name that leads to several machines is tried this often at first: if one of the machines is off, some checks
+    /// fail, but the next may succeed. Later the pause grows, since Let's Encrypt pauses names that keep failing.
+    static let earlyAttemptsOfSeveral = (count: 12, longestPause: Duration.seconds(1_800))
+    /// The pause before the first attempt after a start, which slows down a node that restarts in a loop.
+    static let pauseAfterStart = Duration.seconds(10)
     /// The authority's checks of a host may fail at most `count` times in `period`. This is Let's Encrypt's limit.
     static let checkLimit = (count: 5, period: Duration.seconds(3600))
     /// A certificate that is valid for less than this is renewed when half of its validity is left. Any other
@@ -21,6 +23,10 @@ public struct RenewalSchedule: Equatable, Sendable {
     private var failures = 0
     /// Whether the host's name leads to several machines. The authority may then check any of them.
     public var hasSeveralMachines = false
+    /// Whether no request has failed since the node started. The operator may have fixed the cause of earlier failures.
+    public var hasJustStarted = false
+    /// When the authority wants the present certificate to be renewed; nil if it has not said.
+    public var suggestedWindow: Range<WallTime>?
     private var lastFailure: WallTime?
     /// How long the authority wants this node to wait after the last failure.
     private var retryAfter = Duration.zero
@@ -71,6 +77,7 @@ public struct RenewalSchedule: Equatable, Sendable {
     /// Call this when there is a new certificate.
     public mutating func succeeded() {
         (failures, lastFailure, retryAfter, failedChecks, explanation) = (0, nil, .zero, [], nil)
+        suggestedWindow = nil
     }
 
     /// Call this when a request for a certificate has failed.
@@ -78,6 +85,7 @@ public struct RenewalSchedule: Equatable, Sendable {
     public mutating func failed(because error: CertificateError, at now: WallTime, explanation: String? = nil) {
         self.explanation = explanation ?? "\(error)"
         failures += 1
+        hasJustStarted = false
         lastFailure = now
         retryAfter = error.retryAfter ?? .zero
         if case .checkFailed = error { failedChecks = failedChecks.suffix(Self.checkLimit.count - 1) + [now] }
@@ -102,17 +110,21 @@ public struct RenewalSchedule: Equatable, Sendable {
     private func renewalTime(of certificate: IssuedCertificate) -> WallTime {
         let validity = certificate.notAfter - certificate.notBefore
         let left = validity / (validity < Self.shortValidity ? 2 : 3)
-        return certificate.notAfter + (validity / 20 * spread - left)
+        let usual = certificate.notAfter + (validity / 20 * spread - left)
+        return suggestedWindow.map { min(usual, $0.lowerBound + ($0.upperBound - $0.lowerBound) * spread) } ?? usual
     }
 
     /// The pause after the last failure. It is short around the time when the present certificate expires, since a new
     /// certificate is most urgent then. Later the pause grows again, since the authority may refuse a node that keeps
     /// retrying often.
     private func pause(before end: WallTime?, from failure: WallTime) -> Duration {
+        guard !hasJustStarted else { return Self.pauseAfterStart }
         // After ten doublings, the pause is longer than a day, so more are not needed.
-        let doubled = min(
-            Self.firstPause * (1 << min(failures - 1, 10)),
-            hasSeveralMachines ? Self.longestPauseOfSeveral : Self.longestPause)
+        var doubled = min(Self.firstPause * (1 << min(failures - 1, 10)), Self.longestPause)
+        if hasSeveralMachines {
+            let early = Self.earlyAttemptsOfSeveral
+            doubled = min(doubled, early.longestPause * (1 << min(max(0, failures - early.count), 10)))
+        }
         guard let end else { return doubled }
         let distance = end > failure ? end - failure : failure - end
         return min(doubled, max(distance / 4, Self.firstPause))

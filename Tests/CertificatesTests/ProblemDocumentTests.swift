@@ -41,7 +41,7 @@ import Testing
             Issue.record("another error")
             return
         }
-        #expect(text.unicodeScalars.count <= 401 && text.hasSuffix("…"))
+        #expect(text.unicodeScalars.count <= 8001 && text.hasSuffix("…"))
     }
 
     @Test func `errors are plain sentences`() {
@@ -60,5 +60,13 @@ import Testing
                 The certificate authority did not find this machine at a.example: “timeout”; check the name's records \
                 in the DNS, and make sure that the internet reaches port 80 of this machine.
                 """)
+    }
+
+    @Test func `the link that ends a pause stays whole, also across a restart`() {
+        let link = "https://portal.example/unpause?jwt=" + String(repeating: "x", count: 1500)
+        var schedule = RenewalSchedule()
+        schedule.failed(
+            because: error(429, problem("rateLimited", #""detail":"Visit \#(link)""#)), at: WallTime(milliseconds: 1))
+        #expect(RenewalSchedule(text: schedule.text).explanation?.contains(link) == true)
     }
 }

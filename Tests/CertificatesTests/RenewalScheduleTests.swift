@@ -46,11 +46,13 @@ import Testing
         }
     }
 
-    @Test func `a name of several machines is tried again within half an hour`() {
+    @Test func `a name of several machines is tried again within half an hour, and later once a day`() {
         var schedule = RenewalSchedule()
         schedule.hasSeveralMachines = true
-        for _ in 0..<20 { schedule.failed(because: .unreachable("x"), at: start) }
-        #expect(schedule.next(nil, at: start) == start + .seconds(1_800))
+        for pause in [1_800, 86_400] {
+            for _ in 0..<10 { schedule.failed(because: .unreachable("x"), at: start) }
+            #expect(schedule.next(nil, at: start) == start + .seconds(pause))
+        }
     }
 
     @Test func `pauses double from five minutes to a day`() {
@@ -106,5 +108,16 @@ import Testing
         }
         // Six checks take more than an hour.
         for (first, sixth) in zip(checks, checks.dropFirst(5)) { #expect(sixth - first >= .seconds(3600)) }
+    }
+
+    @Test func `a restart leads to one early attempt, unless the authority has named a time`() {
+        var schedule = RenewalSchedule()
+        for _ in 0..<12 { schedule.failed(because: .unreachable("x"), at: start) }
+        schedule.hasJustStarted = true
+        #expect(schedule.next(nil, at: start) == start + .seconds(10))
+        schedule.failed(because: .rateLimited("x", retryAfter: .seconds(500)), at: start)
+        #expect(schedule.next(nil, at: start) == start + .seconds(86_400))
+        schedule.hasJustStarted = true
+        #expect(schedule.next(nil, at: start) == start + .seconds(500))
     }
 }

@@ -97,7 +97,7 @@ import Transport
         func write(_ listen: String) -> String {
             "write “listen: \(listen)” into /data/node.yaml, and start the node again."
         }
-        let (otherPort, everywhere) = (write("0.0.0.0:9090"), write("0.0.0.0:8080"))
+        let (otherPort, everywhere) = (write("\"[::]:9090\""), write("\"[::]:8080\""))
         let sentences: [(Int32?, String)] = [
             (
                 EADDRINUSE,

@@ -19,7 +19,7 @@ import Testing
         let text = try Settings.file(overrides: ["name": "attic"])
         let changed = try #require(
             SettingsFile.text(text, saying: ["listen": "0.0.0.0:9090", "trustedProxies": "::1,10.0.0.0/8"]))
-        #expect(changed.contains("#listen: 0.0.0.0:8080\nlisten: 0.0.0.0:9090\n\n"))
+        #expect(changed.contains("#listen: \"[::]:8080\"\nlisten: 0.0.0.0:9090\n\n"))
         #expect(changed.contains("trustedProxies: [\"::1\", \"10.0.0.0/8\"]\n"))
         let added = ["listen: 0.0.0.0:9090\n", "trustedProxies: [\"::1\", \"10.0.0.0/8\"]\n"]
         #expect(added.reduce(changed) { $0.replacing($1, with: "") } == text)

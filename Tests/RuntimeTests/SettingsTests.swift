@@ -32,7 +32,7 @@ private func complaint(
         let settings = try read()
         #expect(settings.data == "/data")
         #expect((1...Settings.nameLimit).contains(settings.name.utf8.count))
-        #expect(settings.listen == Endpoint("0.0.0.0:8080"))
+        #expect(settings.listen == Endpoint("[::]:8080"))
         #expect(settings.url == nil)
         #expect(settings.advertise == nil)
         #expect(!settings.isPrivate)

@@ -17,6 +17,7 @@ struct ACMEDirectory: ACMEDocument {
     let newNonce: String
     let newAccount: String
     let newOrder: String
+    let renewalInfo: String?
     let meta: Metadata?
 }
 
@@ -59,4 +60,16 @@ struct ACMEAuthorization: ACMEDocument {
     let identifier: Identifier
     let status: ACMEStatus
     let challenges: [Challenge]
+}
+
+/// When the authority wants a certificate to be renewed (RFC 9773, section 4.2).
+struct ACMERenewalInformation: ACMEDocument {
+    struct Window: Decodable {
+        let start: String
+        let end: String
+    }
+
+    static let name = "renewal information"
+
+    let suggestedWindow: Window
 }

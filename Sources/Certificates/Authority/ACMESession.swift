@@ -108,7 +108,7 @@ extension ACMEClient {
 
     /// Sends a request. Refuses URLs that do not begin with `https://`. The check is made here, since most URLs come
     /// from the authority's answers.
-    fileprivate func exchange(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
+    func exchange(_ request: ACMERequest) async throws(CertificateError) -> ACMEResponse {
         guard request.url.isSecureURL else { throw .malformed("a URL that is not valid") }
         let answer = try await send(request)
         guard answer.body.count <= Self.answerLimit else { throw .malformed("an answer that is too long") }

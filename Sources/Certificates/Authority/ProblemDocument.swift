@@ -18,8 +18,9 @@ struct ProblemDocument: Decodable {
     /// An explanation for each host, if the request named several hosts.
     var subproblems: [Part]?
 
-    /// The longest explanation that an operator is shown, in characters. Those from Let's Encrypt have up to 250.
-    private static let explanationLimit = 400
+    /// The longest explanation that an operator is shown, in characters. Let's Encrypt's link that ends the
+    /// pause of a name can take thousands.
+    private static let explanationLimit = 8000
     /// The most subproblems that `explanation` includes.
     private static let partLimit = 3
     private static let typePrefix = "urn:ietf:params:acme:error:"

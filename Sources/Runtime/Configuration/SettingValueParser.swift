@@ -70,7 +70,15 @@ enum SettingValueParser {
     static func timeZone(_ text: String) -> TimeZone? {
         if ["utc", "gmt"].contains(text.lowercased()) { return .gmt }
         return TimeZone.knownTimeZoneIdentifiers.first { $0.lowercased() == text.lowercased() }
-            .flatMap { TimeZone(identifier: $0) }
+            .flatMap { TimeZone(identifier: $0) } ?? linkedTimeZone(text)
+    }
+
+    /// Foundation lists only one name for each zone, but knows the others too, such as Asia/Kolkata and Etc/UTC.
+    /// Abbreviations such as IST are ambiguous, and count only if the system has a zone of that name.
+    private static func linkedTimeZone(_ text: String) -> TimeZone? {
+        let names = (try? FileManager.default.subpathsOfDirectory(atPath: "/usr/share/zoneinfo")) ?? []
+        let name = names.first { $0.lowercased() == text.lowercased() } ?? (text.contains("/") ? text : nil)
+        return name.flatMap { TimeZone(identifier: $0) }
     }
 
     /// A host name with at least one dot, in lower case. A name in another script has to have the form that the DNS

@@ -99,7 +99,7 @@ extension Settings.Key {
         case .listen:
             "The IP address and port for downloads (TCP) and for the other nodes (TCP and UDP). Use 0.0.0.0 for every "
                 + "IPv4 address of this machine, or [::] for IPv6 too. Behind a web server on this machine, use 127.0.0.1: "
-                + "this limits only TCP, and UDP still arrives on every address. Default: 0.0.0.0:8080."
+                + "this limits only TCP, and UDP still arrives on every address. Default: [::]:8080."
         case .url:
             "The URL at which downloaders and other nodes reach this node; set it if the node is behind a proxy or a "
                 + "forwarded port. Default: the address in 'listen', or this machine's own if 'listen' is 0.0.0.0 or "
@@ -204,7 +204,7 @@ extension Settings.Key {
         case .name: "kitchen"
         case .contact: "you@example.org"
         case .notice: "https://example.org/legal-notice"
-        case .listen: "0.0.0.0:8080"
+        case .listen: "[::]:8080"
         case .url: "http://potluck.example.org:8080"
         case .advertise: "potluck.example.org:8080"
         case .domain: "potluck.example.org"

@@ -1,6 +1,7 @@
 import Catalogue
 import Configuration
 import Foundation
+import Glibc
 import Logging
 import Primitives
 
@@ -43,6 +44,7 @@ extension Settings {
         tls = try Self.certificateFiles(layers, data: data)
         tlsAuthority = try layers.path(of: .tlsAuthority, relativeTo: data)
         acme = layers.file?.nested.acme ?? AuthoritySettings()
+        if layers.declinesAuthority { acme.isAgreed = false }
         isPrivate = try layers.value(of: .isPrivate, SettingValueParser.flag) ?? listen.address.isLoopback
         location = try layers.value(of: .location, or: "auto", SettingValueParser.location)
         quota = try layers.value(of: .allowance, SettingValueParser.quota) ?? Self.quotaDefault
@@ -128,7 +130,19 @@ extension Settings {
             "nodes elsewhere cannot use \(address), which is a private address: \(advice)")
     }
 
-    static let listenDefault = Endpoint(address: .v4(0), port: 8080)
+    /// All addresses of both families, or of IPv4 if the system has no IPv6.
+    static let listenDefault: Endpoint = {
+        let probe = socket(AF_INET6, Int32(SOCK_DGRAM.rawValue), 0)
+        defer { if probe >= 0 { close(probe) } }
+        var loopback = sockaddr_in6()
+        (loopback.sin6_family, loopback.sin6_addr) = (sa_family_t(AF_INET6), in6addr_loopback)
+        let hasIPv6 = withUnsafeBytes(of: loopback) {
+            bind(probe, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count)) == 0
+        }
+        return Endpoint(address: hasIPv6 ? .v6(high: 0, low: 0) : .v4(0), port: 8080)
+    }()
+    /// The value of `acme` that declines the authority's terms. No other value can come from the command line.
+    public static let decliningAuthority = "{agree: false}"
     static let quotaDefault = Quota(limit: .gigabytes(10), period: .month)
 
     /// The data directory that the Debian package creates for its service.
@@ -180,6 +194,7 @@ struct SettingsLayers {
     private let home: String?
     /// The settings file. It also has the settings for which there is no flag or variable.
     let file: SettingsFile?
+    let declinesAuthority: Bool
     /// The settings that `node allowance` changes. Error messages about these settings mention the flags of
     /// `node allowance`, not those of `node run`.
     var changed: Set<Settings.Key> = []
@@ -192,6 +207,7 @@ struct SettingsLayers {
     init(overrides: [String: String], environment: [String: String], file: SettingsFile?) {
         home = environment["HOME"]
         self.file = file
+        declinesAuthority = overrides[Settings.Key.acme.rawValue] != nil
         let values = overrides.map { name, text -> (AbsoluteConfigKey, ConfigValue) in
             guard let key = Settings.Key(rawValue: name) else { preconditionFailure("no setting is called \(name)") }
             let content: ConfigContent = key.isList ? .stringArray([text]) : .string(text)

@@ -104,6 +104,13 @@ public struct Settings: Equatable, Sendable {
         /// Whether the operator agrees to the authority's terms. If not, the node never asks the authority for a
         /// certificate.
         public var isAgreed = true
+
+        /// Names the authority's terms of service, with a link.
+        public var terms: String {
+            URL(string: directory)?.host()?.hasSuffix(".letsencrypt.org") == true
+                ? "the terms of Let's Encrypt (https://letsencrypt.org/repository/)"
+                : "the terms that \(directory) names"
+        }
     }
 
     /// The number of bytes that may be sent in each period.

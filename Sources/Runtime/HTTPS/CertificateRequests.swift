@@ -15,24 +15,21 @@ struct CertificateRequests: Sendable {
     let networkName: NetworkName?
     let logger: Logger
 
-    /// Obtains one certificate for all these hosts, and saves it.
-    func obtain(_ hosts: [CertificateSubject]) async throws(CertificateError) -> IssuedCertificate {
-        let client = ACMEClient(
+    func authority() throws(CertificateError) -> ACMEClient {
+        ACMEClient(
             directory: settings.acme.directory, email: settings.acme.email, accountKey: try folder.accountKey(),
             send: send)
+    }
+
+    /// Obtains one certificate for all these hosts, and saves it.
+    func obtain(_ hosts: [CertificateSubject]) async throws(CertificateError) -> IssuedCertificate {
+        logger.info("Asking for a certificate for \(hosts[0]), under \(settings.acme.terms).")
         let responder = ChallengeResponses(
             ports: ports, certificates: certificates, port: settings.listen.port, networkName: networkName)
-        let certificate: IssuedCertificate
-        do throws(CertificateError) {
-            certificate = try await client.obtain(hosts, responder: responder)
-        } catch {
-            // If there are two hosts, the first is the network's name, and the second is this node's own host. If only
-            // the second failed its check, a certificate for the first alone is still useful.
-            guard case .checkFailed(let host, _, _) = error, host != hosts[0] else { throw error }
-            certificate = try await client.obtain([hosts[0]], responder: responder)
-        }
+        let certificate = try await authority().obtainWithFallbacks(hosts, responder: responder)
         do {
             try folder.save(certificate, for: hosts[0])
+            try folder.save(issuer: settings.acme.directory, for: hosts[0])
         } catch {
             // The node can use the certificate although it was not saved, but has to obtain another one after a
             // restart.

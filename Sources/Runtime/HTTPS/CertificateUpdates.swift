@@ -139,7 +139,8 @@ struct CertificateUpdates: Service {
             for purpose in CertificatesInUse.Purpose.allCases {
                 guard let hosts = hosts(for: purpose) else { continue }
                 let known = renewals[purpose].flatMap { $0.hosts[0] == hosts[0] ? $0 : nil }
-                var renewal = known ?? CertificateRenewal(of: hosts, for: purpose, requests.folder)
+                var renewal =
+                    known ?? CertificateRenewal(of: hosts, for: purpose, at: settings.acme.directory, requests.folder)
                 renewal.hosts = hosts
                 if known == nil {
                     if let stored = renewal.certificate { try? await use(stored, for: purpose) }
@@ -154,6 +155,7 @@ struct CertificateUpdates: Service {
     }
 
     private func renew(_ renewal: inout CertificateRenewal, for purpose: CertificatesInUse.Purpose) async {
+        await renewal.inquire(of: try? requests.authority(), at: SystemClock.wallTime)
         guard renewal.isDue(at: SystemClock.wallTime) else { return }
         // Without an address in the DNS, no authority could check the name. `NetworkNameService` tells the operator.
         if purpose == .networkName, await networkName?.addresses()?.isEmpty != false { return }

@@ -4,8 +4,8 @@ import Transport
 
 /// Answers ACME challenges, with which a certificate authority checks that a host belongs to this node.
 ///
-/// The authority connects to port 80 (`http-01`) or 443 (`tls-alpn-01`). If the node listens on neither port, it opens
-/// one of them for the check. If both are in use, a web server there has to forward the check to the node.
+/// The authority connects to port 80 (`http-01`) or 443 (`tls-alpn-01`). The node opens those that are free
+/// for the check. If both are in use, a web server there has to forward the check to the node.
 struct ChallengeResponses: ChallengeResponder {
     let ports: ExtraPorts
     let certificates: ServerCertificates
@@ -19,11 +19,10 @@ struct ChallengeResponses: ChallengeResponder {
         // The authority may contact another member that has this name. Other members can give this node's answer only
         // over HTTP.
         if networkName?.isFor(subject) == true { return [.http01] }
-        if port == 443 { return [.tlsALPN01, .http01] }
-        if port == 80 { return [.http01, .tlsALPN01] }
-        if await ports.open(80) { return [.http01] }
-        if await ports.open(443) { return [.tlsALPN01] }
-        return [.http01]
+        // A firewall may close either port, and a web server that has port 80 may forward the check.
+        let (hasHTTP, hasTLS) = (await ports.open(80), await ports.open(443))
+        guard hasTLS else { return [.http01] }
+        return hasHTTP && port != 443 ? [.http01, .tlsALPN01] : [.tlsALPN01, .http01]
     }
 
     func begin(_ challenge: Challenge) async throws(CertificateError) {

@@ -16,8 +16,11 @@ actor ExtraPorts {
     /// The ports that stay open. The others are open only while a certificate authority checks this node.
     private let kept: Set<UInt16>
     private var listeners: [UInt16: PublicServer.ExtraListener] = [:]
-    /// Why the last attempt to open a port failed; nil if it succeeded.
-    private(set) var obstacle: Obstacle?
+    /// Why each port could not be opened at the last attempt.
+    private var obstacles: [UInt16: Obstacle] = [:]
+
+    /// Why neither port can be opened; nil if one can.
+    var obstacle: Obstacle? { obstacles[80] == nil ? nil : obstacles[443] }
 
     init(_ server: PublicServer, beside own: UInt16, keeping kept: Set<UInt16>) {
         self.server = server
@@ -30,19 +33,18 @@ actor ExtraPorts {
         if port == own || listeners[port]?.isOpen == true { return true }
         do {
             listeners[port] = try await server.listen(alsoOn: port)
-            obstacle = nil
+            obstacles[port] = nil
             return true
         } catch {
-            obstacle = SocketError.number(of: error) == EACCES ? .rights : .otherPrograms
+            obstacles[port] = SocketError.number(of: error) == EACCES ? .rights : .otherPrograms
             return false
         }
     }
 
     /// Opens the ports that are to stay open. Returns the reason if one of them cannot be opened.
     func openKept() async -> Obstacle? {
-        var obstacles: [Obstacle] = []
-        for port in kept.sorted() where !(await open(port)) { if let obstacle { obstacles.append(obstacle) } }
-        return obstacles.first
+        for port in kept.sorted() { _ = await open(port) }
+        return kept.sorted().compactMap { obstacles[$0] }.first
     }
 
     /// Closes the ports that were opened for a check.

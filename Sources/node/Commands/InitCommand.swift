@@ -19,6 +19,7 @@ struct InitCommand: AsyncParsableCommand {
     mutating func run() async throws {
         try PackagedService.becomeUser(of: try options.data.directory())
         try options.askForLimits()
+        let terms = try options.askAboutTerms()
         let settings = try options.settings()
         let new = Settings.unsaved(options.overrides, in: settings.data)
         if LocalNode.exists(in: settings.data), !new.isEmpty {
@@ -28,6 +29,7 @@ struct InitCommand: AsyncParsableCommand {
             try LocalNode.initialise(settings, overrides: options.overrides)
         }
         Terminal.print("Node \(id) is in \(settings.data).")
+        if let terms { Terminal.remark(terms) }
         if let obstacle = LocalNode.obstacle(settings) { Terminal.remark(obstacle) }
         guard !PackagedService.runs(settings.data) else {
             try await PackagedService.waitUntilItRuns(try options.data.daemon())

@@ -44,9 +44,11 @@ struct JoinCommand: AsyncParsableCommand {
         let daemon = try options.data.daemon()
         let data = try options.data.directory()
         let isRunning = try await daemon.answers() || LocalNode.isRunning(in: data)
+        var terms: String?
         if !isRunning {
             try PackagedService.becomeUser(of: data)
             try options.askForLimits()
+            terms = try options.askAboutTerms()
         }
         if !isRunning, PackagedService.runs(data) {
             if peer.hasPrefix("potluck1"), (try? Invite(peer)) == nil {
@@ -54,6 +56,7 @@ struct JoinCommand: AsyncParsableCommand {
             }
             if !LocalNode.exists(in: data) {
                 _ = try LocalNode.initialise(try options.settings(), overrides: options.overrides)
+                if let terms { Terminal.remark(terms) }
             }
             try await PackagedService.waitUntilItRuns(daemon)
         } else if !isRunning {
@@ -61,7 +64,8 @@ struct JoinCommand: AsyncParsableCommand {
             // The flags are saved only for an existing node. A new node gets a node.yaml that already contains them.
             let saved = LocalNode.exists(in: settings.data) ? overrides : [:]
             return try await options.data.addingOptionToErrors {
-                try await LocalNode.join(peer, settings, overrides: overrides) {
+                try await LocalNode.join(peer, settings, overrides: overrides) { [terms] in
+                    if let terms { Terminal.remark(terms) }
                     guard !saved.isEmpty else { return }
                     let isSaved = Settings.save(saved, in: settings.data)
                     Terminal.remark(Self.sentence(on: saved, in: settings.data, isSaved: isSaved))

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Console
 import Foundation
+import Primitives
 import Runtime
 
 /// The flags for the node's settings. Each flag overrides its environment variable, which overrides `node.yaml`.
@@ -39,6 +40,9 @@ struct SettingsOptions: ParsableArguments {
 
     @Option(help: Self.help(.tlsAuthority, "path"))
     var tlsAuthority: String?
+
+    @Flag(help: "Do not agree to a certificate authority's terms, and ask for no certificate.")
+    var noCertificate = false
 
     @Flag(name: .customLong("private"), help: Self.help(.isPrivate))
     var isPrivate = false
@@ -111,7 +115,7 @@ struct SettingsOptions: ParsableArguments {
             .disk: disk, .replicas: replicas, .isOpen: flag(isOpen),
             .admitNewcomers: admitNewcomers, .followBans: followBans, .pulse: pulse, .geo: geo,
             .trustedProxies: proxies, .log: log,
-            .accessLog: accessLog, .metrics: metrics,
+            .accessLog: accessLog, .metrics: metrics, .acme: noCertificate ? Settings.decliningAuthority : nil,
         ]
         return Dictionary(uniqueKeysWithValues: flags.compactMap { key, value in value.map { (key.rawValue, $0) } })
     }
@@ -138,6 +142,21 @@ struct SettingsOptions: ParsableArguments {
         let answers = LimitQuestions.ask(overrides, in: try data.directory())
         if let answer = answers[Settings.Key.allowance.rawValue] { allowance = answer }
         if let answer = answers[Settings.Key.share.rawValue] { share = answer }
+    }
+
+    /// Asks whether a new node may agree to the certificate authority's terms (RFC 8555, section 7.3).
+    /// - Returns: what to tell the user once the node exists, if nobody could be asked.
+    mutating func askAboutTerms() throws -> String? {
+        let settings = try settings()
+        guard settings.acme.isAgreed, !LocalNode.exists(in: settings.data) else { return nil }
+        let question =
+            "For links with https, the node obtains certificates. Do you agree to \(settings.acme.terms)? [Y/n]"
+        while Terminal.canAsk, let answer = Terminal.ask(question)?.trimmingCharacters(in: .whitespaces).lowercased() {
+            noCertificate = ["n", "no"].contains(answer)
+            if noCertificate || ["", "y", "yes"].contains(answer) { return nil }
+        }
+        return "When the node asks for a certificate, it agrees to \(settings.acme.terms); --no-certificate, or “acme: "
+            + "\(Settings.decliningAuthority)” in node.yaml, declines."
     }
 
     /// The settings from flags, environment and `node.yaml`.

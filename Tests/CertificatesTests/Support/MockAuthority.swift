@@ -77,7 +77,7 @@ final class MockAuthority: Sendable {
         if request.method == "GET", path == "/directory" {
             return json([
                 "newNonce": Self.address + "/nonce", "newAccount": Self.address + "/account",
-                "newOrder": Self.address + "/order",
+                "newOrder": Self.address + "/order", "renewalInfo": Self.address + "/renewal",
                 "meta": ["profiles": ["classic": "The usual one", "shortlived": "For six days"]],
             ])
         }

@@ -34,10 +34,14 @@ struct TestIssuer {
     ) throws -> String {
         let name = try DistinguishedName { CommonName("Test issuer") }
         let certificate = try Certificate(
-            version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: publicKey,
+            version: .v3, serialNumber: Certificate.SerialNumber(bytes: [0x87, 0x65, 0x43, 0x21] as [UInt8]),
+            publicKey: publicKey,
             notValidBefore: Date(timeIntervalSinceNow: -3600), notValidAfter: Date(timeIntervalSinceNow: days * 86_400),
             issuer: name, subject: name, signatureAlgorithm: .ecdsaWithSHA256,
-            extensions: Certificate.Extensions([Certificate.Extension(SubjectAlternativeNames(names), critical: false)]
+            extensions: Certificate.Extensions([
+                Certificate.Extension(SubjectAlternativeNames(names), critical: false),
+                Certificate.Extension(AuthorityKeyIdentifier(keyIdentifier: [1, 2, 3]), critical: false),
+            ]
             ),
             issuerPrivateKey: Certificate.PrivateKey(key))
         return try certificate.serializeAsPEM().pemString + "\n"

@@ -1,0 +1,30 @@
+import Primitives
+
+extension Settings {
+    /// A sentence for each setting that has no effect, with what to change.
+    /// - Parameters:
+    ///   - isReachedDirectly: whether the node's URL leads to its own port, and not to a web server or a router.
+    ///   - endpoints: where the node tells others to reach it.
+    func ignored(isReachedDirectly: Bool, isFounder: Bool, at endpoints: [Endpoint]) -> [String] {
+        var sentences: [String] = []
+        if !isReachedDirectly, url?.hasPrefix("https:") != true, domain != nil || tls != nil {
+            sentences.append(
+                "“\(tls == nil ? "domain" : "tlsCertificate")” gives no links with https, since “url” does not lead to "
+                    + "the port in “listen”; make the two agree, or give the web server in front a certificate.")
+        } else if domain != nil, tls == nil, !acme.isAgreed {
+            sentences.append(
+                "“domain” gets no certificate, since “acme” has “agree: false”; remove that, or set “tlsCertificate”.")
+        }
+        if listen.address.isIPv4, !listen.address.isLoopback, isReachedDirectly,
+            endpoints.allSatisfy({ !$0.address.isIPv4 })
+        {
+            sentences.append(
+                "Links name an IPv6 address, but the node listens only on IPv4; set “listen” to \"[::]:\(listen.port)\"."
+            )
+        }
+        if isOpen, !isFounder {
+            sentences.append("“open” counts only at the network's founder; remove it, and see `\(program) network`.")
+        }
+        return sentences
+    }
+}
