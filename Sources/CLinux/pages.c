@@ -19,7 +19,7 @@ static int is_all_counted(int descriptor, int64_t offset, int64_t length) {
     struct { uint64_t offset, length; } range = {(uint64_t)offset, (uint64_t)length};
     struct { uint64_t cached, dirty, writeback, evicted, recently_evicted; } counts = {0};
     if (syscall(cachestat, descriptor, &range, &counts, 0) == 0) return counts.cached >= (uint64_t)(last - first + 1);
-    if (errno == ENOSYS) is_missing = 1;
+    if (errno == ENOSYS || errno == EPERM) is_missing = 1;
     return -1;
 }
 #else

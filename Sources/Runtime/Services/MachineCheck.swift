@@ -1,0 +1,63 @@
+import CLinux
+import Console
+import Edge
+import Glibc
+import Membership
+import Primitives
+import ServiceLifecycle
+import Storage
+
+/// Tells the operator what the machine or other settings keep the node from doing.
+struct MachineCheck: Service {
+    /// How long an alert about refused readers stays after the last one.
+    private static let memory = Duration.seconds(6 * 3600)
+    /// So many refusals at the limits for one address are more than one impatient reader causes.
+    private static let manyRefusals = 20
+
+    let settings: Settings
+    let card: OwnContactCard
+    let secureAddress: OwnHTTPSURL
+    let currentNetwork: CurrentNetwork
+    let server: PublicServer
+    let alerts: ActiveAlerts
+
+    func run() async throws {
+        alerts.update(.systemCalls, Self.refusedCalls)
+        await cancelWhenGracefulShutdown {
+            var (before, since) = (server.counts, ContinuousClock.now)
+            repeat {
+                let ignored = settings.ignored(
+                    isReachedDirectly: secureAddress.direct != nil,
+                    isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
+                alerts.update(.ignoredSettings, ignored.isEmpty ? nil : ignored.joined(separator: " "))
+                let counts = server.counts
+                let sentence = Self.refusals { counts[$0] - before[$0] }
+                if let sentence { alerts.raise(.readersLimited, sentence) }
+                if sentence != nil || .now - since > Self.memory { (before, since) = (counts, .now) }
+                for kind in [Alert.Kind.readersLimited, .proxyChain] { alerts.clear(kind, after: Self.memory) }
+            } while (try? await Task.sleep(for: .seconds(2))) != nil
+        }
+    }
+
+    static func refusals(_ count: (EdgeCounts.Reason) -> Int) -> String? {
+        if count(.connections) + count(.strangers) > 0 {
+            return "Readers were turned away because the node had as many connections as it can keep; if its limit of "
+                + "\(getdtablesize()) open files is low, raise it (ulimit -n, LimitNOFILE=), or else invite more nodes."
+        }
+        guard count(.connectionsOfPrefix) + count(.requestsOfPrefix) + count(.reservation) >= manyRefusals else {
+            return nil
+        }
+        return "Many requests were turned away at the limits for one address or network; if readers come through a "
+            + "proxy, list it in trustedProxies, and if they share an address, raise the share."
+    }
+
+    private static var refusedCalls: String? {
+        var buffer = [CChar](repeating: 0, count: 128)
+        clinux_refused_calls(&buffer)
+        let text = String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
+        let names = text.split(separator: " ").map(String.init)
+        guard !names.isEmpty else { return nil }
+        return "The system refuses this node \(names.inSentence), so it works more slowly or knows less about the "
+            + "machine; allow that in the service's SystemCallFilter or the container's seccomp profile, and restart."
+    }
+}
