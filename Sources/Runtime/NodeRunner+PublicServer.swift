@@ -67,6 +67,8 @@ extension NodeRunner {
         services.website = website
         services.downloads = website
         services.budgets = budgets
+        services.otherNames = { [postedFileNames] in postedFileNames.all[$0] ?? [] }
+        services.isWebServer = LocalConnections.isWebServer
         if let path = settings.accessLog {
             let accessLog = AccessLog(at: path, alerts: alerts)
             services.accessLog = { accessLog.write($0) }

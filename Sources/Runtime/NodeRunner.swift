@@ -46,6 +46,7 @@ struct NodeRunner {
     let secureAddress: OwnHTTPSURL
     let website: Website
     let budgets: FileBudgets
+    let postedFileNames: FileNameHistory
 
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
@@ -70,12 +71,14 @@ struct NodeRunner {
                 "\(data.databasePath) lacks the latest records, but the allowance record is complete; check the disk, "
                     + "and post again the files that '\(program) list' does not show.")
         }
-        folder = try PieceFolder(at: data.filesPath)
         identity = try Identity(in: data, database)
+        var restored = try database.load()
+        let stored = restored.holdings.filter { $0.isOwn || !$0.pieces.isEmpty }
+        folder = try PieceFolder(at: data.filesPath, holding: stored.map(\.file), database)
+        do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
         let reconciliation = DiskReconciliation(folder: folder, database: database, logger: logger)
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
-        var restored = try database.load()
         try reconciliation.reconcile(&restored.holdings)
 
         locator = try AddressLocator(settings.geo.map { .path($0) } ?? .auto(dataDirectory: settings.data))
@@ -132,6 +135,7 @@ struct NodeRunner {
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
         fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
+        postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
         budgets = FileBudgets(
             own: identity.nodeID,
             stored: try database.setting(FileBudgetService.key).flatMap { Base32.decode($0) } ?? [])
@@ -214,7 +218,7 @@ struct NodeRunner {
             clock: clock, startedAt: SystemClock.wallTime, alerts: alerts, server: server, leaving: leaving,
             secureAddress: secureAddress, networkName: networkName, networkNameChecks: networkNameTimer,
             withdrawnNames: FileNameHistory(try database.setting(FileNameHistory.withdrawn)),
-            postedFileNames: FileNameHistory(try database.setting(FileNameHistory.posted)),
+            postedFileNames: postedFileNames,
             privateLinks: PrivateLinks(try database.keptPrivateLinks()),
             leftNetworks: try LeftNetwork.all(in: database), reachabilityChecks: timer, proxyChecks: proxyTimer,
             budgets: budgetService, initial: overlay)
@@ -264,6 +268,9 @@ struct NodeRunner {
         let checks: [any Service] = [
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
             certificateExpiry, budgetService,
+            MachineCheck(
+                settings: settings, card: card, secureAddress: secureAddress, currentNetwork: currentNetwork,
+                server: server, alerts: alerts),
             WebsiteService(website: website, node: admin, interval: settings.pulse ?? WebsiteService.usualInterval),
         ]
         try await serve(

@@ -41,19 +41,26 @@ struct PortOccupant: Equatable {
     /// The states of a listening TCP socket and of an unconnected UDP socket.
     private static let waiting: Set<Substring> = ["0A", "07"]
 
-    private static func processes() -> [Int32] {
+    static func processes() -> [Int32] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
         return names.compactMap { Int32($0) }.filter { $0 != getpid() }
     }
 
-    private static func openFiles(of process: Int32) -> [String] {
+    static func openFiles(of process: Int32) -> [String] {
         let folder = "/proc/\(process)/fd"
         let files = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         return files.compactMap { try? FileManager.default.destinationOfSymbolicLink(atPath: "\(folder)/\($0)") }
     }
 
-    private static func lines(of path: String) -> [String] {
-        guard let data = FileManager.default.contents(atPath: path) else { return [] }
-        return String(decoding: data, as: UTF8.self).split(separator: "\n").map(String.init)
+    static func lines(of path: String) -> [String] {
+        // The system gives these files out in parts, and `FileManager` reads only the first.
+        guard let file = fopen(path, "re") else { return [] }
+        defer { fclose(file) }
+        var (lines, buffer) = ([String](), [CChar](repeating: 0, count: 512))
+        while fgets(&buffer, Int32(buffer.count), file) != nil {
+            let length = Int(strcspn(buffer, "\n"))
+            lines.append(buffer.withUnsafeBytes { String(decoding: $0[..<length], as: UTF8.self) })
+        }
+        return lines
     }
 }

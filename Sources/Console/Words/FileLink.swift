@@ -13,6 +13,8 @@ public struct FileLink: Hashable, Sendable {
     public var name: String
     /// Nil unless the file is private.
     public var key: LinkKey?
+    /// Whose publication is meant, if somebody else has published the same bytes at the node before.
+    public var account: String?
 
     public init(node: String, file: FileID, name: String, key: LinkKey? = nil) {
         self.node = node
@@ -30,6 +32,7 @@ public struct FileLink: Hashable, Sendable {
 extension FileLink: LosslessStringConvertible {
     public var description: String {
         "\(node)/f/\(privateLink?.description ?? file.description)/\(PercentEncoding.encode(name))"
+            + (account.map { "?by=\($0)" } ?? "")
     }
 
     /// Returns nil unless the text is an `http` or `https` URL of a file. Ignores a query and a fragment.
@@ -46,6 +49,10 @@ extension FileLink: LosslessStringConvertible {
             let name = PercentEncoding.decode(parts.count == 4 ? parts[3] : "")
         else { return nil }
         self.init(node: String(text[..<hostEnd]), file: file, name: name, key: privateLink?.key)
+        let query = description.drop { $0 != "?" }.dropFirst().prefix { $0 != "#" }
+        account = query.split(separator: "&").first { $0.hasPrefix("by=") }.flatMap {
+            try? StableName.account(named: String($0.dropFirst(3)))
+        }
     }
 
     /// Reads a link that was typed or copied. The scheme may be missing, because browsers hide it, and there may be

@@ -12,6 +12,8 @@ struct FileRequest {
     var link: RequestedLink
     /// Whether this request has already waited for a look-up of the file or a check of its holders.
     var isResolved = true
+    /// The time until the link expires; nil if it never does.
+    var lifetime: Duration?
 
     /// The bytes to send.
     var bytes: Range<Int64> {
@@ -41,4 +43,32 @@ enum FileResourceKind: Equatable {
         }
         self = hasSuffix(".mirrorlist") ? .mirrorList : hasSuffix(".manifest") ? .manifest : .bytes
     }
+}
+
+extension RequestedLink {
+    /// Endings of files that describe another one.
+    private static let companionEndings: Set<Substring> = [
+        "asc", "gpg", "magnet", "md5", "meta4", "metalink", "minisig", "sha1", "sha256", "sha256sum", "sha512", "sig",
+        "sign", "torrent", "zsync",
+    ]
+
+    /// Whether the name means another file that belongs to the linked one, such as its signature: it is one of the file's
+    /// names with a further ending. A name without an ending may get one, which decides the media type.
+    func namesCompanion(ofFileCalled names: [String]) -> Bool {
+        let asked = String(decoding: name, as: UTF8.self)
+        guard !names.contains(asked), let ending = asked.lowercased().split(separator: ".").dropFirst().last else {
+            return false
+        }
+        return names.contains { $0.contains(".") && asked.hasPrefix($0 + ".") }
+            || Self.companionEndings.contains(ending) && !names.contains { $0.lowercased().hasSuffix("." + ending) }
+    }
+}
+
+// Parameters of links, which redirects pass on.
+extension HTTPRequestHead {
+    /// `by`: whose publication is meant, if several accounts have published the same bytes.
+    public var publishingAccount: String? { queryValue("by").flatMap { (1...32).contains($0.count) ? text($0) : nil } }
+
+    /// `since`: the second from which a stable name leads to this file again.
+    var namedSince: Int64? { queryValue("since").flatMap { UInt32(text($0)) }.map { Int64($0) } }
 }

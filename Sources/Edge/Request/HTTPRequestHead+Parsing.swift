@@ -160,16 +160,24 @@ extension HTTPRequestHead {
             guard version == .http11, lengths == 0 else {
                 throw HTTPError(.badRequest, "The length of the request's body is stated in two ways.")
             }
-            throw codings == 1 && isChunked
-                ? HTTPError(.lengthRequired, "A request with a body needs a Content-Length.")
-                : HTTPError(.notImplemented, "This server does not know the transfer coding of the request.")
+            guard codings == 1, isChunked else {
+                throw HTTPError(.notImplemented, "This server does not know the transfer coding of the request.")
+            }
+            guard method == .patch && pathText.hasPrefix("/-/uploads/") || method == .post && pathText == "/-/uploads"
+            else {
+                throw HTTPError(.lengthRequired, "A request with a body needs a Content-Length.")
+            }
+            contentLength = Self.unknownLength
         }
         if method == .post {
-            guard lengths == 1 else { throw HTTPError(.lengthRequired, "A POST request needs a Content-Length.") }
+            guard lengths == 1 || isChunked else {
+                throw HTTPError(.lengthRequired, "A POST request needs a Content-Length.")
+            }
         } else if contentLength > 0, method != .patch {
             throw HTTPError(.badRequest, "Only a POST or a PATCH may have a body.")
         }
-        keepsAlive = version == .http11 && list("connection")?.contains { matches($0, "close") } != true
+        // No request follows chunks, so none can be smuggled past a proxy that reads them differently.
+        keepsAlive = version == .http11 && !isChunked && list("connection")?.contains { matches($0, "close") } != true
         for value in values(of: "expect") where version == .http11 {
             guard matches(value, "100-continue") else {
                 throw HTTPError(.expectationFailed, "The only expectation that this server supports is 100-continue.")

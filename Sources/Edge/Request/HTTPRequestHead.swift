@@ -28,6 +28,9 @@ public struct HTTPRequestHead: Sendable {
     public internal(set) var version = Version.http11
     /// The length of the body; only POST and PATCH may have one.
     public internal(set) var contentLength = 0
+    /// Whether the body comes in chunks, as only that of an upload may. `contentLength` is then larger than any body.
+    public var isChunked: Bool { contentLength == Self.unknownLength }
+    static let unknownLength = 1 << 60
     /// The client may send another request after this one.
     public internal(set) var keepsAlive = false
     /// The client waits for `100 Continue` before it sends the body.

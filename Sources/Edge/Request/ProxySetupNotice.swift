@@ -12,6 +12,8 @@ public enum ProxySetupNotice: Hashable, Sendable {
     case streaming(IPAddress)
     /// This proxy now sends its clients' addresses, and no other proxy still omits them.
     case named(IPAddress)
+    /// This address has reached the limits for one reader, and says that it asks for others.
+    case further(IPAddress)
 
     /// What the problem is, and what to do.
     public var sentence: String {
@@ -29,6 +31,9 @@ public enum ProxySetupNotice: Hashable, Sendable {
             return
                 "The web server at \(address) stores whole files before readers have them, so this node counts bytes that "
                 + "nobody gets; turn off its buffering (nginx: remove proxy_ignore_headers X-Accel-Buffering;)"
+        case .further(let address):
+            return "Readers were turned away because all requests from \(address) count as one reader's, although it "
+                + "claims to be a proxy; if it is your CDN, add the CDN's addresses to trustedProxies in node.yaml."
         case .streaming(let address): return "The web server at \(address) no longer buffers whole files."
         case .named(let address):
             return "The proxy at \(address) now sends the addresses of its readers."

@@ -50,4 +50,8 @@ struct RequestReader {
 
     /// Removes a body of this length; nil while it is incomplete.
     mutating func takeBody(_ length: Int) -> [UInt8]? { received.readBytes(length: length) }
+
+    mutating func takeBody(_ length: Int, with chunks: inout ChunkDecoder) throws(HTTPError) -> [UInt8]? {
+        try chunks.take(length, from: &received)
+    }
 }

@@ -34,11 +34,14 @@ public struct TrustedProxies: Sendable {
         guard contains(peer) else { return peer }
         let listed = walk(head.forwardedFor, from: peer)
         let forwarded = walk(head.forwarded, from: peer)
-        return switch (listed, forwarded) {
-        case (let client?, nil), (nil, let client?): client
-        case (let one?, let other?): one == other ? one : peer
-        case (nil, nil): head.realAddress ?? peer
-        }
+        let client =
+            switch (listed, forwarded) {
+            case (let client?, nil), (nil, let client?): client
+            case (let one?, let other?): one == other ? one : peer
+            case (nil, nil): head.realAddress ?? peer
+            }
+        // A web server may have replaced the fields of a trusted CDN, which also has one of its own.
+        return !isAssumed && client != peer && contains(client) ? head.addressFromCDN ?? client : client
     }
 
     /// The address prefix under which a client's requests are counted. Nil if a proxy sends no client address, or sends
@@ -65,6 +68,19 @@ extension HTTPRequestHead {
     /// Whether a proxy has added the address of the client that sent the request.
     var namesClient: Bool {
         fields.contains { matches($0.name, "x-forwarded-for") || matches($0.name, "forwarded") } || realAddress != nil
+    }
+
+    /// Whether the request says that this client only passes it on.
+    func namesReader(behind client: IPAddress) -> Bool {
+        (addressFromCDN ?? forwardedFor?.first ?? forwarded?.first ?? nil).map { $0 != client } == true
+            || addressFromCDN == nil && list("cdn-loop") != nil && (forwardedFor?.count ?? 0) < 2
+    }
+
+    /// Nil if the fields of several CDNs disagree: a stranger has then written one of them.
+    fileprivate var addressFromCDN: IPAddress? {
+        let names: [StaticString] = ["cf-connecting-ip", "true-client-ip", "fastly-client-ip"]
+        let addresses = Set(names.flatMap { list($0) ?? [] }.map { Self.address(text($0)) })
+        return addresses.count == 1 ? addresses.first ?? nil : nil
     }
 
     /// Whether the client uses HTTPS according to a proxy; nil if the proxy does not say.

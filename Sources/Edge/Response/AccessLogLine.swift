@@ -47,7 +47,13 @@ struct AccessLogLine {
             let end = PrivateLink.textLength
             parts[index].replaceSubrange(end - LinkKey.textLength..<end, with: "key".utf8)
         }
-        return Array(parts.joined(separator: [slash]))
+        // On the pages of accounts, links for passwords are secret, and queries have the titles of private files.
+
+        let text = Array(parts.joined(separator: [slash]))
+        guard parts.contains([UInt8(ascii: "-")]),
+            let start = (text.firstRange(of: "/welcome/".utf8) ?? text.firstRange(of: "?".utf8))?.upperBound
+        else { return text }
+        return text[..<start] + Array("hidden".utf8) + text[start...].drop { $0 != UInt8(ascii: " ") }
     }
 
     private static let digits = Array("0123456789ABCDEF".utf8)

@@ -50,8 +50,7 @@ extension ByteBuffer {
         write(field: "X-Content-Type-Options: ", "nosniff")
         // Should a browser show such a file despite its disposition, the file still cannot run scripts in this origin.
         if presentation.mayHaveScripts { write(field: "Content-Security-Policy: ", "sandbox") }
-        // Without a name, the link leads browsers to the file's page.
-        if request.link.name.isEmpty { write(field: "Vary: ", "Accept") }
+
         write(field: "Accept-Ranges: ", "bytes")
         if case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")
@@ -69,7 +68,7 @@ extension ByteBuffer {
             write(base64: digest)
             writeStaticString(":\r\n")
         }
-        writeCaching()
+        writeCaching(of: request.link, lifetime: request.lifetime)
         writeSharing()
         // Without this field, nginx would buffer the whole file before the reader downloads it, and this node would pay
         // for bytes that may never be read.
@@ -77,8 +76,19 @@ extension ByteBuffer {
     }
 
     /// The content of a link never changes, but the file may be withdrawn. So caches keep the file for a day at most.
-    mutating func writeCaching() {
-        write(field: "Cache-Control: ", "public, max-age=86400, immutable, no-transform")
+    /// - Parameter lifetime: the time until the link expires; nil if it never does.
+    mutating func writeCaching(of link: RequestedLink, lifetime: Duration?) {
+        if link.key != nil {
+            write(field: "Cache-Control: ", "private, no-store, no-transform")
+        } else if let seconds = lifetime?.components.seconds {
+            write(
+                field: "Cache-Control: ",
+                "public, max-age=\(min(max(0, seconds), 86_400)), must-revalidate, no-transform".utf8)
+        } else {
+            write(field: "Cache-Control: ", "public, max-age=86400, immutable, no-transform")
+        }
+        // Without a name, the link leads browsers to the file's page.
+        if link.name.isEmpty { write(field: "Vary: ", "Accept") }
     }
 
     /// Allows pages of any site to read files from here.

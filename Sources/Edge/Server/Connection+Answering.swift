@@ -140,12 +140,23 @@ extension Connection {
         }
         let client = client
         noteProxy()
+        let end =
+            signer == nil
+            ? services.downloads?.end(ofLinkTo: file, name: link.name, account: head.publishingAccount) : nil
+        if let end, end.time <= services.wallTime() { return refuse(HTTPError(end.reason)) }
+        let lifetime = (end.map { min($0.time, file.expires ?? .latest) } ?? file.expires).map {
+            $0 - services.wallTime()
+        }
         // Members always get the file's bytes. The name in their links can differ from the name known here, so a suffix
         // such as `.manifest` has no special meaning there.
         switch signer == nil ? FileResourceKind(name: link.name, of: file) : .bytes {
         case .mirrorList: return answerMirrorList(of: file, at: link)
         case .manifest: return answerManifest(of: link)
         case .bytes: break
+        }
+        if signer == nil, asksForCompanion(of: file, at: link) {
+            return refuse(
+                HTTPError(.notFound, "This link leads to one file only; other files have links of their own."))
         }
         if head.queryValue("why") != nil { return explainDecision(about: file, at: link, toMember: signer != nil) }
         if link.name.isEmpty, head.only("range") == nil, wantsPage, let website = services.website {
@@ -156,19 +167,20 @@ extension Connection {
         case .failed:
             return respond(.preconditionFailed, text: "The condition of the request is not met.") {
                 $0.writeEntityTag(id)
+                $0.writeSharing()
             }
         case .notModified:
             return respond(bare: .notModified) {
                 $0.writeEntityTag(id)
                 if let modified { $0.write(field: "Last-Modified: ", HTTPDate.format(modified)) }
-                $0.writeCaching()
+                $0.writeCaching(of: link, lifetime: lifetime)
                 $0.writeSharing()
             }
         case .met: break
         }
         let request = FileRequest(
             file: file, range: head.rangeRequest(for: id, length: file.length.bytes, modified: modified),
-            client: client, signer: signer, link: link, isResolved: outcome != nil)
+            client: client, signer: signer, link: link, isResolved: outcome != nil, lifetime: lifetime)
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")
@@ -179,6 +191,16 @@ extension Connection {
             }
         }
         if signer != nil { serveMember(request) } else { serveReader(request) }
+    }
+
+    /// Only the publisher knows all names of a file, so a name that another node has accepted is accepted here too.
+    private func asksForCompanion(of file: RoutingFile, at link: RequestedLink) -> Bool {
+        guard !link.name.elementsEqual(file.name.utf8),
+            link.namesCompanion(ofFileCalled: [file.name] + services.otherNames(file.id))
+        else { return false }
+        return head.queryValue("via").map {
+            services.via().tried(in: head.text($0), for: file.id, at: services.wallTime()).isEmpty
+        } ?? true
     }
 
     /// The file that the link leads to. Readers need the key of a private file. Permitted holders need no key: they
@@ -205,7 +227,11 @@ extension Connection {
     /// The time at which a file was posted, in seconds. Nil if that time is in the future by this node's clock, since a
     /// future date must not be sent (RFC 9110, section 8.8.2.1).
     func modified(_ file: RoutingFile) -> Int64? {
-        file.postedAt.flatMap { $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil }
+        // If a stable name goes back to an earlier file, that has to look newer than the one in between.
+        let since = WallTime(milliseconds: (head.namedSince ?? 0) * 1000)
+        return file.postedAt.map { max($0, since) }.flatMap {
+            $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil
+        }
     }
 
     // MARK: Members

@@ -91,7 +91,8 @@ extension Connection {
                     after: max(.seconds(1), services.untilAffordable(size)), "This node has spent its allowance.")
             }
             connection.respond(.ok, traffic: .serving, contentType: "application/octet-stream", body: bytes) {
-                $0.writeCaching()
+                let expires = services.routing.file(link.file)?.expires
+                $0.writeCaching(of: link, lifetime: expires.map { $0 - services.wallTime() })
                 $0.write(field: "Access-Control-Allow-Origin: ", "*")
             }
         }

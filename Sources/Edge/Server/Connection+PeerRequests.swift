@@ -79,18 +79,20 @@ extension Connection {
     /// Tells the sender to go on with the body of its request. Returns false if the allowance has no room for this.
     /// Strangers get no `100 Continue` once their part of the allowance is used up.
     private func askForBody(isStranger: Bool) -> Bool {
-        let size = ByteCount(Self.continueLine.utf8CodeUnitCount)
+        let size = ByteCount(Self.continueLine.utf8.count)
         guard !isStranger || services.account.admitAnswerToStranger(size) else { return true }
         return askForBody(paying: isStranger ? .answers : .overlay)
     }
 
-    private static let continueLine: StaticString = "HTTP/1.1 100 Continue\r\n\r\n"
+    private static let continueLine = "HTTP/1.1 100 Continue\r\n\r\n"
 
-    func askForBody(paying traffic: TrafficClass) -> Bool {
-        let size = ByteCount(Self.continueLine.utf8CodeUnitCount)
+    func askForBody(paying traffic: TrafficClass) -> Bool { send(interim: Self.continueLine, paying: traffic) }
+
+    func send(interim response: String, paying traffic: TrafficClass) -> Bool {
+        let size = ByteCount(response.utf8.count)
         guard services.account.spend(size, for: traffic) else { return false }
         usage?.pay(size.bytes, for: traffic)
-        outgoing.writeStaticString(Self.continueLine)
+        outgoing.writeString(response)
         flush()
         return true
     }

@@ -47,6 +47,9 @@ extension Connection {
 
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
+        if case .overQuota = failure, head.namesReader(behind: request.client) {
+            services.reportProxies(.further(request.client))
+        }
         var query = query(for: request)
         query.ownRemaining = .zero
         let choice = services.routing.decide(query, at: services.now()).choice
@@ -152,6 +155,8 @@ extension Connection {
             buffer.writePath(of: link, name: link.name.isEmpty ? Array(request.file.name.utf8) : link.name)
             buffer.writeStaticString("?via=")
             buffer.write(url: token.utf8)
+            if let account = head.publishingAccount { buffer.write(url: "&by=\(account)".utf8) }
+            if let since = head.namedSince { buffer.write(url: "&since=\(since)".utf8) }
             buffer.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
             buffer.writeEntityTag(link.id)
         }

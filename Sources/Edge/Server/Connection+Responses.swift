@@ -21,6 +21,11 @@ extension Connection {
     ///   their part of the allowance, the connection ends without a response.
     func refuse(_ error: HTTPError, isStranger: Bool = false) {
         respond(error, isStranger: isStranger) {
+            if isFromReader, [.notFound, .gone, .unavailableForLegalReasons].contains(error.status) {
+                // Caches may otherwise keep these answers for as long as they like. Pages have their own field.
+                if !wantsPage { $0.write(field: "Cache-Control: ", "no-store") }
+                $0.write(field: "Access-Control-Allow-Origin: ", "*")
+            }
             if let pause = error.pause { $0.write(field: "Retry-After: ", decimal: pause.secondsRoundedUp) }
             // This node chooses a new run name each time it starts. The other node includes this name in its next
             // signed request, which proves that the request is not a replay from before the start.

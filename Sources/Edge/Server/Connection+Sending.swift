@@ -72,8 +72,9 @@ extension Connection {
     private func beginCounting(_ request: FileRequest) -> ((Int64) -> Void)? {
         guard request.signer == nil, let downloads = services.downloads else { return { _ in } }
         let userAgent = head.only("user-agent").map(head.text) ?? ""
-        let download = ReaderDownload(
+        var download = ReaderDownload(
             file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
+        (download.name, download.account) = (request.link.name, head.publishingAccount)
         guard let count = downloads.begin(download) else { return nil }
         guard let settle = services.budgets?.begin(Int64(request.bytes.count), of: request.file.id) else {
             return count

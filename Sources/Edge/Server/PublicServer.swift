@@ -69,7 +69,14 @@ public final class PublicServer: Sendable {
         } catch {
             return group.next().makeFailedFuture(error)
         }
-        return ServerBootstrap(group: group)
+        var bootstrap = ServerBootstrap(group: group)
+        if address.protocol == .inet6 {
+            // Some systems keep IPv4 away from such a socket by default.
+            bootstrap = bootstrap.serverChannelOption(
+                ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: 0)
+        }
+        return
+            bootstrap
             .serverChannelOption(.backlog, value: 4096)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.maxMessagesPerRead, value: 64)

@@ -30,12 +30,17 @@ extension Connection {
         let exchange = WebExchange(head)
         let request = WebRequest(
             head: head, segments: segments, file: file, protection: protection, household: client.household,
-            prefix: client.sitePrefix, body: body(of: exchange))
+            prefix: client.sitePrefix, body: body(of: exchange), announceUpload: announcer(for: exchange))
+        let ports = (from: channel.remoteAddress?.port ?? 0, to: channel.localAddress?.port ?? 0)
+        let isInDoubt = request.protection == .loopback && (segments.first == "-" || head.list("cookie") != nil)
+        let (isWebServer, isSecure) = (services.isWebServer, isSecure)
         phase = .handling(exchange)
         expect(within: exchange.isReading ? settings.answerLimit : settings.changeTimeLimit)
         flush()
         let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
         exchange.task = Task {
+            var request = request
+            if isInDoubt, isWebServer(ports.from, ports.to) { request.protection = isSecure ? .encrypted : .none }
             let result: Result<WebResponse, HTTPError>
             do throws(HTTPError) {
                 result = .success(try await website.respond(to: request))
@@ -46,13 +51,13 @@ extension Connection {
         }
     }
 
-    /// A proxy on this machine also connects from a loopback address. It is recognised by the client address that it
-    /// sends, by HTTP/1.0, or by the host name that its client has asked for.
+    /// A proxy on this machine also connects from a loopback address. Most are recognised by their request;
+    /// `pass` also asks the system who has connected.
     private var protection: WebRequest.Protection {
         if isEncrypted { return .encrypted }
         let host = head.hostName ?? ""
         let isLoopback = host == "localhost" || IPAddress(host)?.isLoopback == true
-        if isLoopback, peer.isLoopback, !head.namesClient, head.version == .http11 { return .loopback }
+        if isLoopback, peer.isLoopback, !head.showsProxy { return .loopback }
         return isSecure ? .encrypted : .none
     }
 
@@ -114,6 +119,15 @@ extension HTTPRequestHead {
         let types = (list("accept") ?? []).map { text($0).lowercased().filter { $0 != " " } }
         return !types.contains("*;q=.2")
             && types.contains { $0 == "text/html" || $0.hasPrefix("text/html;") && !$0.hasSuffix(";q=0") }
+    }
+
+    /// Whether the request has traces of a proxy. nginx writes `Connection: close` right after `Host`.
+    var showsProxy: Bool {
+        let traces: [StaticString] = ["via", "x-forwarded-host", "x-forwarded-proto", "x-forwarded-server", "cdn-loop"]
+        let isLikeNginx =
+            fields.count > 2 && matches(fields[0].name, "host") && matches(fields[1].name, "connection")
+            && matches(fields[1].value, "close")
+        return namesClient || version == .http10 || isLikeNginx || traces.contains { list($0) != nil }
     }
 
     /// The `Host` field in lower case, without port and brackets.

@@ -8,6 +8,10 @@ public protocol DownloadObserver: Sendable {
     ///   node must not send the bytes.
     func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)?
 
+    /// When the publication that a link means ends or has ended; nil if it lasts as long as the file is offered. Called on
+    /// the event loop.
+    func end(ofLinkTo file: RoutingFile, name: [UInt8], account: String?) -> (time: WallTime, reason: GoneReason)?
+
     /// Takes a member's counts of the downloads that it has served of this node's files.
     func accept(counts body: [UInt8], from member: NodeID) async throws(HTTPError)
 }
@@ -18,6 +22,9 @@ public struct ReaderDownload: Sendable {
     public var bytes: Range<Int64>
     public var client: IPAddress
     public var userAgent: String
+    /// The name and the account in the link.
+    public var name: [UInt8] = []
+    public var account: String?
 
     public init(file: RoutingFile, bytes: Range<Int64>, client: IPAddress, userAgent: String) {
         self.file = file

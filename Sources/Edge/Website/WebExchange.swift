@@ -21,6 +21,7 @@ final class WebExchange {
     /// The bytes of the body that the website has not taken yet.
     var unread: Int
     var owesContinue: Bool
+    var chunks = ChunkDecoder()
     /// The reads for the current part.
     var reads = 0
     /// Set while the website waits for a part of the body.
@@ -66,7 +67,28 @@ extension Connection {
                     connection.readPart(of: exchange, paid: price, in: period, continuation)
                 }
             }
-            return try part.get()
+            let bytes = try part.get()
+            if bytes.count < WebExchange.partSize { isOver.set() }
+            return bytes.isEmpty ? nil : bytes
+        }
+    }
+
+    /// See `WebRequest.announceUpload`. Clients that do not know the status 104, and nginx, take it for the final response.
+    /// So it goes only to a direct client that names a version of the draft that this server follows.
+    func announcer(for exchange: WebExchange) -> @Sendable (String) -> Void {
+        guard let version = head.only("upload-draft-interop-version").flatMap({ Int(head.text($0)) }),
+            (6...9).contains(version),
+            !head.showsProxy
+        else { return { _ in } }
+        let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
+        return { path in
+            loop.execute {
+                let (connection, exchange) = bound.value
+                guard case .handling(let current) = connection.phase, current === exchange else { return }
+                _ = connection.send(
+                    interim: "HTTP/1.1 104 Upload Resumption Supported\r\nLocation: \(path)\r\n"
+                        + "Upload-Draft-Interop-Version: \(version)\r\n\r\n", paying: .answers)
+            }
         }
     }
 
@@ -96,7 +118,15 @@ extension Connection {
     /// Hands the next part to the website if it waits for one and the part is complete. Otherwise reads more.
     func deliverPart(of exchange: WebExchange) {
         guard exchange.waiting != nil else { return }
-        guard let bytes = reader.takeBody(min(exchange.unread, WebExchange.partSize)) else {
+        let part: [UInt8]?
+        do throws(HTTPError) {
+            let length = min(exchange.unread, WebExchange.partSize)
+            part = head.isChunked ? try reader.takeBody(length, with: &exchange.chunks) : reader.takeBody(length)
+        } catch {
+            exchange.waiting.take()?.resume(returning: .failure(error))
+            return
+        }
+        guard let bytes = part else {
             exchange.reads += 1
             guard !reader.inputEnded, exchange.reads <= WebExchange.readLimit else { return close() }
             // While the connection waits for its client, another one may take its slot.

@@ -37,6 +37,8 @@ public struct WebRequest: Sendable {
     public var household: AddressRange
     public var prefix: AddressRange
     public var body: WebRequestBody
+    /// Tells the client the path at which it can resume its upload, before the body has arrived.
+    public var announceUpload: @Sendable (String) -> Void
 }
 
 /// The body of a request. The connection is read only as fast as the bytes are taken.

@@ -15,9 +15,19 @@ struct AccountUsage: StoredRecord {
 /// Keeps each account within its part of the allowance. A response counts in full when it begins, and the bytes that it
 /// has not sent are given back at its end.
 final class AccountAllowances: Sendable {
+    private struct Reader: Hashable {
+        let account: String
+        let household: AddressRange
+    }
+
+    /// Beyond this many readers, the half that has got least is forgotten.
+    private static let readerLimit = 20_000
+
     private struct State {
         var periodStarts: WallTime?
         var sent: [String: ByteCount] = [:]
+        /// Only for accounts with a limit.
+        var sentToReaders: [Reader: ByteCount] = [:]
     }
 
     private let state: Mutex<State>
@@ -40,14 +50,42 @@ final class AccountAllowances: Sendable {
         }
     }
 
-    func giveBack(_ size: ByteCount, to account: String) {
-        state.withLock { $0.sent[account] = max(.zero, ($0.sent[account] ?? .zero) - size) }
+    /// Like `take`, for a reader. One household gets a quarter of the limit, or one whole download if that is more.
+    /// - Parameter length: the length of the file or page.
+    func take(
+        _ size: ByteCount, of length: ByteCount, for account: String, limit: ByteCount?, by household: AddressRange
+    ) -> Bool {
+        guard take(size, for: account, limit: limit) else { return false }
+        guard let limit else { return true }
+        let isFair = state.withLock { state in
+            if state.sentToReaders.count >= Self.readerLimit {
+                let largest = state.sentToReaders.sorted { $0.value > $1.value }.prefix(Self.readerLimit / 2)
+                state.sentToReaders = Dictionary(uniqueKeysWithValues: largest.map { ($0.key, $0.value) })
+            }
+            // A player asks for the rest of a file again and again, and reads only a part each time.
+            let reader = Reader(account: account, household: household)
+            let before = state.sentToReaders[reader] ?? .zero
+            state.sentToReaders[reader] = before + size
+            return before + size <= limit / 4 || before < length
+        }
+        if !isFair { giveBack(size, to: account, by: household) }
+        return isFair
+    }
+
+    func giveBack(_ size: ByteCount, to account: String, by household: AddressRange? = nil) {
+        state.withLock { state in
+            state.sent[account] = max(.zero, (state.sent[account] ?? .zero) - size)
+            guard let reader = household.map({ Reader(account: account, household: $0) }) else { return }
+            state.sentToReaders[reader] = state.sentToReaders[reader].map { max(.zero, $0 - size) }
+        }
     }
 
     /// The usage to save. If a new period has begun, all accounts start again at zero.
     func usage(inPeriodFrom starts: WallTime) -> [AccountUsage] {
         state.withLock { state in
-            if let earlier = state.periodStarts, earlier != starts { state.sent = state.sent.mapValues { _ in .zero } }
+            if let earlier = state.periodStarts, earlier != starts {
+                state = State(sent: state.sent.mapValues { _ in .zero })
+            }
             state.periodStarts = starts
             return state.sent.map { AccountUsage(account: $0.key, periodStarts: starts, sent: $0.value) }
         }

@@ -13,7 +13,7 @@ extension Visit {
         let advice: Markup =
             records.accounts.all.contains { $0.role == .owner }
             ? "If you have forgotten your password, ask the owner of this node for a new link."
-            : "There is no owner yet. Run <code>potluck account add &lt;name&gt;</code> on the node’s machine."
+            : "There is no owner yet. Run <code>\(program) account add &lt;name&gt;</code> on the node’s machine."
         let page = Page(
             title: "Sign in",
             content: """
@@ -46,7 +46,8 @@ extension Visit {
     }
 
     private func isRight(_ password: String, for name: String) async throws -> Bool {
-        let forgive = try site.limits.admitGuess(of: name, request)
+        let forgive = try site.limits.admitGuess(
+            of: name, request, proof: user?.account.name == name ? "session of \(name)" : nil)
         guard try await site.passwords.isRight(password, for: records.accounts[name]?.password) else { return false }
         forgive()
         return true
@@ -100,7 +101,7 @@ extension Visit {
     private func admit() async throws -> String {
         let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL)
         let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(named: form["name"])
-        let forgive = try site.limits.admitGuess(of: name, request)
+        let forgive = try site.limits.admitGuess(of: name, request, proof: secret.map(Secret.hash))
         let password = try await site.passwords.hash(new: form["password"])
         if secret == nil, records.accounts[name] == nil { try site.limits.admitRegistration(request) }
         let session = try await site.store.change { records in

@@ -74,6 +74,7 @@ extension Website: AccountAdministration {
             for publication in records.index.byFile[file] ?? [] {
                 records.publications[publication.id]?.isOperatorsFile = true
                 records.publications[publication.id]?.isWithdrawn = !wasPosted
+                if publication.namesAccount != true { records.publications[publication.id]?.endsAt = nil }
             }
         }
     }

@@ -117,6 +117,6 @@ extension Visit {
     /// Keeps owners from locking themselves out.
     private func other(_ name: String) throws(AdminError) -> String {
         guard try records.account(named: name).name == account.name else { return name }
-        throw AdminError(.conflict, "This is your own account; use `potluck account` on the node’s machine.")
+        throw AdminError(.conflict, "This is your own account; use `\(program) account` on the node’s machine.")
     }
 }

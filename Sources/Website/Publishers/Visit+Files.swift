@@ -11,9 +11,9 @@ extension Visit {
         let snapshot = try await site.node.recent()
         let all = records.offered(by: account.name, snapshot).filter { $0.role != .image }
         let (publications, pages) = paginate(all)
-        let files = publications.map(\.file)
+        let files = publications.map(\.statisticsID)
         let totals = try await site.store.database.perform { try $0.downloadTotals(of: files) }
-        let items = publications.map { item(for: $0, totals[$0.file] ?? .zero, snapshot) }
+        let items = publications.map { item(for: $0, totals[$0.statisticsID] ?? .zero, snapshot) }
         let list = Markup.section(
             English().files(all.count), nil, "\(markup: .list(items))\(markup: pages)")
         let troubles = snapshot.facts.troubles.count

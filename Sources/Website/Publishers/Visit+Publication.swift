@@ -26,7 +26,8 @@ extension Visit {
             button("Withdraw this file", to: path + "/withdraw", asking: "Withdraw “\(publication.name)” for good?"))
         let facts = [
             publication.length.shown, "published on \(publication.postedAt.shownDate)",
-            posting.expires.map { "expires on \($0.shownDate)" }, posting.file.isPrivate ? "private" : nil,
+            (publication.endsAt ?? posting.expires).map { "expires on \($0.shownDate)" },
+            posting.file.isPrivate ? "private" : nil,
         ].compactMap(\.self).joined(separator: " · ")
         return respond(
             .ok,
@@ -92,7 +93,7 @@ extension Visit {
     }
 
     private func statistics(of publication: Publication) async throws -> FileStatistics {
-        let counts = try await site.store.database.perform { try $0.downloads(of: publication.file) }
+        let counts = try await site.store.database.perform { try $0.downloads(of: publication.statisticsID) }
         return FileStatistics(counts, today: site.now().day)
     }
 

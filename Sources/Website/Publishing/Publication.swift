@@ -48,6 +48,10 @@ struct Publication: StoredRecord {
     var isWithdrawn = false
     /// Whether the node's operator has posted the content too. The posting then outlasts its publications.
     var isOperatorsFile = false
+    /// True if somebody else had these bytes' plain link first. The links of this publication then name its account.
+    var namesAccount: Bool?
+    /// When the account wants the publication to end. The posting may last longer, for another publication.
+    var endsAt: WallTime?
 
     init(of posting: Posting, by account: String, named name: String, role: Role, at now: WallTime) {
         self.account = account
@@ -65,12 +69,21 @@ struct Publication: StoredRecord {
     var stableName: StableName? { role == .listed ? StableName(account: account, name: name) : nil }
 
     /// Nil if the file is no longer offered: it may have expired, or the operator may have withdrawn it.
-    func posting(in snapshot: NodeSnapshot) -> Posting? { isWithdrawn ? nil : snapshot.posting(here: file) }
+    func posting(in snapshot: NodeSnapshot) -> Posting? {
+        hasEnded(at: snapshot.facts.wallClock) ? nil : snapshot.posting(here: file)
+    }
+
+    func hasEnded(at now: WallTime) -> Bool { isWithdrawn || endsAt ?? .latest <= now }
+
+    var accountInLinks: String? { namesAccount == true ? account : nil }
+
+    var statisticsID: FileID { file.statisticsID(for: accountInLinks) }
 
     /// The link to this version of the file; nil if it is no longer offered.
     func link(in snapshot: NodeSnapshot) -> FileLink? {
         var link = posting(in: snapshot).flatMap { FileLink(snapshot.link(to: $0)) }
         link?.name = name
+        link?.account = accountInLinks
         return link
     }
 }
@@ -82,8 +95,14 @@ extension Posting {
 
 extension FileLink {
     /// The link to the file's page for readers.
-    var page: String { FileLink(node: node, file: file, name: "", key: key).description }
+    var page: String { text(at: node, name: "") }
     /// The link without its node, so that it leads to the node that has sent the page.
-    var path: String { FileLink(node: "", file: file, name: name, key: key).description }
-    var pagePath: String { FileLink(node: "", file: file, name: "", key: key).description }
+    var path: String { text(at: "", name: name) }
+    var pagePath: String { text(at: "", name: "") }
+
+    private func text(at node: String, name: String) -> String {
+        var link = self
+        (link.node, link.name) = (node, name)
+        return link.description
+    }
 }

@@ -44,6 +44,7 @@ extension Records {
             if !new.title.isEmpty { same.title = new.title }
             if !new.summary.isEmpty { same.summary = new.summary }
             same.collection = new.collection ?? same.collection
+            same.endsAt = same.endsAt.flatMap { old in new.endsAt.map { max(old, $0) } }
             if origin == .own { same.isOperatorsFile = false }
             publications.save(same)
             return same
@@ -53,6 +54,7 @@ extension Records {
         // The order of publications decides where a stable name leads, so it must survive a clock that goes back.
         if let latest { new.postedAt = max(new.postedAt, latest.postedAt + .milliseconds(2)) }
         new.isOperatorsFile = origin == .postedBefore && index.byFile[new.file]?.first?.isOperatorsFile ?? true
+        if isPlainLinkTaken(from: new, origin) { new.namesAccount = true }
         publications.save(new)
         for old in own.filter(\.isWithdrawn).dropFirst(Publication.withdrawnLimit) { publications[old.id] = nil }
         return new

@@ -25,6 +25,14 @@ struct Upload: StoredRecord {
     /// last response.
     var publication: String?
 
+    /// About what the acknowledgements for these bytes take of the allowance.
+    static func receivingCost(of size: ByteCount) -> ByteCount { size / 32 }
+
+    /// What the upload will still take of its account's allowance: the node sends about one copy to the members.
+    var remainingCost: ByteCount {
+        Self.receivingCost(of: length - ByteCount(offset)) + (options.replicas == 0 ? .zero : length)
+    }
+
     var key: String { id }
 }
 
@@ -110,14 +118,18 @@ extension Records {
                 "This file has \(length), and only \(max(.zero, left)) of your \(limit) are free; withdraw other "
                     + "files, or ask the node's owner for more.")
         }
-        if let limit = account.limits.allowance, upload.options.replicas != 0, length > limit - sent {
+        let unfinished = unfinishedUploads(of: account.name)
+        if let left = account.limits.allowance.map({ unfinished.reduce($0 - sent) { $0 - $1.remainingCost } }),
+            upload.remainingCost > left
+        {
             throw AdminError(
                 .tooLarge,
-                "Making copies of this file takes \(length), and only \(max(.zero, limit - sent)) of your allowance "
-                    + "are left in this period; wait for the next one, or ask the node's owner for more.")
+                "Receiving and copying this file takes \(upload.remainingCost), and only \(max(.zero, left)) of your "
+                    + "allowance are left in this period; wait for the next one, or ask the node's owner for more.")
         }
         // While a file is being posted, it is on the disk twice.
-        let promised = uploads.all.reduce(0) { $0 + ($1.publication == nil ? $1.length.bytes - $1.offset : 0) }
+        // What other accounts have only announced does not count.
+        let promised = unfinished.reduce(0) { $0 + $1.length.bytes - $1.offset }
         guard length * 2 + ByteCount(promised) <= snapshot.facts.freeDisk else {
             throw AdminError(
                 .noRoom, "The node's disk has no room for this file: an upload needs twice the file's \(length).")

@@ -30,16 +30,22 @@ extension Website {
             isPrivate: options.isPrivate)
         request.keepsCopies = true
         let body = UploadedBytes(upload: upload, receiver: uploads)
+        // The node sends about one copy to the members. Readers may have taken the allowance since the upload began.
+        var unused = options.replicas == 0 ? .zero : request.length
+        let limit = unused == .zero ? nil : store.current.accounts[upload.account]?.limits.allowance
+        guard allowances.take(unused, for: upload.account, limit: limit) else {
+            throw AdminError(
+                .tooLarge, "Too little of your allowance is left to make copies of this file; ask for more.")
+        }
+        defer { allowances.giveBack(unused, to: upload.account) }
         let posting = try await node.administration.post(request, body: body).value.posting
         node.forgetSnapshot()
         let earlier = before.posting(here: posting.file)
-        // The node sends about one copy to the members.
-        if posting.replicas > 0, earlier?.replicas ?? 0 == 0 {
-            _ = allowances.take(posting.length, for: upload.account, limit: nil)
-        }
+        if posting.replicas > 0, earlier?.replicas ?? 0 == 0 { unused = .zero }
         let origin: Publication.Origin = earlier == nil ? .new : posting.postedAt < began ? .postedBefore : .own
         var new = Publication(of: posting, by: upload.account, named: options.name, role: options.role, at: now())
         (new.title, new.summary, new.collection) = (options.title, options.summary, options.collection)
+        new.endsAt = request.expires
         do {
             let publication = try await store.change { [new] records in
                 _ = try records.account(named: new.account)
@@ -70,7 +76,8 @@ extension Website {
         let (records, snapshot, now) = (store.current, try await node.current(), now())
         for publication in records.publications.all where !publication.isWithdrawn {
             let hasEnded =
-                publication.expires ?? .latest < now || snapshot.facts.withdrawnNames[publication.file] != nil
+                publication.endsAt ?? publication.expires ?? .latest < now
+                || snapshot.facts.withdrawnNames[publication.file] != nil
             if hasEnded, publication.posting(in: snapshot) == nil { try await withdraw(publication: publication.id) }
         }
     }

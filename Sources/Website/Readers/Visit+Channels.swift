@@ -1,3 +1,4 @@
+import Catalogue
 import Console
 import Drawing
 import Edge
@@ -14,7 +15,15 @@ extension Visit {
             return try await channelPage()
         }
         guard !publication.isWithdrawn else { throw HTTPError(.gone, "The publisher has withdrawn this file.") }
-        let path = FileLink(node: "", file: publication.file, name: publication.name).path
+        var link = FileLink(node: "", file: publication.file, name: publication.name)
+        link.account = publication.accountInLinks
+        var path = link.path
+        // Programs such as `wget -N` and apt keep their file unless this one has a later date.
+        if let earlier = publication.stableName.flatMap({ records.index.earlierNamings[$0] }),
+            let posting = try? await site.node.recent().posting(here: publication.file), posting.postedAt <= earlier
+        {
+            path += (link.account == nil ? "?" : "&") + "since=\(publication.postedAt.milliseconds / 1000)"
+        }
         return WebResponse(
             .found, fields: [("Location", path), ("Cache-Control", "no-cache"), ("Access-Control-Allow-Origin", "*")])
     }

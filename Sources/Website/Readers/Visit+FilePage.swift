@@ -9,6 +9,13 @@ extension Visit {
     /// Images up to this size are shown on their page. Larger ones would cost allowance without being asked for.
     private static let previewLimit = ByteCount.megabytes(2)
 
+    /// The publication whose page is requested.
+    var linkedPublication: Publication? {
+        request.file.flatMap {
+            records.publication(of: $0, name: [], account: request.head.publishingAccount, at: site.now())
+        }
+    }
+
     /// Every node shows this page for every file of the network. Only the publisher's node knows the file's title,
     /// description and image.
     func readersFilePage() async throws -> WebResponse {
@@ -16,10 +23,12 @@ extension Visit {
         var snapshot = try await site.node.recent()
         if snapshot.posting(of: file.id) == nil { snapshot = try await site.node.current() }
         let (text, posting) = (language, snapshot.posting(of: file.id))
-        let publication = records.index.byFile[file.id]?.first.flatMap { $0.isOperatorsFile ? nil : $0 }
+        let publication = linkedPublication
         let channel = publication.flatMap { records.channels[$0.account] }
         let name = publication?.name ?? file.name
-        let path = "/f/\(PercentEncoding.encode(parameters[0]))/\(PercentEncoding.encode(name))"
+        let path =
+            "/f/\(PercentEncoding.encode(parameters[0]))/\(PercentEncoding.encode(name))"
+            + (publication?.accountInLinks.map { "?by=\($0)" } ?? "")
 
         let copies =
             file.holders.count { $0.isComplete && $0.id != snapshot.facts.id } + (file.own == .complete ? 1 : 0)
@@ -27,8 +36,10 @@ extension Visit {
             (text.size(file.length), text.word(.size)),
             (channel?.title ?? snapshot.name(of: file.publisher).shown, text.word(.publisher)),
         ]
-        if let time = file.postedAt { figures.append((text.date(time), text.word(.published))) }
-        if let time = posting?.expires { figures.append((text.date(time), text.word(.expires))) }
+        if let time = publication?.postedAt ?? file.postedAt {
+            figures.append((text.date(time), text.word(.published)))
+        }
+        if let time = publication?.endsAt ?? posting?.expires { figures.append((text.date(time), text.word(.expires))) }
         figures.append((text.copies(copies), text.word(.copies)))
 
         let isPicture = ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"].contains(file.mediaType)

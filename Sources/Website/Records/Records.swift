@@ -59,6 +59,12 @@ struct PublicationIndex: Sendable {
     private(set) var byAccount: [String: [Publication]] = [:]
     /// The oldest first, without withdrawn ones.
     private(set) var byFile: [FileID: [Publication]] = [:]
+    /// The same with the withdrawn ones.
+    private(set) var everByFile: [FileID: [Publication]] = [:]
+    /// The `statisticsID` of each publication whose links name its account.
+    private(set) var statisticsIDs: Set<FileID> = []
+    /// When each name got the publication before its newest.
+    private(set) var earlierNamings: [StableName: WallTime] = [:]
     /// The newest publication of each name, even if it was withdrawn.
     private(set) var byName: [StableName: Publication] = [:]
 
@@ -66,7 +72,11 @@ struct PublicationIndex: Sendable {
         for publication in publications.sorted(by: { ($0.postedAt, $0.id) < ($1.postedAt, $1.id) }) {
             byAccount[publication.account, default: []].append(publication)
             if !publication.isWithdrawn { byFile[publication.file, default: []].append(publication) }
-            if let name = publication.stableName { byName[name] = publication }
+            everByFile[publication.file, default: []].append(publication)
+            if publication.namesAccount == true { statisticsIDs.insert(publication.statisticsID) }
+            if let name = publication.stableName {
+                earlierNamings[name] = byName.updateValue(publication, forKey: name)?.postedAt
+            }
         }
         byAccount = byAccount.mapValues { $0.reversed() }
     }

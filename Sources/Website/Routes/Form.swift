@@ -30,6 +30,9 @@ struct Form: Equatable, Sendable {
     mutating func add(_ value: String, as name: String) throws(HTTPError) {
         guard fields.count < Self.fieldLimit else { throw HTTPError(.badRequest, "The form has too many fields.") }
         fields[name] = value
+        guard fields.reduce(0, { $0 + $1.key.utf8.count + $1.value.utf8.count }) <= Self.byteLimit else {
+            throw HTTPError(.contentTooLarge, "The fields of the form are longer than \(ByteCount(Self.byteLimit)).")
+        }
     }
 
     subscript(name: String) -> String { fields[name] ?? "" }

@@ -1,32 +1,59 @@
 import Edge
 import Synchronization
 
-/// Keeps the pages of visitors for a moment, so that a crowd costs little processor time.
+/// Keeps the pages of visitors for a moment, and makes each only once for all who ask at the same time. So a crowd costs
+/// little processor time.
 final class PageCache: Sendable {
-    /// Beyond this many pages, all are dropped. The longest feed has 3 MB; most pages have 10 kB.
+    /// Beyond this many pages, the one that expires first is dropped. The longest feed has 3 MB; most pages have 10 kB.
     private static let limit = 32
+    /// A page is kept at least this many times as long as it took to make.
+    private static let lifetimeFactor = 10
+
+    private struct Key: Hashable {
+        let name: String
+        let version: Int
+    }
 
     private struct State {
-        var version = 0
-        var since = ContinuousClock.now
-        var responses: [String: WebResponse] = [:]
+        var pages: [String: (response: WebResponse, version: Int, expires: ContinuousClock.Instant)] = [:]
+        /// The visitors who wait for each page that is being made.
+        var waiting: [Key: [CheckedContinuation<WebResponse?, any Error>]] = [:]
     }
 
     private let state = Mutex(State())
 
     /// - Parameter version: the version of the records that the page shows.
-    func response(for key: String, version: Int, make: () async throws -> WebResponse) async rethrows -> WebResponse {
-        let known = state.withLock { state in
-            if version > state.version || .now - state.since > NodeConnection.longestAge
-                || state.responses.count >= Self.limit
+    func response(for name: String, version: Int, make: () async throws -> WebResponse) async throws -> WebResponse {
+        let key = Key(name: name, version: version)
+        if let known = try await known(key) { return known }
+        let began = ContinuousClock.now
+        let result: Result<WebResponse, any Error>
+        do { result = .success(try await make()) } catch { result = .failure(error) }
+        let expires = ContinuousClock.now + max(NodeConnection.longestAge, (.now - began) * Self.lifetimeFactor)
+        state.withLock { state in
+            if state.pages.count >= Self.limit, let first = state.pages.min(by: { $0.value.expires < $1.value.expires })
             {
-                state = State(version: max(version, state.version))
+                state.pages[first.key] = nil
             }
-            return state.responses[key]
+            state.pages[name] = try? (result.get(), version, expires)
+            for visitor in state.waiting.removeValue(forKey: key) ?? [] {
+                visitor.resume(with: result.map(Optional.some))
+            }
         }
-        if let known { return known }
-        let response = try await make()
-        state.withLock { if $0.version == version { $0.responses[key] = response } }
-        return response
+        return try result.get()
+    }
+
+    /// Nil if the caller has to make the page.
+    private func known(_ key: Key) async throws -> WebResponse? {
+        try await withCheckedThrowingContinuation { visitor in
+            state.withLock { state in
+                if let page = state.pages[key.name], page.version >= key.version, .now < page.expires {
+                    visitor.resume(returning: page.response)
+                } else if state.waiting[key]?.append(visitor) == nil {
+                    state.waiting[key] = []
+                    visitor.resume(returning: nil)
+                }
+            }
+        }
     }
 }

@@ -12,6 +12,12 @@ final class RequestLimits: Sendable {
         case stableNames(AddressRange)
         case guessesFrom(AddressRange)
         case guessesOf(String, from: AddressRange?)
+        case guessesFromPrefix(AddressRange)
+        /// While strangers all over the world guess an account's password.
+        case rareGuessesOf(String, fromPrefix: AddressRange)
+        /// Somebody who is on this machine, has signed in, or has a link: nobody else can use up these attempts.
+        case trustedGuesser(String)
+        case beyondAllowance(String)
         case registrations(AddressRange)
         case reporter(NodeID)
 
@@ -25,6 +31,11 @@ final class RequestLimits: Sendable {
             case .guessesFrom: TokenRate(burst: 30, every: .seconds(30))
             case .guessesOf(_, from: .some): TokenRate(burst: 5, every: .seconds(60))
             case .guessesOf(_, from: nil): TokenRate(burst: 100, every: .seconds(10))
+            case .guessesFromPrefix: TokenRate(burst: 60, every: .seconds(15))
+            case .rareGuessesOf: TokenRate(burst: 3, every: .seconds(600))
+            case .trustedGuesser: TokenRate(burst: 5, every: .seconds(60))
+            // 400 kB at once, and 48 kB a day.
+            case .beyondAllowance: TokenRate(burst: 200, every: .seconds(3600))
             case .registrations: TokenRate(burst: 5, every: .seconds(3600))
             // A token is one count in a report.
             case .reporter: TokenRate(burst: 20_000, every: .seconds(5))
@@ -39,6 +50,9 @@ final class RequestLimits: Sendable {
 
     private let buckets = Mutex<[Party: TokenBucket]>([:])
     private let origin = ContinuousClock.now
+    /// How many forms with files each account is sending. Each takes up to half a megabyte of memory.
+    private let forms = Mutex<[String: Int]>([:])
+    private static let formLimit = 8
 
     var now: Instant { .zero + origin.duration(to: .now) }
 
@@ -62,15 +76,41 @@ final class RequestLimits: Sendable {
         account.map { [.account($0)] } ?? [.household(request.household), .prefix(request.prefix)]
     }
 
-    /// Counts an attempt to sign in. Guesses from all over the world slow an account down too, but cannot lock its
-    /// owner out on the node's own machine.
+    /// Counts an attempt to sign in. Guesses from all over the world slow each network down, but lock nobody out.
+    /// - Parameter proof: what sets this person apart from strangers, if anything does.
     /// - Returns: a closure to call if the password was right, since only failures count.
-    func admitGuess(of account: String, _ request: WebRequest) throws(HTTPError) -> () -> Void {
+    func admitGuess(of account: String, _ request: WebRequest, proof: String? = nil) throws(HTTPError) -> () -> Void {
+        let isUnderAttack = buckets.withLock { buckets in
+            let all = Party.guessesOf(account, from: nil)
+            return buckets[all, default: TokenBucket()].left(of: all.rate, at: now) < all.rate.burst / 4
+        }
         let parties: [Party] =
-            [.guessesFrom(request.household), .guessesOf(account, from: request.household)]
-            + (request.protection == .loopback ? [] : [.guessesOf(account, from: nil)])
+            (proof ?? (request.protection == .loopback ? "local \(account)" : nil)).map { [.trustedGuesser($0)] }
+            ?? [
+                .guessesFrom(request.household), .guessesFromPrefix(request.prefix),
+                .guessesOf(account, from: request.household),
+                isUnderAttack ? .rareGuessesOf(account, fromPrefix: request.prefix) : .guessesOf(account, from: nil),
+            ]
         try spend(1, of: parties, "There were too many wrong passwords")
         return { self.buckets.withLock { for party in parties { $0[party]?.giveBack(party.rate) } } }
+    }
+
+    /// - Returns: a closure to call when the form is done.
+    func admitForm(of account: String) throws(HTTPError) -> () -> Void {
+        try forms.withLock { forms throws(HTTPError) in
+            guard forms[account, default: 0] < Self.formLimit else {
+                throw HTTPError(
+                    .tooManyRequests, "You are sending too many forms at once; wait for them.", pause: .seconds(10))
+            }
+            forms[account, default: 0] += 1
+        }
+        return { self.forms.withLock { $0[account, default: 1] -= 1 } }
+    }
+
+    func admitBeyondAllowance(_ size: ByteCount, by account: String) throws(HTTPError) {
+        try spend(
+            1 + Int(size.bytes) / Self.bytesPerToken, of: [.beyondAllowance(account)],
+            "Your account has used up its allowance")
     }
 
     func admitRegistration(_ request: WebRequest) throws(HTTPError) {

@@ -1,3 +1,4 @@
+import Catalogue
 import Console
 import Edge
 import Foundation
@@ -8,13 +9,15 @@ extension Visit {
     /// The length has to be known in advance, so that a file without room is refused before it is sent.
     func createUpload() async throws -> WebResponse {
         let head = request.head
-        let stated = try number(in: "Upload-Length") ?? (try isComplete() ? Int64(head.contentLength) : nil)
+        let stated =
+            try number(in: "Upload-Length") ?? (try isComplete() && !head.isChunked ? Int64(head.contentLength) : nil)
         guard let length = stated else { throw HTTPError(.badRequest, "An upload needs the field Upload-Length.") }
         let snapshot = try await site.node.recent()
         var upload = newUpload(
             try PublishingOptions(form, name: form["name"], by: account, records, snapshot), length: length)
         upload.fingerprint = try form.line("fingerprint", limit: 400)
         try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), snapshot)
+        request.announceUpload("/-/uploads/\(upload.id)")
         var response = try await append(in: site.uploads.takeTurn(at: upload.id))
         response.status = .created
         response.fields.append(("Location", "/-/uploads/\(upload.id)"))
@@ -55,11 +58,16 @@ extension Visit {
 
     private func append(in turn: UploadReceiver.Turn) async throws -> WebResponse {
         let (upload, isComplete) = (turn.upload, try isComplete())
-        let end = upload.offset + Int64(request.head.contentLength)
-        guard isComplete ? end == upload.length.bytes : end <= upload.length.bytes else {
-            throw HTTPError(.badRequest, "The parts of this upload do not add up to its Upload-Length.")
+        func checkLength(endingAt end: Int64) throws {
+            guard isComplete ? end == upload.length.bytes : end <= upload.length.bytes,
+                try number(in: "Upload-Length") ?? upload.length.bytes == upload.length.bytes
+            else {
+                throw HTTPError(.badRequest, "The parts of this upload do not add up to its Upload-Length.")
+            }
         }
-        let offset = try await site.uploads.append(in: turn) { try await request.body.next() }
+        if !request.head.isChunked { try checkLength(endingAt: upload.offset + Int64(request.head.contentLength)) }
+        let offset = try await site.uploads.append(in: turn) { try await admit(request.body.next(), of: upload) }
+        try checkLength(endingAt: offset)
         guard isComplete else { return progress(.noContent, of: upload, at: offset, isComplete: false) }
         let publication = try await site.publish(upload: upload.id)
         let link = publication.link(in: try await site.node.recent())?.description ?? ""
@@ -69,6 +77,19 @@ extension Visit {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         response.body = Array(try encoder.encode(["page": "/-/files/\(publication.id)", "link": link]))
         return response
+    }
+
+    /// An upload reserves no disk against other accounts, so the room is checked while its bytes arrive.
+    private func admit(_ bytes: [UInt8]?, of upload: Upload) async throws -> [UInt8]? {
+        guard let bytes else { return nil }
+        guard try await site.node.recent().facts.freeDisk >= upload.length else {
+            throw HTTPError(.contentTooLarge, "The node's disk has no room for this file any more; continue later.")
+        }
+        let cost = Upload.receivingCost(of: ByteCount(bytes.count))
+        guard site.allowances.take(cost, for: account.name, limit: account.limits.allowance) else {
+            throw HTTPError(.contentTooLarge, "Your allowance is used up, and receiving a file needs some too.")
+        }
+        return bytes
     }
 
     private func progress(_ status: HTTPStatus, of upload: Upload, at offset: Int64, isComplete: Bool) -> WebResponse {
@@ -179,10 +200,24 @@ extension Visit {
             try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), site.node.recent())
             files.append(upload)
             let turn = try await site.uploads.takeTurn(at: upload.id)
-            let length = try await site.uploads.append(in: turn) { try await parts.nextBytes() }
+            let length = try await site.uploads.append(in: turn) { try await admit(parts.nextBytes(), of: upload) }
             try await site.store.change { [id = upload.id] in $0.uploads[id]?.length = ByteCount(length) }
             files[files.count - 1].offset = length
         }
         throw AdminError(.tooLarge, "The form has too many files or fields.")
+    }
+}
+
+extension WebResponse {
+    /// The answer to `OPTIONS`. For uploads, it tells programs that they can resume them.
+    static func options(of routes: [Route]) -> WebResponse {
+        var fields = methodNotAllowed(allowing: routes.map(\.method) + ["OPTIONS"]).fields
+        if routes.contains(where: { $0.body == .bytes }) {
+            fields += [
+                ("Accept-Patch", "application/partial-upload"),
+                ("Upload-Limit", "max-size=\(PieceGeometry.lengthLimit.bytes)"),
+            ]
+        }
+        return WebResponse(.noContent, fields: fields)
     }
 }

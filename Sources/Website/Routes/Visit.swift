@@ -39,7 +39,9 @@ struct Visit {
             page.navigation = navigation
             page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
         }
-        return page.response(status, at: site.settings)
+        var response = page.response(status, at: site.settings)
+        response.replace(["Cache-Control": "no-store"])
+        return response
     }
 
     /// A page that is the same for all visitors with the same language.
@@ -76,13 +78,16 @@ enum Notice: String {
         case .saved: "Your changes are saved."
         case .posted: "Your upload is published."
         case .withdrawn: "The file is withdrawn. Other nodes delete their copies."
-        case .shared: "The file is off your pages. Its link still works, since the same content is also published here."
+        case .shared: "The file is off your pages. Its copies stay, since the same content is also published here."
         case .removed: "It is removed."
         }
     }
 }
 
 extension WebResponse {
+    /// Changes the values of those of these fields that the response has.
+    mutating func replace(_ values: [String: String]) { fields = fields.map { ($0.name, values[$0.name] ?? $0.value) } }
+
     static func redirect(to path: String, _ notice: Notice? = nil) -> WebResponse {
         let query = notice.map { "?done=\($0.rawValue)" } ?? ""
         return WebResponse(.seeOther, fields: [("Location", path + query), ("Cache-Control", "no-store")])

@@ -1,6 +1,8 @@
+import Catalogue
 import Console
 import Edge
 import Primitives
+import Routing
 
 // Finds the route of a request, and checks who may use it. No handler is reached in another way.
 extension Website {
@@ -8,6 +10,7 @@ extension Website {
         let method = request.head.methodText
         let matches = Route.all.compactMap { route in route.parameters(in: request.segments).map { (route, $0) } }
         guard !matches.isEmpty else { throw HTTPError.notFound }
+        if request.head.method == .options { return .options(of: matches.map(\.0)) }
         guard
             let (route, parameters) = matches.first(where: {
                 $0.0.method == method || $0.0.method == "GET" && method == "HEAD"
@@ -28,13 +31,40 @@ extension Website {
         if let refusal = try await refusal(of: visit, at: route) {
             response = refusal
         } else {
+            let endForm = route.body == .multipart ? try limits.admitForm(of: visit.account.name) : nil
+            defer { endForm?() }
             try await readBody(of: &visit, as: route)
             response = try await respond(to: visit, at: route)
         }
         try limits.admit(response, to: request, by: account)
+        try charge(response, to: visit, at: route)
+        if route.path.hasSuffix(":secret") || request.file?.id.isPrivate == true {
+            response.replace(["Cache-Control": "no-store", "Referrer-Policy": "strict-origin"])
+        }
         response.isEssential = account != nil || route.access == .signingIn
         return response
     }
+
+    /// A page counts for the account that has signed in, or else for the one whose page it is. An account at its limit
+    /// still gets a few pages, to see why and to withdraw files.
+    private func charge(_ response: WebResponse, to visit: Visit, at route: Route) throws(HTTPError) {
+        let (request, length) = (visit.request, visit.request.head.method == .head ? 0 : response.body.count)
+        let size = ByteCount(length + Self.headSize)
+        if let account = visit.user?.account {
+            guard !allowances.take(size, for: account.name, limit: account.limits.allowance), account.role != .owner
+            else { return }
+            return try limits.admitBeyondAllowance(size, by: account.name)
+        }
+        let name = route.path.hasPrefix("/:account") ? visit.parameters[0] : visit.linkedPublication?.account
+        guard length > 0, let account = name.flatMap({ visit.records.accounts[$0] }),
+            !allowances.take(size, of: size, for: account.name, limit: account.limits.allowance, by: request.household)
+        else { return }
+        throw HTTPError(
+            .unavailable, "This publisher has no allowance left for you in this period.", pause: .seconds(3600))
+    }
+
+    /// About the length of a page's head.
+    private static let headSize = 600
 
     /// People who have signed in see errors with their navigation, and with a way back to their form.
     private func respond(to visit: Visit, at route: Route) async throws -> WebResponse {

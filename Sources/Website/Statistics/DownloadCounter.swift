@@ -18,6 +18,8 @@ struct DownloadCounter {
     private static let rangeLimit = 16
     /// The most rows that wait to be saved. Further downloads are not counted until then.
     private static let pendingLimit = 50_000
+    /// Anybody can write an account into a link. Further ones on a day count as the plain link.
+    private static let accountLinkLimit = 1000
 
     private enum Stage { case begun, partial, complete }
 
@@ -34,6 +36,7 @@ struct DownloadCounter {
     }
 
     private var day = 0
+    private var accountLinks: Set<FileID> = []
     /// The downloads by their hash. When `recent` is half of the limit, it replaces `older`.
     private var recent: [Int: Progress] = [:]
     private var older: [Int: Progress] = [:]
@@ -41,9 +44,13 @@ struct DownloadCounter {
 
     /// - Parameter sent: how many of the requested bytes were sent.
     mutating func add(_ download: ReaderDownload, sent: Int64, from country: String, on today: Int) {
-        let row = Row(file: download.file.id, publisher: download.file.publisher, day: today, country: country)
+        if today != day { (day, recent, older, accountLinks) = (today, [:], [:], []) }
+        var id = download.file.id.statisticsID(for: download.account)
+        if download.account != nil, accountLinks.count < Self.accountLinkLimit { accountLinks.insert(id) }
+        if !accountLinks.contains(id) { id = download.file.id }
+        let row = Row(file: id, publisher: download.file.publisher, day: today, country: country)
         guard sent > 0, pending.count < Self.pendingLimit || pending[row] != nil else { return }
-        if today != day { (day, recent, older) = (today, [:], [:]) }
+
         var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
         if !Self.isRobot(download.userAgent) {
             let (before, after) = advance(download, sent: sent)
@@ -64,6 +71,7 @@ struct DownloadCounter {
     private mutating func advance(_ download: ReaderDownload, sent: Int64) -> (before: Stage, after: Stage) {
         var hasher = Hasher()
         hasher.combine(download.file.id)
+        hasher.combine(download.account)
         hasher.combine(download.household)
         hasher.combine(download.userAgent)
         let key = hasher.finalize()

@@ -1,25 +1,49 @@
 import Console
 public import Edge
 public import Primitives
-import Routing
+public import Routing
 import Storage
 import Synchronization
 
 extension Website: DownloadObserver {
-    /// A file's bytes count against the allowance of the account that has published it first. If that is used up, this
-    /// node only redirects the file's readers.
+    /// A file's bytes count against the allowance of the account whose link the reader has opened. If that is nearly
+    /// used up, this node only redirects the readers. The last twentieth is for the account's feeds and pages.
     public func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)? {
         let size = ByteCount(download.bytes.count)
-        let account: Account? = store.read { records in
-            guard let first = records.index.byFile[download.file.id]?.first, !first.isOperatorsFile else { return nil }
-            return records.accounts[first.account]
+        let publication = store.read {
+            $0.publication(of: download.file, name: download.name, account: download.account, at: now())
         }
-        if let account, !allowances.take(size, for: account.name, limit: account.limits.allowance) { return nil }
-        return { sent in
-            if let account { self.allowances.giveBack(size - ByteCount(sent), to: account.name) }
+        let account = publication.flatMap { publication in store.read { $0.accounts[publication.account] } }
+        if let account,
+            !allowances.take(
+                size, of: download.file.length, for: account.name, limit: account.limits.allowance?.percent(95),
+                by: download.household)
+        {
+            return nil
+        }
+        var download = download
+        if download.file.publisher == settings.node { download.account = publication?.accountInLinks }
+        return { [download] sent in
+            if let account {
+                self.allowances.giveBack(size - ByteCount(sent), to: account.name, by: download.household)
+            }
             let (country, day) = (Self.known(self.settings.country(download.client)), self.now().day)
             self.counter.withLock { $0.add(download, sent: sent, from: country, on: day) }
         }
+    }
+
+    public func end(ofLinkTo file: RoutingFile, name: [UInt8], account: String?) -> (
+        time: WallTime, reason: GoneReason
+    )? {
+        guard file.publisher == settings.node, store.read({ $0.index.byFile[file.id] != nil }) else { return nil }
+        let now = now()
+        guard let publication = store.read({ $0.publication(of: file, name: name, account: account, at: now) }) else {
+            return nil
+        }
+        if publication.isWithdrawn, publication.endsAt ?? .latest > now {
+            return (WallTime(milliseconds: 0), .withdrawn)
+        }
+        return publication.endsAt.map { ($0, .expired) }
     }
 
     /// Ignores counts for files that are not posted here, and for days that cannot be right.
@@ -31,7 +55,8 @@ extension Website: DownloadObserver {
         let (snapshot, today) = (try await node.recent(), now().day)
         let counts = report.counts.filter { count in
             (today - DownloadReport.days...today + 1).contains(count.day) && count.country == Self.known(count.country)
-                && (snapshot.posting(here: count.file) != nil || snapshot.facts.withdrawnNames[count.file] != nil)
+                && (snapshot.posting(here: count.file) != nil || snapshot.facts.withdrawnNames[count.file] != nil
+                    || store.read { $0.index.statisticsIDs.contains(count.file) })
         }
         do {
             try await store.database.perform { try $0.replace(downloads: counts, servedBy: member) }

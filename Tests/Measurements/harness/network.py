@@ -118,8 +118,7 @@ class Node:
             file.write(f"\nacme: {{directory: '{directory}', email: you@example.org}}\n")
 
     def create(self) -> None:
-        """Creates the node, if there is none, and keeps it from asking a certificate authority. `init` has no flag for
-        that either."""
+        """Creates the node, if there is none, and keeps it from asking a certificate authority."""
         if not self.data.exists():
             self.succeed("init", *self.settings)
         file = self.data / "node.yaml"

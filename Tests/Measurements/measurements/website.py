@@ -250,7 +250,9 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
     link = carl.publish("alone.bin", secrets.token_bytes(1_000_000), copies="0")["link"]
     carl.create_upload("begun.bin", 1_500_000, copies="0")
     check("an upload beyond the disk limit", carl.create_upload("more.bin", 600_000, copies="0").status, 413)
-    check("three downloads of 1 MB with 2.5 MB", [download(link).status for _ in range(3)], [200, 200, 503])
+    readers = [Visitor(node, {"X-Forwarded-For": f"91.{number}.0.1"}) for number in range(3)]
+    statuses = [reader.request("GET", path(link)).status for reader in readers]
+    check("three downloads of 1 MB with 2.5 MB", statuses, [200, 200, 503])
     owner.submit("/-/accounts", action="limits", name="carl", disk="3 MB", allowance="")
     check("after the owner has lifted the limit", download(link).status, 200)
     node.succeed("account", "remove", "carl")
