@@ -6,9 +6,8 @@ internal import Synchronization
 /// Sends HTTP requests with libcurl. Nodes use it to reach other nodes and servers, and commands use it to reach the
 /// Unix socket of a running node. One thread serves all connections and keeps some open for later requests.
 ///
-/// Follows redirects only if a request allows them. Ignores proxy settings of the environment, since requests must go
-/// to exactly the addresses on the nodes' signed cards. Cancelling the task that waits for a transfer ends the
-/// transfer.
+/// Follows redirects, and uses the environment's proxies, only if a request allows that: requests of nodes must go to
+/// exactly the addresses on the signed cards. Cancelling the task that waits for a transfer ends the transfer.
 public final class HTTPClient: Sendable {
     /// Limits of the whole client.
     public struct Settings: Sendable {

@@ -18,6 +18,8 @@ public struct HTTPClientRequest: Sendable {
     /// If true, the client never connects to private addresses (`IPAddress.isPrivate`), even if the host's name
     /// resolves to one.
     public var refusesPrivate = false
+    /// Whether `http_proxy`, `https_proxy`, `all_proxy` and `no_proxy` apply, as they do for curl.
+    public var usesProxy = false
     /// How many redirects to follow. Must be 0 for signed requests, since a signature is valid only for one path and
     /// one receiver.
     public var redirects = 0

@@ -104,7 +104,8 @@ final class HTTPClientTransfer {
         // The path is signed, so libcurl must not change it.
         set(CURLOPT_PATH_AS_IS, 1)
         // An empty text makes libcurl ignore the proxy settings of the environment.
-        set(CURLOPT_PROXY, "")
+        if !request.usesProxy { set(CURLOPT_PROXY, "") }
+        set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1)
         set(CURLOPT_TCP_KEEPALIVE, 1)
         set(CURLOPT_BUFFERSIZE, 128 << 10)
         if let path = request.unixSocket { set(CURLOPT_UNIX_SOCKET_PATH, path) }

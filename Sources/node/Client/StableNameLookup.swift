@@ -23,6 +23,7 @@ enum StableNameLookup {
         guard FileLink(text) == nil, let name = StableName(link: text) else { return nil }
         let node = text.prefix { $0 != ":" } + "://" + host(text)
         var request = HTTPClientRequest("GET", node + name.path)
+        request.usesProxy = true
         request.authority = authority ?? ProcessInfo.processInfo.environment["NODE_TLS_AUTHORITY"]
         request.timeLimit = FileMetadataClient.timeLimit
         guard let answer = try? await HTTPClient().send(request) else {

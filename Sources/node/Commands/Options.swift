@@ -25,15 +25,13 @@ struct DataOption: ParsableArguments {
     /// the commands that messages suggest, so that these commands find the same node.
     func option() throws -> String { data == nil ? "" : " --data \(Self.quoted(try directory()))" }
 
-    /// Corrects the commands in a message from the node, so that the user can copy them. Adds the `--data` option, and
-    /// replaces `node` by the name with which the user called this program. The node cannot do this itself, since it
-    /// knows neither the option nor this name. `node invite` without an option stays as it is, since it is for the
-    /// operator of another node.
+    /// Adds the `--data` option to the commands in a message from the node, which does not know it, so that the user can
+    /// copy them. `invite` without an option stays as it is, since it is for the operator of another node.
     static func adding(_ option: String, to sentence: String) -> String {
-        guard !option.isEmpty || program != "node" else { return sentence }
+        guard !option.isEmpty else { return sentence }
         let commands =
-            #/`node (account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|status|unpost)\b/#
-        return sentence.replacing(commands) { "`\(program) \($0.output.1)\(option)" }
+            #/`(?:node|potluck) (?:account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|status|unpost)\b/#
+        return sentence.replacing(commands) { "\($0.output)\(option)" }
     }
 
     /// Runs `work`. If it fails, adds the `--data` option to the commands in the error message.

@@ -138,12 +138,15 @@ struct PostCommand: AsyncParsableCommand {
         try await estimate(sources, postingOptions, among: known, daemon)
         let haveNamesakes = Set(sources.map(\.name)).count < sources.count
         var posted: [PostedView] = []
+        // A script needs the links of the posted files even if a later step fails.
+        defer { if json, !posted.isEmpty { try? Terminal.printJSON(posted) } }
+        var shortage: (any Error)?
         for source in sources {
             let spentBefore = wait ? try await ReplicationWaiter.bytesSent(daemon) : .zero
-            var view = try await post(source, postingOptions, to: daemon, interrupt)
+            let view = try await post(source, postingOptions, to: daemon, interrupt)
             if !json { Terminal.print(view.link) }
-            if let stableName { view.stableLink = try await assign(stableName, to: view, daemon) }
             posted.append(view)
+            if let stableName { posted[0].stableLink = try await assign(stableName, to: view, daemon) }
             if let budget = view.budget {
                 Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
             } else if budget != nil {
@@ -167,18 +170,23 @@ struct PostCommand: AsyncParsableCommand {
                 Terminal.remark(remark)
             }
             if haveNamesakes { known = try await daemon.ask(AdminAPI.Path.files) }
-            interrupt.now { [view] in
-                "“\(view.name)” is posted, and the node goes on making copies; "
+            interrupt.now { [view, posted] in
+                if json { try? Terminal.printJSON(posted) }
+                return "“\(view.name)” is posted, and the node goes on making copies; "
                     + "`\(program) show\(daemon.option) \(view.link)` shows the progress."
             }
             if posted.count == 1, let warning = await ReplicationWaiter.warning(daemon) { Terminal.remark(warning) }
-            if wait {
+            // After one shortage the exit status is settled, so further files are only posted.
+            if wait, shortage == nil {
                 let monitor = ReplicationWaiter(
                     file: view, spentBefore: spentBefore, isStrict: replicas != nil, daemon: daemon)
-                try await monitor.wait()
+                do { try await monitor.wait() } catch {
+
+                    shortage = error
+                }
             }
         }
-        if json { try Terminal.printJSON(posted) }
+        if let shortage { throw shortage }
     }
 
     /// - Returns: the stable link.

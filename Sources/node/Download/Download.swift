@@ -82,7 +82,7 @@ final class Download: Sendable {
         let mirrors = await FileMetadataClient(link, httpClient).mirrors()
         state.withLock { state in
             state.lastRefresh = MonotonicClock.now()
-            state.pool.add(mirrors.isEmpty ? [link.description] : mirrors)
+            state.pool.add(mirrors.isEmpty ? [String(link.description.prefix { $0 != "?" })] : mirrors)
         }
     }
 
@@ -158,11 +158,13 @@ final class Download: Sendable {
         let range = manifest.geometry.bytes(of: pieces)
         let buffer = RunBuffer(capacity: Int(range.upperBound - range.lowerBound)) { self.arrived($0) }
         let whole = 0..<manifest.posting.length.bytes
-        var asked = state.withLock { $0.detours[url] }.map { "\(url)?\($0)" } ?? url
+        let query = state.withLock { $0.detours[url] } ?? link.account.map { "by=\($0)" }
+        var asked = query.map { "\(url)?\($0)" } ?? url
         var answer: HTTPClientResponse
         var hops = 0
         repeat {
             var request = HTTPClientRequest("GET", asked)
+            request.usesProxy = true
             request.range = range
             request.slowest = Self.slowest
             do {

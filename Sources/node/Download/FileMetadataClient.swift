@@ -72,7 +72,10 @@ struct FileMetadataClient: Sendable {
     }
 
     private func request(_ ending: String, limit: ByteCount) -> HTTPClientRequest {
-        var request = HTTPClientRequest("GET", link.description + ending)
+        var link = link
+        link.name += ending
+        var request = HTTPClientRequest("GET", link.description)
+        request.usesProxy = true
         request.answerLimit = limit
         request.timeLimit = Self.timeLimit
         return request
