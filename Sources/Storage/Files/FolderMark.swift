@@ -10,7 +10,8 @@ public struct FolderMark: Sendable {
     public static let key = "files.mark"
     /// With a file of this name, the operator says that the earlier files are gone for good.
     static let consentName = "start-empty"
-    private static let name = ".mark"
+    /// The mark is an empty folder whose name begins like this, so it is not counted among the files.
+    private static let prefix = ".mark-"
     private static let sampleLimit = 16
 
     /// Nil if no mark has been written yet.
@@ -27,8 +28,7 @@ public struct FolderMark: Sendable {
         var facts = stat()
         // A folder that was deleted is no mount point.
         guard lstat(folder.path, &facts) == 0 else { return true }
-        let written = try? OpenFile(folder.path + "/" + Self.name, O_RDONLY).read(atMost: 64, at: 0)
-        if let text, written?.elementsEqual(text.utf8) == true { return true }
+        if let text, isDirectory(folder.path + "/" + Self.prefix + text) { return true }
         let signs =
             samples.map(folder.path(of:)) + [folder.path + "/" + Self.consentName]
             + (text == nil ? [folder.incomingPath] : [])
@@ -41,9 +41,11 @@ public struct FolderMark: Sendable {
     func write(into path: String) throws(StorageError) {
         guard let text else { return }
         try makeDirectory(path + "/incoming")
-        let file = try OpenFile(path + "/" + Self.name, O_WRONLY | O_CREAT)
-        try file.write(Array(text.utf8), at: 0)
-        try file.synchronize()
+        for name in try names(in: path) where name.hasPrefix(Self.prefix) && name != Self.prefix + text {
+            rmdir(path + "/" + name)
+        }
+        try makeDirectory(path + "/" + Self.prefix + text)
+        try synchronizeDirectory(path)
         try removeFile(path + "/" + Self.consentName)
     }
 }
