@@ -32,9 +32,11 @@ struct CertificateRenewal {
 
     private var wanted: IssuedCertificate? { isFromChosenAuthority ? certificate : nil }
 
-    /// Asks the authority when to renew the certificate, if it is time to ask.
+    /// Asks the authority when to renew the certificate, if it is time to ask and no renewal is pending.
     mutating func inquire(of authority: @autoclosure () -> ACMEClient?, at now: WallTime) async {
-        guard .now >= nextInquiry, let wanted, now < wanted.notAfter, let authority = authority() else { return }
+        guard .now >= nextInquiry, schedule.explanation == nil, let wanted, now < wanted.notAfter,
+            let authority = authority()
+        else { return }
         let (window, pause) = await authority.renewalWindow(of: wanted, at: now)
         // An authority that wants every new certificate renewed at once must not cause a loop of orders.
         if let window, !isFresh || window.lowerBound > now { schedule.suggestedWindow = window }
