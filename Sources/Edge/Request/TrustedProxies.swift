@@ -77,7 +77,7 @@ extension HTTPRequestHead {
     }
 
     /// Nil if the fields of several CDNs disagree: a stranger has then written one of them.
-    fileprivate var addressFromCDN: IPAddress? {
+    var addressFromCDN: IPAddress? {
         let names: [StaticString] = ["cf-connecting-ip", "true-client-ip", "fastly-client-ip"]
         let addresses = Set(names.flatMap { list($0) ?? [] }.map { Self.address(text($0)) })
         return addresses.count == 1 ? addresses.first ?? nil : nil

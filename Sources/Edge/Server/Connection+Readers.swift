@@ -47,7 +47,9 @@ extension Connection {
 
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
-        if case .overQuota = failure, head.namesReader(behind: request.client) {
+        if case .overQuota = failure, isFromProxy || head.addressFromCDN != nil,
+            head.namesReader(behind: request.client)
+        {
             services.reportProxies(.further(request.client))
         }
         var query = query(for: request)
