@@ -100,11 +100,12 @@ import Testing
             }
         }
         let traffic = [ReaderTraffic(file: file, region: nil, size: .megabytes(60))]
-        #expect(said(.sent(traffic, remaining: .megabytes(100))) == [QuantisedByteCount(.megabytes(100))])
+        let kept = overlay.kept
+        #expect(said(.sent(traffic, remaining: kept + .megabytes(100))) == [QuantisedByteCount(.megabytes(100))])
         // Enough is left to send the file once more: the next status comes at its regular time.
-        #expect(said(.sent(traffic, remaining: .megabytes(70))).isEmpty)
-        #expect(said(.sent(traffic, remaining: .megabytes(50))) == [QuantisedByteCount(.megabytes(50))])
-        #expect(said(.sent(traffic, remaining: .megabytes(40))).isEmpty)
+        #expect(said(.sent(traffic, remaining: kept + .megabytes(70))).isEmpty)
+        #expect(said(.sent(traffic, remaining: kept + .megabytes(50))) == [QuantisedByteCount(.megabytes(50))])
+        #expect(said(.sent(traffic, remaining: kept + .megabytes(40))).isEmpty)
     }
 
     @Test func `who joins a network is told of those who join after it, not of those who were there`() throws {

@@ -134,7 +134,7 @@ import Transport
                 + "with --listen [::1]:8080.")
         #expect(
             alert.absent
-                == "This machine does not have the address 0.0.0.0 yet, and the node waits for it; to listen on all "
+                == "This machine does not have the address :: yet, and the node waits for it; to listen on all "
                 + "addresses that it has, \(everywhere)")
     }
 }

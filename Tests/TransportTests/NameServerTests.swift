@@ -121,10 +121,7 @@ struct NameServerTests {
     @Test func `stops at a hundredth of the share, and takes nothing from gossip`() async throws {
         let earlier = TinyServer { _ in .stall("") }
         earlier.close()
-        let limits = AllowanceLimits(share: .megabytes(1))
-        let allowance = LockedAllowance(
-            AllowanceMeter(limits: limits, spent: .zero, durable: ClassTotals(answers: limits.share / 2)),
-            onLow: { _ in })
+        let allowance = account(share: .megabytes(1))
         let server = try #require(
             await NameServer.open(
                 at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
