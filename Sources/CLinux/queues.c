@@ -113,6 +113,31 @@ int64_t clinux_unread_here(int descriptor) {
     const int64_t rest = written - (int64_t)received + unread;
     return rest > 0 ? rest : 0;
 }
+
+int clinux_find_socket(const uint8_t *from, uint16_t from_port, const uint8_t *to, uint16_t to_port, int length,
+                       uint32_t *user, uint32_t *inode) {
+    struct question question = {
+        .head = {.nlmsg_len = sizeof question, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST},
+        .body = {.sdiag_family = length == 4 ? AF_INET : AF_INET6, .sdiag_protocol = IPPROTO_TCP,
+                 .idiag_states = UINT32_MAX,
+                 .id = {.idiag_sport = htons(from_port), .idiag_dport = htons(to_port),
+                        .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}}};
+    memcpy(question.body.id.idiag_src, from, (size_t)length);
+    memcpy(question.body.id.idiag_dst, to, (size_t)length);
+    const int netlink = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (netlink < 0) return 0;
+    struct {
+        struct nlmsghdr head;
+        struct inet_diag_msg body;
+    } answer = {0};
+    const bool is_found = send(netlink, &question, sizeof question, 0) == sizeof question &&
+                          recv(netlink, &answer, sizeof answer, 0) == sizeof answer &&
+                          answer.head.nlmsg_type == SOCK_DIAG_BY_FAMILY;
+    close(netlink);
+    *user = answer.body.idiag_uid;
+    *inode = answer.body.idiag_inode;
+    return is_found;
+}
 #else
 int64_t clinux_unread_here(int descriptor) {
     (void)descriptor;

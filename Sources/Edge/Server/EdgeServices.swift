@@ -128,8 +128,8 @@ public struct EdgeServices: Sendable {
     public var budgets: FileBudgets?
     /// The further names under which a file was posted here.
     public var otherNames: @Sendable (FileID) -> [String] = { _ in [] }
-    /// Whether a web server has opened the connection between these two ports of this machine. May take milliseconds.
-    public var isWebServer: @Sendable (_ from: Int, _ to: Int) -> Bool = { _, _ in false }
+    /// Whether a web server has opened the connection between these two endpoints of this machine.
+    public var isWebServer: @Sendable (_ from: Endpoint, _ to: Endpoint) -> Bool = { _, _ in false }
     public var ownRequestToken = OwnRequestToken()
     /// The certificates for connections with TLS. Without one, the server answers only over HTTP.
     public var certificates = ServerCertificates()

@@ -31,8 +31,12 @@ extension Connection {
         let request = WebRequest(
             head: head, segments: segments, file: file, protection: protection, household: client.household,
             prefix: client.sitePrefix, body: body(of: exchange), announceUpload: announcer(for: exchange))
-        let ports = (from: channel.remoteAddress?.port ?? 0, to: channel.localAddress?.port ?? 0)
         let isInDoubt = request.protection == .loopback && (segments.first == "-" || head.list("cookie") != nil)
+        let ends = (isInDoubt ? [channel.remoteAddress, channel.localAddress] : []).compactMap { end in
+            end?.ipAddress.flatMap { IPAddress($0) }.map {
+                Endpoint(address: $0, port: UInt16(clamping: end?.port ?? 0))
+            }
+        }
         let (isWebServer, isSecure) = (services.isWebServer, isSecure)
         phase = .handling(exchange)
         expect(within: exchange.isReading ? settings.answerLimit : settings.changeTimeLimit)
@@ -40,7 +44,7 @@ extension Connection {
         let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
         exchange.task = Task {
             var request = request
-            if isInDoubt, isWebServer(ports.from, ports.to) { request.protection = isSecure ? .encrypted : .none }
+            if ends.count == 2, isWebServer(ends[0], ends[1]) { request.protection = isSecure ? .encrypted : .none }
             let result: Result<WebResponse, HTTPError>
             do throws(HTTPError) {
                 result = .success(try await website.respond(to: request))

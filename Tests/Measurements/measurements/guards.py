@@ -163,6 +163,7 @@ def passwords(check, node: Node, owner: Visitor, _) -> None:
     name = Path("/proc/self/comm")
     before = name.read_text().strip()
     name.write_text("nginx")
+    time.sleep(1.1)  # The node looks for web servers once a second.
     status = Visitor(node).page("/-/sign-in").status
     name.write_text(before)
     check("signing in through a web server that adds no field", status, 403)
