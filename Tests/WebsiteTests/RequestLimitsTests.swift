@@ -63,4 +63,19 @@ struct RequestLimitsTests {
         let count = counts.made.load(ordering: .relaxed)
         #expect(count == 1)
     }
+
+    @Test func `copies use what was prepaid, also after a restart, and then the rest of the limit`() throws {
+        let (size, limit) = (ByteCount.megabytes(4), ByteCount.megabytes(9))
+        let before = AccountAllowances([])
+        #expect(before.take(size, for: "anna", limit: limit))
+        before.prepay(size, for: "anna")
+        let allowances = AccountAllowances(before.usage(inPeriodFrom: WallTime(milliseconds: 0)))
+        let paid = [1_000_000, size.bytes, size.bytes, size.bytes].map { sent in
+            allowances.takeCopy(size, for: "anna", limit: limit).map { end in
+                end(sent)
+                return allowances.sent(by: "anna")
+            }
+        }
+        #expect(paid == [.megabytes(4), .megabytes(5), .megabytes(9), nil])
+    }
 }

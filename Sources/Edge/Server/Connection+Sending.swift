@@ -68,9 +68,12 @@ extension Connection {
         response.pump()
     }
 
-    /// See `DownloadObserver.begin`. Copies for members are not counted.
+    /// See `DownloadObserver.begin`.
     private func beginCounting(_ request: FileRequest) -> ((Int64) -> Void)? {
-        guard request.signer == nil, let downloads = services.downloads else { return { _ in } }
+        guard let downloads = services.downloads else { return { _ in } }
+        guard request.signer == nil else {
+            return downloads.beginCopy(of: request.file.id, size: ByteCount(request.bytes.count))
+        }
         let userAgent = head.only("user-agent").map(head.text) ?? ""
         var download = ReaderDownload(
             file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)

@@ -8,6 +8,9 @@ public protocol DownloadObserver: Sendable {
     ///   node must not send the bytes.
     func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)?
 
+    /// Like `begin`, for bytes that a member fetches to make a copy.
+    func beginCopy(of file: FileID, size: ByteCount) -> (@Sendable (Int64) -> Void)?
+
     /// When the publication that a link means ends or has ended; nil if it lasts as long as the file is offered. Called on
     /// the event loop.
     func end(ofLinkTo file: RoutingFile, name: [UInt8], account: String?) -> (time: WallTime, reason: GoneReason)?

@@ -8,8 +8,11 @@ struct AccountUsage: StoredRecord {
     var account: String
     var periodStarts: WallTime
     var sent: ByteCount
+    /// The part of `sent` that was paid at uploads, for copies that no member has fetched yet.
+    var prepaid: ByteCount?
 
     var key: String { account }
+
 }
 
 /// Keeps each account within its part of the allowance. A response counts in full when it begins, and the bytes that it
@@ -26,6 +29,7 @@ final class AccountAllowances: Sendable {
     private struct State {
         var periodStarts: WallTime?
         var sent: [String: ByteCount] = [:]
+        var prepaid: [String: ByteCount] = [:]
         /// Only for accounts with a limit.
         var sentToReaders: [Reader: ByteCount] = [:]
     }
@@ -33,9 +37,11 @@ final class AccountAllowances: Sendable {
     private let state: Mutex<State>
 
     init(_ saved: some Collection<AccountUsage>) {
-        let latest = saved.map(\.periodStarts).max()
-        let sent = saved.filter { $0.periodStarts == latest }.map { ($0.account, $0.sent) }
-        state = Mutex(State(periodStarts: latest, sent: Dictionary(sent) { first, _ in first }))
+        var state = State(periodStarts: saved.map(\.periodStarts).max())
+        for usage in saved where usage.periodStarts == state.periodStarts {
+            (state.sent[usage.account], state.prepaid[usage.account]) = (usage.sent, usage.prepaid)
+        }
+        self.state = Mutex(state)
     }
 
     func sent(by account: String) -> ByteCount { state.withLock { $0.sent[account] ?? .zero } }
@@ -72,6 +78,29 @@ final class AccountAllowances: Sendable {
         return isFair
     }
 
+    /// Sets bytes that were taken already aside for copies.
+    func prepay(_ size: ByteCount, for account: String) {
+        state.withLock { $0.prepaid[account, default: .zero] += size }
+    }
+
+    /// Like `take`, for a member that makes a copy. Prepaid bytes are used first.
+    /// - Returns: a closure to call with the number of bytes that were sent; nil if the account cannot pay.
+    func takeCopy(_ size: ByteCount, for account: String, limit: ByteCount?) -> (@Sendable (Int64) -> Void)? {
+        let prepaid = state.withLock { state in
+            let part = min(size, state.prepaid[account] ?? .zero)
+            state.prepaid[account]? -= part
+            return part
+        }
+        guard prepaid == size || take(size - prepaid, for: account, limit: limit) else {
+            prepay(prepaid, for: account)
+            return nil
+        }
+        return { sent in
+            self.giveBack(size - max(prepaid, ByteCount(sent)), to: account)
+            self.prepay(max(.zero, prepaid - ByteCount(sent)), for: account)
+        }
+    }
+
     func giveBack(_ size: ByteCount, to account: String, by household: AddressRange? = nil) {
         state.withLock { state in
             state.sent[account] = max(.zero, (state.sent[account] ?? .zero) - size)
@@ -87,7 +116,9 @@ final class AccountAllowances: Sendable {
                 state = State(sent: state.sent.mapValues { _ in .zero })
             }
             state.periodStarts = starts
-            return state.sent.map { AccountUsage(account: $0.key, periodStarts: starts, sent: $0.value) }
+            return state.sent.map {
+                AccountUsage(account: $0.key, periodStarts: starts, sent: $0.value, prepaid: state.prepaid[$0.key])
+            }
         }
     }
 }

@@ -52,6 +52,8 @@ struct Publication: StoredRecord {
     var namesAccount: Bool?
     /// When the account wants the publication to end. The posting may last longer, for another publication.
     var endsAt: WallTime?
+    /// How many copies the account has asked for; nil if that is not known.
+    var copies: Int?
 
     init(of posting: Posting, by account: String, named name: String, role: Role, at now: WallTime) {
         self.account = account

@@ -44,6 +44,7 @@ extension Records {
             if !new.title.isEmpty { same.title = new.title }
             if !new.summary.isEmpty { same.summary = new.summary }
             same.collection = new.collection ?? same.collection
+            if let copies = new.copies { same.copies = max(copies, same.copies ?? 1) }
             same.endsAt = same.endsAt.flatMap { old in new.endsAt.map { max(old, $0) } }
             if origin == .own { same.isOperatorsFile = false }
             publications.save(same)

@@ -41,11 +41,15 @@ extension Website {
         let posting = try await node.administration.post(request, body: body).value.posting
         node.forgetSnapshot()
         let earlier = before.posting(here: posting.file)
-        if posting.replicas > 0, earlier?.replicas ?? 0 == 0 { unused = .zero }
+        if posting.replicas > 0, earlier?.replicas ?? 0 == 0 {
+            allowances.prepay(unused, for: upload.account)
+            unused = .zero
+        }
         let origin: Publication.Origin = earlier == nil ? .new : posting.postedAt < began ? .postedBefore : .own
         var new = Publication(of: posting, by: upload.account, named: options.name, role: options.role, at: now())
         (new.title, new.summary, new.collection) = (options.title, options.summary, options.collection)
         new.endsAt = request.expires
+        new.copies = options.replicas ?? before.facts.replicas
         do {
             let publication = try await store.change { [new] records in
                 _ = try records.account(named: new.account)

@@ -32,6 +32,19 @@ extension Website: DownloadObserver {
         }
     }
 
+    /// Of the accounts that want copies of these bytes and can pay, the one that wants most pays. Copies go on a little
+    /// longer than downloads, since they let other nodes serve the readers.
+    public func beginCopy(of file: FileID, size: ByteCount) -> (@Sendable (Int64) -> Void)? {
+        let now = now()
+        let wanting = store.read { $0.index.byFile[file] ?? [] }.filter { $0.copies != 0 && !$0.hasEnded(at: now) }
+        for publication in wanting.sorted(by: { $0.copies ?? 1 > $1.copies ?? 1 }) {
+            let limit = store.read { $0.accounts[publication.account]?.limits.allowance?.percent(98) }
+            if let end = allowances.takeCopy(size, for: publication.account, limit: limit) { return end }
+        }
+        guard wanting.isEmpty || wanting.contains(where: \.isOperatorsFile) else { return nil }
+        return { _ in }
+    }
+
     public func end(ofLinkTo file: RoutingFile, name: [UInt8], account: String?) -> (
         time: WallTime, reason: GoneReason
     )? {
