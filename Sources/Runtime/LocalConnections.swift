@@ -11,7 +11,7 @@ enum LocalConnections {
         "socat", "squid", "traefik",
     ]
 
-    /// Whether the connecting socket belongs to another system account, such as www-data, or to a known web server. The
+    /// Whether the connecting socket belongs to another system account, such as www-data, or to a server. The
     /// processes of other users are hidden, but the owners of their sockets are not.
     static func isWebServer(from source: Endpoint, to target: Endpoint) -> Bool {
         let (from, to) = (source.address.networkOrder, target.address.networkOrder)
@@ -26,12 +26,16 @@ enum LocalConnections {
 
     private static let lastSearch = Mutex<(found: [Int32], at: ContinuousClock.Instant)?>(nil)
 
-    /// The processes of web servers. A search takes milliseconds, so its result is used for a second.
+    /// The processes of known web servers, and all that other machines can connect to. A search takes milliseconds, so
+    /// its result is used for a second.
     private static var processes: [Int32] {
         lastSearch.withLock { last in
             if let last, .now - last.at < .seconds(1) { return last.found }
+            let sockets = Set(
+                ["tcp", "tcp6"].flatMap { PortOccupant.publicSockets(in: PortOccupant.lines(of: "/proc/net/" + $0)) })
             let found = PortOccupant.processes().filter {
                 webServers.contains(PortOccupant.lines(of: "/proc/\($0)/comm").first ?? "")
+                    || !sockets.isEmpty && PortOccupant.openFiles(of: $0).contains(where: sockets.contains)
             }
             last = (found, .now)
             return found

@@ -38,6 +38,19 @@ struct PortOccupant: Equatable {
         }
     }
 
+    /// The TCP sockets in such a table that other machines can connect to.
+    static func publicSockets(in table: [String]) -> [String] {
+        table.dropFirst().compactMap { line in
+            let words = line.split(separator: " ")
+            guard words.count > 9, words[3] == "0A" else { return nil }
+            // The bytes of each group of four are reversed.
+            let address = words[1].prefix { $0 != ":" }
+            let isIPv4 = address.count == 8 || address.hasPrefix("0000000000000000FFFF0000")
+            let isLoopback = isIPv4 ? address.hasSuffix("7F") : address == "00000000000000000000000001000000"
+            return isLoopback ? nil : "socket:[\(words[9])]"
+        }
+    }
+
     /// The states of a listening TCP socket and of an unconnected UDP socket.
     private static let waiting: Set<Substring> = ["0A", "07"]
 

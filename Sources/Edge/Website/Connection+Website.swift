@@ -59,9 +59,7 @@ extension Connection {
     /// `pass` also asks the system who has connected.
     private var protection: WebRequest.Protection {
         if isEncrypted { return .encrypted }
-        let host = head.hostName ?? ""
-        let isLoopback = host == "localhost" || IPAddress(host)?.isLoopback == true
-        if isLoopback, peer.isLoopback, !head.showsProxy { return .loopback }
+        if peer.isLoopback, head.isMeantForLoopback, !head.showsProxy { return .loopback }
         return isSecure ? .encrypted : .none
     }
 
@@ -134,9 +132,19 @@ extension HTTPRequestHead {
         return namesClient || version == .http10 || isLikeNginx || traces.contains { list($0) != nil }
     }
 
+    /// Whether the client itself has asked for a loopback address. A proxy may replace `Host`, but it passes on what a
+    /// browser says of its page. Over http, browsers send `Sec-Fetch-Mode` only to loopback addresses.
+    var isMeantForLoopback: Bool {
+        let origin = only("origin").map(text).flatMap { $0 == "null" ? nil : $0.split(separator: "//").last }
+        let hosts = [hostName ?? ""] + (origin.map { [Self.name(of: $0.lowercased())] } ?? [])
+        return hosts.allSatisfy { $0 == "localhost" || IPAddress($0)?.isLoopback == true }
+            && (list("upgrade-insecure-requests") == nil || list("sec-fetch-mode") != nil)
+    }
+
     /// The `Host` field in lower case, without port and brackets.
-    public var hostName: String? {
-        guard let host = only("host").map(text)?.lowercased() else { return nil }
-        return String(host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" })
+    public var hostName: String? { only("host").map { Self.name(of: text($0).lowercased()) } }
+
+    private static func name(of host: String) -> String {
+        String(host.hasPrefix("[") ? host.dropFirst().prefix { $0 != "]" } : host.prefix { $0 != ":" })
     }
 }
