@@ -269,7 +269,7 @@ struct NodeRunner {
             reachabilityCheck, proxySetupCheck, identityDetector, addressWatch, locations, scan, certificateUpdates,
             certificateExpiry, budgetService,
             MachineCheck(
-                settings: settings, card: card, secureAddress: secureAddress, currentNetwork: currentNetwork,
+                settings: admin.limitChanges, card: card, secureAddress: secureAddress, currentNetwork: currentNetwork,
                 server: server, alerts: alerts),
             WebsiteService(website: website, node: admin, interval: settings.pulse ?? WebsiteService.usualInterval),
         ]
@@ -309,7 +309,9 @@ struct NodeRunner {
         _ admin: OperatorCommands, _ executor: ActionExecutor, _ server: PublicServer, _ routing: Edge.RoutingTable,
         _ checks: [any Service], _ signals: SignalHandler
     ) async throws {
-        let metrics = settings.metrics.map { MetricsServer(of: admin, on: $0, logger: logger) }
+        let metrics = settings.metrics.map {
+            MetricsServer(of: admin, on: $0, logger: logger) { [alerts] in alerts.raise(.metrics, $0) }
+        }
         let checks = checks + (metrics.map { [$0] } ?? [])
         let driver = Driver(overlay: overlay, inbox: inbox, executor: executor, clock: clock)
         let shutdownDeadline = ShutdownDeadline()

@@ -75,6 +75,12 @@ public struct Alert: Codable, Hashable, Sendable {
         case readersLimited
         /// Requests pass a further proxy, so that many readers count as one.
         case proxyChain
+        /// The disk is much smaller than the setting `disk`.
+        case diskSetting
+        /// Settings were read again that apply only after a restart.
+        case restartNeeded
+        /// The port for metrics cannot be opened.
+        case metrics
     }
 
     public var kind: Kind
@@ -131,6 +137,9 @@ extension Alert.Kind {
         case .ignoredSettings: "All settings apply."
         case .readersLimited: "No readers were turned away by limits lately."
         case .proxyChain: "No requests passed an unknown proxy lately."
+        case .diskSetting: "The disk has room for copies."
+        case .restartNeeded: "No setting waits for a restart any more."
+        case .metrics: "Metrics are available."
         case .accessLog: "The access log can be written again."
         }
     }

@@ -9,11 +9,16 @@ public struct MetricsServer: Service {
     private let node: any NodeAdministration
     private let endpoint: Endpoint
     private let logger: Logger
+    private let onFailure: @Sendable (_ sentence: String) -> Void
 
-    public init(of node: any NodeAdministration, on endpoint: Endpoint, logger: Logger) {
+    public init(
+        of node: any NodeAdministration, on endpoint: Endpoint, logger: Logger,
+        onFailure: @escaping @Sendable (String) -> Void
+    ) {
         self.node = node
         self.endpoint = endpoint
         self.logger = logger
+        self.onFailure = onFailure
     }
 
     public func run() async throws {
@@ -32,7 +37,7 @@ public struct MetricsServer: Service {
         } catch {
             // If this service ended, the node would stop. So the service waits for the shutdown, and the node keeps
             // running without metrics.
-            logger.error("No metrics are available at \(endpoint): \(error); choose another port with “metrics”.")
+            onFailure("No metrics are available at \(endpoint): \(error); choose another port with “metrics”.")
             try? await gracefulShutdown()
         }
     }

@@ -1,3 +1,4 @@
+import Catalogue
 import Primitives
 
 extension Settings {
@@ -25,6 +26,36 @@ extension Settings {
         if isOpen, !isFounder {
             sentences.append("“open” counts only at the network's founder; remove it, and see `\(program) network`.")
         }
+        if networkName != nil, tls == nil, !acme.isAgreed {
+            sentences.append(
+                "“networkName” gets no certificate, since “acme” has “agree: false”; remove that, or set “tlsCertificate”."
+            )
+        }
+        return sentences + ignoredAmounts
+    }
+
+    private var ignoredAmounts: [String] {
+        var sentences: [String] = []
+        if let keep, keep > share {
+            sentences.append(
+                "“keep” is more than the share of \(share), which is all that is kept; lower it, or raise “share”.")
+        }
+        if let daily, daily > share, quota.period != .hour {
+            sentences.append(
+                "“daily” limits nothing, since it is more than the share of \(share); lower it, or raise “share”.")
+        }
+        if disk == .zero,
+            !policy.publishers.isEmpty || !policy.mediaTypes.isEmpty || policy.publisherLimit != nil
+                || policy.longestFile != HoldingPolicy().longestFile
+        {
+            sentences.append("“accept” brings no copies here, since “disk” is 0; raise that, or remove “accept”.")
+        }
         return sentences
+    }
+
+    /// A sentence if the disk is full long before copies have the room that `disk` gives them.
+    func ignoredDisk(free: ByteCount, held: ByteCount) -> String? {
+        guard let disk, disk / 2 > free + held else { return nil }
+        return "“disk” gives \(disk) to copies, but the disk has only \(free + held) for them; lower it, or make room."
     }
 }

@@ -3,6 +3,7 @@ import Console
 import Edge
 import Logging
 import Overlay
+import Primitives
 import Synchronization
 import Transport
 
@@ -68,6 +69,10 @@ final class LiveSettings: Sendable {
         if !changes.reloadable.isEmpty { await apply(limits) }
         for note in limits.exceeded(by: account.usage, since: old) { logger.warning("\(note)") }
         logger.notice("The settings were read again.", metadata: ["changed": "\(changes.reloadable.map(\.rawValue))"])
+        let waiting = changes.others.map { "“\($0.rawValue)”" }
+        alerts.update(
+            .restartNeeded,
+            waiting.isEmpty ? nil : "The change of \(waiting.inSentence) needs a restart; use `\(program) restart`.")
         guard !changes.others.isEmpty else { return }
         logger.warning(
             "Some settings apply only after a restart.",

@@ -14,7 +14,7 @@ struct MachineCheck: Service {
     /// So many refusals at the limits for one address are more than one impatient reader causes.
     private static let manyRefusals = 20
 
-    let settings: Settings
+    let settings: LiveSettings
     let card: OwnContactCard
     let secureAddress: OwnHTTPSURL
     let currentNetwork: CurrentNetwork
@@ -26,7 +26,7 @@ struct MachineCheck: Service {
         await cancelWhenGracefulShutdown {
             var (before, since) = (server.counts, ContinuousClock.now)
             repeat {
-                let ignored = settings.ignored(
+                let ignored = settings.current.ignored(
                     isReachedDirectly: secureAddress.direct != nil,
                     isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
                 alerts.update(.ignoredSettings, ignored.isEmpty ? nil : ignored.joined(separator: " "))

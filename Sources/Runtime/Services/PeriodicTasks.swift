@@ -208,6 +208,7 @@ struct PeriodicTasks: Service {
 
     private func measure(held: ByteCount) {
         guard let free = try? folder.freeDisk() else { return }
+        alerts.update(.diskSetting, alerts.diskAlert == nil ? settings.ignoredDisk(free: free, held: held) : nil)
         // A disk or database that refuses writes has no room, whatever the file system reports.
         let isTaking = alerts.diskAlert == nil && !writeQueue.isRefused
         let room = isTaking ? settings.diskBudget(free: free, held: held) - held : .zero

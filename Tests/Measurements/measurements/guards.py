@@ -3,6 +3,7 @@
 import json
 import re
 import secrets
+import signal
 import socket
 import subprocess
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from harness.figures import Broken, Figures
-from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, free_ports, until
+from harness.network import ENVIRONMENT, WORLD, Folder, Network, Node, Plan, free_ports, until
 from harness.visitors import PASSWORD, Visitor, account
 
 
@@ -27,12 +28,15 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         node.start("run", "--access-log", str(node.data / "access.log"), "--domain", "home.example")
         until(60, node.is_up, "the node runs")
         owner = account(node, "olga")
-        for part in caches, commands, resumable, same_bytes, accounts, passwords, cdn:
+        for part in caches, commands, resumable, same_bytes, accounts, passwords, cdn, settings:
             figures.heading(part.__doc__)
             try:
                 part(check, node, owner, folder)
             except (Broken, OSError) as error:
                 check("it goes through", str(error), "")
+    figures.heading(copies.__doc__)
+    with Network(program, WORLD[:3], folder.folder("copies"), patience=60) as network:
+        copies(check, *network.nodes)
 
 
 def target(link: str) -> str:
@@ -167,6 +171,14 @@ def passwords(check, node: Node, owner: Visitor, _) -> None:
     status = Visitor(node).page("/-/sign-in").status
     name.write_text(before)
     check("signing in through a web server that adds no field", status, 403)
+    with socket.create_server(("0.0.0.0", 0)):
+        time.sleep(1.1)
+        check("through any program with a public port", Visitor(node).page("/-/sign-in").status, 403)
+    time.sleep(1.1)
+    opening = {"Upgrade-Insecure-Requests": "1"}
+    browsers = opening, {"Origin": "http://home.example"}, opening | {"Sec-Fetch-Mode": "navigate"}
+    statuses = [Visitor(node).page("/-/sign-in", fields).status for fields in browsers]
+    check("two browsers elsewhere, and one here", statuses, [403, 403, 200])
 
 
 def cdn(check, node: Node, _, folder: Folder) -> None:
@@ -182,3 +194,33 @@ def cdn(check, node: Node, _, folder: Folder) -> None:
     node.start("run", "--trusted-proxies", "127.0.0.1,104.16.0.0/13")
     until(60, node.is_up, "the node runs")
     check("readers, once it is trusted", statuses(), {200})
+
+
+def settings(check, node: Node, *_) -> None:
+    """Settings that do not apply"""
+    node.stop()
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        node.start("run", "--metrics", f"127.0.0.1:{taken.getsockname()[1]}", "--disk", "900000TB")
+        until(60, node.is_up, "the node runs")
+        until(30, lambda: node.troubles("metrics") and node.troubles("diskSetting"), "status names port and disk")
+    with (node.data / "node.yaml").open("a") as file:
+        file.write("\nkeep: 1GB\ndaily: 1GB\ncontact: olga@home.example\n")
+    node.process.send_signal(signal.SIGHUP)
+    until(30, lambda: node.troubles("ignoredSettings") and node.troubles("restartNeeded"), "the file is read")
+    said = str(node.troubles("ignoredSettings") + node.troubles("restartNeeded"))
+    check("status names", [key for key in ("keep", "daily", "contact") if key in said], ["keep", "daily", "contact"])
+
+
+def copies(check, node: Node, first: Node, second: Node) -> None:
+    """Copies of an account's file"""
+    second.stop()
+    link = account(node, "carl", "--allowance", "10MB").publish("c.bin", secrets.token_bytes(1_000_000))["link"]
+
+    def megabytes_with(count: int) -> int:
+        until(120, lambda: node.spent("replication") > count * 1_000_000, "the copy is sent")
+        return node.ask("account", "list")[0]["sent"] // 1_000_000
+
+    check("megabytes paid for the first", megabytes_with(1), 1)
+    first.stop()
+    second.start()
+    check("and with a second", megabytes_with(2), 2)
