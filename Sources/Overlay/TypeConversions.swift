@@ -48,6 +48,7 @@ extension MemberFacts {
             id: card.nodeID, isAlive: isAlive, place: card.place, remaining: remaining ?? .zero,
             freeDisk: status?.freeDisk.byteCount ?? .zero, since: since, isUnproven: isUnproven,
             isSilent: isSilent || member.hasStopped)
+        hasPlenty = self.remaining > card.share / 3
     }
 }
 

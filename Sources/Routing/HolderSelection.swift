@@ -93,6 +93,22 @@ struct HolderSelection {
         candidates = preferred
     }
 
+    /// Passes over the holders that are running low while another one has plenty. A small node would otherwise spend
+    /// everything on readers nearby, and could not send even one copy of its next file.
+    /// - Parameter ownRemaining: what this node may send of the file, which can be more than it lends.
+    mutating func spareLowHolders(own: NodeID, ownRemaining: ByteCount) {
+        guard !isRedirected, size >= Router.smallResponse, candidates.count > 1 else { return }
+        func remaining(_ node: RoutingNode) -> ByteCount { node.id == own ? ownRemaining : node.remaining }
+        let most = candidates.reduce(ByteCount.zero) { max($0, $1.remaining) }
+        let isLow = { [size] (node: RoutingNode) in
+            remaining(node) / Self.fewDownloads < size && remaining(node) < min(node.share / 2, most / 4)
+        }
+        if candidates.contains(where: { isLow($0.node) }) { prefer { !isLow($0) } }
+    }
+
+    /// With a third of this, the smallest publishers in `topology/bloggers.yaml` still run out.
+    private static let fewDownloads: Int64 = 24
+
     consuming func decision(own: NodeID, drawing generator: inout SeededGenerator) -> Decision {
         guard !candidates.isEmpty else {
             return Decision(choice: .nobody(shortage), candidates: [], exclusions: exclusions)

@@ -189,6 +189,9 @@ public struct Router: Sendable {
         }
         if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
         if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
+        if !isLastResort {
+            selection.spareLowHolders(own: own, ownRemaining: query.ownRemaining - withheld(from: file))
+        }
         var decision = selection.decision(own: own, drawing: &generator)
         decision.isLastResort = isLastResort
         return decision

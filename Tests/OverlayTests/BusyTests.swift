@@ -105,8 +105,10 @@ import Testing
                 continue
             }
             let publicServer = asksPublisher ? 0 : network.nodes.indices.first { $0 != 0 && $0 != copy } ?? 0
+            // A node that runs low still serves the readers that were redirected to it.
             for _ in 0..<20 {
-                _ = network.ask(file, at: 0, near: network.nodes[0].place)
+                let (reader, publisher) = (network.ask(file, at: 0, near: network.nodes[0].place), network.nodes[0].id)
+                network.clients[reader]?.tried = [publisher.short]
                 network.run(for: .seconds(1))
             }
             #expect(silence(copy, for: publicServer, with: file, in: &network), "seed \(seed)")

@@ -39,4 +39,14 @@ import Testing
         }
         #expect([hours(LendingSignal.ownFilesOnly), hours(.zero)] == [28, nil])
     }
+
+    @Test func `are spared when they run low, but only while another holder has much more`() {
+        func chosen(near: ByteCount, far: ByteCount) -> NodeID? {
+            Table.router([Table.node(1, Table.berlin, remaining: near), Table.node(2, Table.tokyo, remaining: far)])
+                .explain(query, at: Table.now).chosen
+        }
+        #expect(chosen(near: .megabytes(100), far: .gigabytes(1)) == Table.id(2))
+        #expect(chosen(near: .megabytes(100), far: .megabytes(150)) == Table.id(1))
+        #expect(chosen(near: .megabytes(600), far: .gigabytes(2)) == Table.id(1))
+    }
 }

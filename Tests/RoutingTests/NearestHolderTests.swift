@@ -54,7 +54,8 @@ struct NearestTests {
     @Test func `a holder that is nearly spent yields to one that is about as near`() {
         func choice(_ remaining: ByteCount, or other: Place) -> NodeID? {
             let nodes = [Table.node(1, Table.potsdam, remaining: remaining), Table.node(2, other)]
-            return Table.router(nodes).choice(Table.query(from: Table.berlin))
+            // What is left covers many responses of this size.
+            return Table.router(nodes).choice(Table.query(from: Table.berlin, bytes: 0..<2_000_000))
         }
         #expect(choice(.megabytes(500), or: Table.frankfurt) == Table.id(1))
         #expect(choice(.megabytes(50), or: Table.frankfurt) == Table.id(2))

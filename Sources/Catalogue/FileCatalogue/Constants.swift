@@ -141,6 +141,10 @@ extension FileCatalogue {
         public static let readersPatience = Duration.seconds(60)
         /// The holders of a file in demand should together have enough allowance for at least this many downloads.
         public static let leastDownloads = 2.0
+        /// If the holders lend less than this many downloads, a member that lends twice as many gets a copy.
+        public static let fewDownloads = 8.0
+        /// A copy costs as much as a download. Unless readers wait, it is made only where it can serve this many.
+        public static let worthwhileDownloads = 4.0
         /// The most bytes to spend on additional copies for readers, as a fraction of the bytes that they downloaded.
         public static let copyPart = 0.25
         /// The most bytes to spend on copies that only shorten the round trips, as a fraction of the bytes that readers

@@ -17,6 +17,8 @@ public struct MemberFacts: Equatable, Sendable {
     public var isUnproven: Bool
     /// Whether the member's URL does not answer although its datagrams arrive. Such a member cannot receive requests.
     public var isSilent: Bool
+    /// Whether the member still lends more than a third of its share. Nobody does once the pool has run dry.
+    public var hasPlenty = false
 
     public init(
         id: NodeID, isAlive: Bool, place: Place?, remaining: ByteCount, freeDisk: ByteCount, since: Instant,

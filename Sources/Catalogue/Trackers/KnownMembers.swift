@@ -9,6 +9,7 @@ struct KnownMembers: Sendable {
         static let isUnproven = MemberFlags(rawValue: 2)
         static let hasPlace = MemberFlags(rawValue: 4)
         static let isSilent = MemberFlags(rawValue: 8)
+        static let hasPlenty = MemberFlags(rawValue: 16)
 
         init(rawValue: UInt8) {
             self.rawValue = rawValue
@@ -19,6 +20,7 @@ struct KnownMembers: Sendable {
             if facts.isUnproven { insert(.isUnproven) }
             if facts.place != nil { insert(.hasPlace) }
             if facts.isSilent { insert(.isSilent) }
+            if facts.hasPlenty { insert(.hasPlenty) }
         }
     }
 
@@ -249,9 +251,11 @@ extension KnownMembers: RandomAccessCollection {
 
     subscript(index: Int) -> MemberFacts {
         let flags = flags[index]
-        return MemberFacts(
+        var facts = MemberFacts(
             id: ids[index], isAlive: flags.contains(.isAlive), place: flags.contains(.hasPlace) ? places[index] : nil,
             remaining: remaining[index].byteCount, freeDisk: freeDisk[index].byteCount, since: since[index],
             isUnproven: flags.contains(.isUnproven), isSilent: flags.contains(.isSilent))
+        facts.hasPlenty = flags.contains(.hasPlenty)
+        return facts
     }
 }

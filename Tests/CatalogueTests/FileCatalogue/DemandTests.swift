@@ -78,6 +78,16 @@ struct DemandTests {
         #expect(turnAway().map(\.areReadersWaiting) == [true])
     }
 
+    @Test(arguments: [true, false])
+    func `are made while a few downloads are left, if a member has plenty`(hasPlenty: Bool) {
+        var (bench, holders, others) = tracker(remaining: .megabytes(200))
+        var member = Sample.facts(others[0], place: Self.berlin, remaining: .gigabytes(8))
+        member.hasPlenty = hasPlenty
+        bench.tell(.member(member))
+        let offers = bench.ask(report(taken: .megabytes(100), remaining: .megabytes(200)), from: holders[0]).offers
+        #expect(offers.map(\.to) == (hasPlenty ? [member.id] : []))
+    }
+
     @Test
     func `are made near the readers`() throws {
         var (bench, holders, others) = tracker(remaining: .gigabytes(8))

@@ -36,9 +36,11 @@ extension FileCatalogue {
             usable.filter { $0.state == .filling }.map(\.holder)
             + placement.offers.all.filter(\.mayBecomeHolder).map(\.member)
         guard !whole.isEmpty, coming.count <= max(2, whole.count) else { return [] }
+        var allLent = 0.0
         let supplies = (whole + coming).map { holder in
             let known = members[holder]
             let lent = demand.remaining(of: holder, known: known?.remaining ?? .zero, length: length, at: now)
+            allLent += lent
             let mayKeep = holder == posting.publisher && (known?.remaining ?? .zero) > .zero && !areReadersWaiting
             return ReaderDistances.Holder(
                 place: known?.place, remaining: mayKeep ? max(lent, demand.kept(by: holder, length: length)) : lent)
@@ -47,6 +49,10 @@ extension FileCatalogue {
         let expected = max(taken, length * Constants.leastDownloads)
         let (downloads, copied) = (taken / length, demand.copied.amount(at: now) / length)
         let missing = expected - supply
+        // While a member has plenty, it gets a copy before the publisher has to spend what it keeps.
+        let isEarly = missing <= 0 && coming.isEmpty && allLent < length * Constants.fewDownloads
+        let leastRemaining =
+            length * (isEarly ? 2 * Constants.fewDownloads : areReadersWaiting ? 1 : Constants.worthwhileDownloads)
         var count = 1
         if missing > 0 {
             // If no holder can serve the next reader, one more copy is worth its cost. If readers are already waiting,
@@ -56,6 +62,8 @@ extension FileCatalogue {
             // Holders can claim any number of bytes. The value is limited first, because a number too large for an
             // integer would stop the program.
             count = Int(min(affordable, Double(max(1, whole.count + 1 - coming.count))))
+        } else if isEarly {
+            guard downloads * Constants.copyPart >= copied else { return [] }
         } else {
             guard downloads * Constants.nearnessPart - copied >= 1, coming.isEmpty else { return [] }
         }
@@ -63,7 +71,8 @@ extension FileCatalogue {
         let distances = ReaderDistances(demand.regions(expected: expected, at: now), from: supplies)
         let excluded = Set(holders.map(\.holder) + placement.offers.all.map(\.member))
         let open = candidates(
-            for: posting, beside: excluded, distances, leastSaving: missing > 0 ? 0 : Constants.leastSaving)
+            for: posting, beside: excluded, distances, leastSaving: missing > 0 || isEarly ? 0 : Constants.leastSaving
+        ).filter { Double($0.remaining.bytes) >= leastRemaining && ($0.hasPlenty || !isEarly) }
         var (left, chosen) = (missing, [NodeID]())
         for member in open.prefix(count) where chosen.isEmpty || left > 0 {
             chosen.append(member.id)
