@@ -26,7 +26,7 @@ struct Lending: Sendable {
     static let refusalMemory = Duration.seconds(86_400)
 }
 
-/// A node keeps allowance for its own files, and lends the rest. See <doc:0049-Lending-allowance>.
+/// A node keeps allowance for its own files, and lends the rest. See Sources/Decisions/0049-Lending-allowance.md.
 extension OverlayNode {
     /// The bytes that this node keeps for readers of its own files. They can be more than it has left.
     public var kept: ByteCount { lending.withheld.kept }
