@@ -31,7 +31,7 @@ from .limits import PACKET, PAYLOAD, clock_library
 
 PACKAGES = ("prometheus",)
 DASHBOARD = ROOT / "deploy/grafana.json"
-README = ROOT / "deploy/README.md"
+MANUAL = ROOT / "deploy/manual/monitoring.md"
 DEBIAN_SETTINGS = Path("/etc/prometheus/prometheus.yml")
 # The ports of the example, in the order of the nodes.
 PORTS = ("9180", "9181")
@@ -144,10 +144,10 @@ def get(port: int, target: str) -> tuple[int, str]:
 
 def example(nodes: list[MonitoredNode]) -> str:
     """The entry for `prometheus.yml` in the documents, with the ports of these nodes."""
-    entry = re.search(r"^```yaml\n( *- job_name: .*?)^```$", README.read_text(), re.MULTILINE | re.DOTALL)[1]
+    entry = re.search(r"^```yaml\n( *- job_name: .*?)^```$", MANUAL.read_text(), re.MULTILINE | re.DOTALL)[1]
     ports = {f"127.0.0.1:{port}": f"127.0.0.1:{node.metrics_port}" for port, node in zip(PORTS, nodes, strict=True)}
     if set(re.findall(r"[\w.]+:\d+", entry)) != set(ports):
-        raise Broken(f"the example in {README} does not have the ports {', '.join(PORTS)}")
+        raise Broken(f"the example in {MANUAL} does not have the ports {', '.join(PORTS)}")
     return re.sub("|".join(map(re.escape, ports)), lambda found: ports[found[0]], entry)
 
 

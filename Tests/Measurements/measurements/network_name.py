@@ -181,9 +181,9 @@ class NginxForNetworkName(Nginx):
 
     def use(self, certificate: Path) -> None:
         """Puts the lines for https back, with the paths in the documents, and reloads the settings."""
-        paths = re.findall(r"^ *ssl_certificate.*$", (ROOT / "deploy/README.md").read_text(), re.MULTILINE)
+        paths = re.findall(r"^ *ssl_certificate.*$", (ROOT / "deploy/manual/https.md").read_text(), re.MULTILINE)
         if len(paths) != 2:
-            raise Broken("deploy/README.md does not say where the certificate for the network's name is")
+            raise Broken("deploy/manual/https.md does not say where the certificate for the network's name is")
         site = super().configuration()
         for line, path in zip(re.findall(r"^ *ssl_certificate.*$", site, re.MULTILINE), paths, strict=True):
             site = site.replace(line, path.replace("/var/lib/potluck", str(certificate.parents[1])))
