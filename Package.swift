@@ -74,9 +74,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-asn1.git", exact: "1.7.4"),
         .package(url: "https://github.com/apple/swift-certificates.git", exact: "1.21.1"),
         .package(url: "https://github.com/apple/swift-collections.git", exact: "1.6.0"),
-        .package(
-            url: "https://github.com/apple/swift-configuration.git", exact: "1.4.0",
-            traits: ["YAML", "CommandLineArguments"]),
         .package(url: "https://github.com/apple/swift-crypto.git", exact: "4.5.2"),
         .package(url: "https://github.com/apple/swift-http-structured-headers.git", exact: "1.7.0"),
         .package(url: "https://github.com/apple/swift-log.git", exact: "1.16.2"),
@@ -128,10 +125,11 @@ let package = Package(
         .target(name: "Geography", dependencies: ["Primitives", "CMaxMindDB"], swiftSettings: coreSettings),
         module("Certificates", ["Primitives", crypto] + certificates),
         module("Edge", ["Overlay", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
+        module("Operations", ["Overlay"]),
         module(
             "Console",
             [
-                "Overlay", lifecycle, logging, .product(name: "Hummingbird", package: "hummingbird"),
+                "Operations", lifecycle, logging, .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
             ]),
@@ -139,7 +137,7 @@ let package = Package(
         .target(
             name: "Website",
             dependencies: [
-                "Edge", "Console", "Storage", "Drawing", crypto,
+                "Edge", "Operations", "Storage", "Drawing", crypto,
                 .product(name: "CryptoExtras", package: "swift-crypto"),
             ],
             resources: ["site.css", "site.js", "icon.svg"].map { .embedInCode("Assets/" + $0) },
@@ -150,12 +148,12 @@ let package = Package(
             "Runtime",
             [
                 "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "Website", "CLinux", lifecycle,
-                logging, yams, .product(name: "Configuration", package: "swift-configuration"),
+                logging, yams,
             ]),
         .executableTarget(
             name: "node",
             dependencies: [
-                "Runtime", "Console", "Catalogue", "Primitives", "Transport", "Simulation",
+                "Runtime", "Operations", "Catalogue", "Primitives", "Transport", "Simulation",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
             swiftSettings: settings),
@@ -185,7 +183,7 @@ let package = Package(
         tests("Geography", ["Geography"]),
         tests("Certificates", ["Certificates", "Transport", "IOTestSupport", crypto] + certificates),
         tests("Edge", ["Edge", "Storage", "CLinux", "IOTestSupport"] + nio),
-        tests("Console", ["Console", lifecycle, logging]),
+        tests("Operations", ["Console", lifecycle, logging]),
         tests("Website", ["Website"]),
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),

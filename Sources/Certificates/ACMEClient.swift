@@ -8,7 +8,7 @@ public struct ACMEClient: Sendable {
     let directory: String
     /// The operator's e-mail address, for messages from the authority.
     let email: String?
-    let accountKey: AccountKey
+    let acmeAccountKey: ACMEAccountKey
     let send: SendToAuthority
     /// Waits before the authority is asked again. Tests replace this function, so that they do not wait.
     var sleep: @Sendable (Duration) async throws -> Void = { try await Task.sleep(for: $0) }
@@ -18,10 +18,10 @@ public struct ACMEClient: Sendable {
 
     /// Makes no request yet. The account is opened when the first certificate is requested. By opening it, the operator
     /// agrees to the authority's terms of service.
-    public init(directory: String, email: String?, accountKey: AccountKey, send: @escaping SendToAuthority) {
+    public init(directory: String, email: String?, acmeAccountKey: ACMEAccountKey, send: @escaping SendToAuthority) {
         self.directory = directory
         self.email = email
-        self.accountKey = accountKey
+        self.acmeAccountKey = acmeAccountKey
         self.send = send
     }
 

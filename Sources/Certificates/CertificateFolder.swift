@@ -20,13 +20,13 @@ public struct CertificateFolder: Sendable {
     }
 
     /// Reads the account's key. Makes a new one if there is none.
-    public func accountKey() throws(CertificateError) -> AccountKey {
+    public func acmeAccountKey() throws(CertificateError) -> ACMEAccountKey {
         let file = path + "/account.key"
         if let text = read(file) {
-            if let key = AccountKey(pem: text) { return key }
+            if let key = ACMEAccountKey(pem: text) { return key }
             report(.damagedFile(path: file))
         }
-        let key = AccountKey()
+        let key = ACMEAccountKey()
         try write(key.pem, to: file)
         return key
     }

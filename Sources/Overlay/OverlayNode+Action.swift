@@ -55,6 +55,8 @@ extension OverlayNode {
         /// This node has left the network. Usually, the other members know this, and the node's files have other
         /// holders. If telling the members or copying the files takes too long, the node leaves anyway.
         case left
+        /// What the event `.command` has changed is durable.
+        case commandEnded(IncomingRequestID, isCarriedOut: Bool)
         /// A message for the log.
         case notice(Notice)
     }

@@ -62,6 +62,8 @@ extension OverlayNode {
             Verified<ContactCard>, [Verified<MemberNews>], certificates: [Verified<MembershipCertificate>] = [])
         /// This node has signed these statements about the network.
         case rules([Verified<NetworkStatement>])
+        /// The answer is `.commandEnded`.
+        indirect case command(OperatorCommand, IncomingRequestID)
         /// A contact card that came with a request or an answer. It is the card of another member, or one of this
         /// node's own cards.
         case told(Verified<ContactCard>)

@@ -11,7 +11,7 @@ extension OverlayNode {
         case .fetch(let fetch, _, _, let member): fetched[fetch] = member
         case .audit: break
         case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,
-            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
+            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only calls, fetches and audits go to members over HTTP")
         }
         actions.append(action)

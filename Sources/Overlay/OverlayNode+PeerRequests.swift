@@ -64,7 +64,7 @@ extension OverlayNode {
         case .fetch(let fetch, _, _, _): catalogue.handle(.fetchEnded(fetch, .failed), at: now, into: &catalogueActions)
         case .audit: _ = endAudit(.inconclusive, at: now)
         case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,
-            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .notice:
+            .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only requests to members wait for a proof")
         }
     }

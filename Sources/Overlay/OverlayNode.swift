@@ -40,6 +40,8 @@ public struct OverlayNode: Sendable {
     var fetched: [PieceFetchID: NodeID] = [:]
     /// Files that were looked up, and whose clients wait until holders have proven their URLs or answer again.
     var awaitedFiles: [AwaitedFile] = []
+    /// Commands that wait for the signature of their withdrawal.
+    var unsignedCommands: [(draft: Withdrawal, id: IncomingRequestID)] = []
 
     // Membership, catalogue and ledger append their actions to one list each. All lists are empty between events.
     var membershipActions: [MembershipProtocol.Action] = []
@@ -81,7 +83,7 @@ public struct OverlayNode: Sendable {
     }
 
     private mutating func take(_ event: Event, at now: Instant, into actions: inout [Action]) {
-        var farewell: [Action] = []
+        var last: [Action] = []
         let hadPosted = catalogue.hasPosted
         switch event {
         case .start(let time, let isConfirmed):
@@ -166,14 +168,17 @@ public struct OverlayNode: Sendable {
         case .signed(let draft):
             switch draft.value {
             case .news(let news):
-                if case .departure = news, isLeaving { farewell = [.left] }
+                if case .departure = news, isLeaving { last = [.left] }
                 membership.handle(.signed(draft.part { _ in news }), at: now, into: &membershipActions)
             case .announcement(let announcement):
                 catalogue.handle(.signed(draft.part { _ in announcement }), at: now, into: &catalogueActions)
             case .withdrawal(let withdrawal):
                 let part = draft.part { _ in withdrawal }
                 catalogue.handle(.withdrawalSigned(part), at: now, into: &catalogueActions)
+                answerCommand(waitingFor: withdrawal, into: &last)
             }
+        case .command(let command, let id):
+            perform(command, id, at: now, into: &actions)
         case .rules(let statements):
             membership.handle(.rules(statements), at: now, into: &membershipActions)
         case .admitted(let card, let table, let certificates):
@@ -208,7 +213,7 @@ public struct OverlayNode: Sendable {
         settle(at: now, into: &actions)
         publishWithheld(into: &actions)
         exchange?.origin = .here
-        actions += farewell
+        actions += last
     }
 
     // MARK: Passing decisions on

@@ -1,8 +1,8 @@
-import Console
 import CoreFoundation
 import Dispatch
 import Foundation
 import Glibc
+import Operations
 import Synchronization
 
 /// Writes the access log on a thread of its own, so that a slow or full disk does not block the event loops. Lines that

@@ -1,6 +1,6 @@
-import Console
 import Edge
 import Logging
+import Operations
 import Primitives
 import Storage
 import Synchronization

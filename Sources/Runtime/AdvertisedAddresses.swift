@@ -33,14 +33,15 @@ struct AdvertisedAddresses: Equatable {
                     awaiting:
                         "This machine has no address yet that others could use, and the node waits for one; connect "
                         + "the machine to a network, or set this node's public URL "
-                        + "\(settings.location(of: .url, joinsAtStart: joinsAtStart)).")
+                        + "\(settings.whereToSet(Settings.Key.url, joinsAtStart: joinsAtStart)).")
                 return
             }
             guard settings.isPrivate || joinsAtStart || !address.isPrivate else {
                 throw SettingsError(
                     sentence:
                         "This machine has only private addresses, such as \(address): "
-                        + settings.adviceOnPrivateAddresses(otherwise: .url, "this node's public URL") + ".")
+                        + settings.adviceOnPrivateAddresses(otherwise: Settings.Key.url, "this node's public URL") + "."
+                )
             }
             advertise = HostAndPort(Endpoint(address: address, port: settings.listen.port))
         }
@@ -48,7 +49,7 @@ struct AdvertisedAddresses: Equatable {
             SettingsError(
                 sentence:
                     "The host \(advertise.host) \(reason); set this node's public address for datagrams "
-                    + "\(settings.location(of: .advertise, joinsAtStart: joinsAtStart)).")
+                    + "\(settings.whereToSet(Settings.Key.advertise, joinsAtStart: joinsAtStart)).")
         }
         guard let addresses = Self.addresses(of: advertise.host, preferring: last) else {
             self.init(
@@ -73,7 +74,7 @@ struct AdvertisedAddresses: Equatable {
                 "The host \(advertise.host) resolves to \(address) here, a private address that nodes elsewhere cannot "
                 + "use: "
                 + settings.adviceOnPrivateAddresses(
-                    otherwise: .advertise, "this node's public address for datagrams") + ".")
+                    otherwise: Settings.Key.advertise, "this node's public address for datagrams") + ".")
     }
 
     private init(_ settings: Settings, _ last: ContactCard?, awaiting sentence: String) {

@@ -1,4 +1,4 @@
-public import Console
+public import Operations
 import Storage
 import Transport
 

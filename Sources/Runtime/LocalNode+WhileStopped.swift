@@ -1,6 +1,6 @@
 import Allowance
 public import Catalogue
-public import Console
+public import Operations
 import Overlay
 import Primitives
 import Storage
@@ -51,15 +51,15 @@ extension LocalNode {
     /// The allowance that the node would have if it started with these settings.
     public static func allowance(_ settings: Settings) throws -> AllowanceView {
         let restored = try Database(at: DataDirectory(existing: settings.data).databasePath).load()
-        let (limits, now) = (SendingLimits.Values(settings), SystemClock.wallTime)
-        let ledger = Ledger(limits, restored.ledger, at: now)
+        let now = SystemClock.wallTime
+        let ledger = Ledger(settings, restored.ledger, at: now)
         let leased = ledger.state.leased
         let usage = AllowanceSnapshot(
             limits: ledger.limits, spent: leased, reserved: .zero, durable: leased, wanted: .zero, periodNumber: 0)
         return AllowanceView(
-            usage, allowance: limits.quota.limit, period: ledger.state.period,
+            usage, allowance: settings.allowance.limit, period: ledger.state.period,
             dayEnds: ledger.state.day?.period.ends,
-            lengths: restored.holdings.filter(\.isComplete).map(\.manifest.value.posting.length), rate: limits.rate,
+            lengths: restored.holdings.filter(\.isComplete).map(\.manifest.value.posting.length), rate: settings.rate,
             at: now)
     }
 

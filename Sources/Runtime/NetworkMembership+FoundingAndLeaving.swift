@@ -1,5 +1,5 @@
-import Console
 import Membership
+import Operations
 import Primitives
 import Storage
 import Transport

@@ -1,8 +1,8 @@
 import CLinux
-import Console
 import Edge
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Synchronization
 

@@ -68,7 +68,7 @@ struct SocketErrorAdvice {
     }
 
     private func listening(on endpoint: Endpoint) -> String {
-        settings.change(of: .listen, to: "\(endpoint)", joinsAtStart: joinsAtStart)
+        settings.change(of: Settings.Key.listen, to: "\(endpoint)", joinsAtStart: joinsAtStart)
     }
 
     /// Whether listening may succeed a little later: while a machine starts, its addresses appear one by one.

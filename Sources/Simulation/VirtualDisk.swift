@@ -17,7 +17,7 @@ struct VirtualDisk {
         var then: [OverlayNode.Action]
 
         /// The entry contains only the allowance record.
-        var isAccount: Bool { !records.isEmpty && records.allSatisfy { if case .ledger = $0 { true } else { false } } }
+        var isLedger: Bool { !records.isEmpty && records.allSatisfy { if case .ledger = $0 { true } else { false } } }
     }
 
     private(set) var holdings: [FileID: Holding] = [:]
@@ -82,7 +82,7 @@ struct VirtualDisk {
         var then: [OverlayNode.Action] = []
         for entry in entries {
             for record in entry.records { if case .ledger = record { apply(record) } }
-            if entry.isAccount { then += entry.then } else { put.append(entry) }
+            if entry.isLedger { then += entry.then } else { put.append(entry) }
         }
         waiting = put + waiting
         return then

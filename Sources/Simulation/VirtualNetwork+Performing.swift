@@ -56,6 +56,7 @@ extension VirtualNetwork {
         case .route(let change): nodes[run.node].process?.publicServer.router.apply(change)
         case .resolved(let file, let outcome): resolved(file, outcome, at: run)
         case .left: nodes[run.node].process?.hasLeft = true
+        case .commandEnded: break
         case .learn(let card): _ = nodes[run.node].process?.keys.insert(index(of: card.value.nodeID))
         case .ban(let members): nodes[run.node].process?.banned = Set(members.map(\.node))
         case .notice: break

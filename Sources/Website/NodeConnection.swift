@@ -1,5 +1,5 @@
-import Console
 import Edge
+import Operations
 import Primitives
 import Synchronization
 
@@ -10,15 +10,15 @@ final class NodeConnection: Sendable {
     static let longestAge = Duration.seconds(1)
 
     private struct State {
-        var node: (any NodeAdministration)?
+        var node: NodeOperations?
         var recent: (snapshot: Task<NodeSnapshot, Never>, at: ContinuousClock.Instant)?
     }
 
     private let state = Mutex(State())
 
-    func attach(_ node: (any NodeAdministration)?) { state.withLock { $0 = State(node: node) } }
+    func attach(_ node: NodeOperations?) { state.withLock { $0 = State(node: node) } }
 
-    var administration: any NodeAdministration {
+    var operations: NodeOperations {
         get throws(HTTPError) {
             guard let node = state.withLock(\.node) else {
                 throw HTTPError(.unavailable, "This node is starting or stopping.", pause: .seconds(2))
@@ -27,10 +27,10 @@ final class NodeConnection: Sendable {
         }
     }
 
-    func current() async throws(HTTPError) -> NodeSnapshot { try await administration.reading() }
+    func current() async throws(HTTPError) -> NodeSnapshot { try await operations.reading() }
 
     func recent() async throws(HTTPError) -> NodeSnapshot {
-        let node = try administration
+        let node = try operations
         return await state.withLock { state in
             if let recent = state.recent, .now - recent.at < Self.longestAge { return recent.snapshot }
             let snapshot = Task { await node.reading() }

@@ -1,5 +1,5 @@
 import Allowance
-public import Console
+public import Operations
 public import Primitives
 import Storage
 
@@ -10,9 +10,9 @@ extension Website {
     static let keptDays = 2 * 366
 
     /// Connects the website with its node. Until then, it answers only that the node is starting.
-    public func attach(_ administration: any NodeAdministration) async {
+    public func attach(_ operations: NodeOperations) async {
         try? await uploads.removeStrayFiles(isStarting: true)
-        node.attach(administration)
+        node.attach(operations)
     }
 
     /// Saves counts, reports them to publishers, and removes what has expired, until the task is cancelled. Work that

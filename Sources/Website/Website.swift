@@ -1,5 +1,5 @@
-import Console
 public import Edge
+import Operations
 public import Primitives
 public import Storage
 import Synchronization

@@ -1,7 +1,7 @@
 import ArgumentParser
-import Console
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Runtime
 

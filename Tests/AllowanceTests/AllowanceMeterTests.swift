@@ -6,15 +6,15 @@ struct AllowanceMeterTests {
     private let limits = AllowanceLimits(share: .megabytes(40))
 
     /// An allowance with a lease of this size in every class.
-    private func account(leased: ByteCount, share: ByteCount = .megabytes(40)) -> Account {
-        let meter = Account(AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero))
+    private func allowance(leased: ByteCount, share: ByteCount = .megabytes(40)) -> MeteredLedger {
+        let meter = MeteredLedger(AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero))
         #expect(meter.takeRenewal() != nil)
         meter.extend(to: ClassTotals(serving: leased, replication: leased, overlay: leased, answers: leased))
         return meter
     }
 
     @Test func `a response is reserved then debited and the rest given back`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.reserve(.megabytes(10), for: .serving))
         #expect(meter.debit(ByteCount(600_000), from: .serving))
         meter.release(ByteCount(9_400_000), of: .serving)
@@ -25,7 +25,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a reservation that does not fit changes nothing`() {
-        let meter = account(leased: .zero)
+        let meter = allowance(leased: .zero)
         #expect(meter.reserve(.megabytes(31), for: .serving))
         let before = meter.usage
         #expect(!meter.reserve(.megabytes(1), for: .serving))
@@ -35,7 +35,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `after handing over only what responses had reserved is spent and it counts in advance`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.reserve(.megabytes(10), for: .serving) && meter.debit(.megabytes(1), from: .serving))
         let next = meter.handOver()
         #expect(next.spent.serving >= .megabytes(10) && next.spent.serving <= ByteCount(10_500_000))
@@ -51,7 +51,7 @@ struct AllowanceMeterTests {
         for _ in 0..<8 {
             // After a crash, the new run counts everything that was spent before.
             let spent = ClassTotals(overlay: before)
-            let meter = Account(AllowanceMeter(limits: limits, spent: spent, durable: spent))
+            let meter = MeteredLedger(AllowanceMeter(limits: limits, spent: spent, durable: spent))
             _ = meter.takeRenewal()
             meter.extend(to: ClassTotals(overlay: whole))
             #expect(meter.spendOnDatagram(ByteCount(1000)))
@@ -64,7 +64,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `who has answered all that it may can still ask`() {
-        let meter = account(leased: .megabytes(3))
+        let meter = allowance(leased: .megabytes(3))
         while meter.canAnswerRequests, meter.spend(ByteCount(1000), for: .overlay) {}
         let answers = meter.usage.spent[.overlay]
         while meter.canSendRequests, meter.spend(ByteCount(1000), for: .overlay) {}
@@ -73,7 +73,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `who has asked all that it may can still announce`() {
-        let meter = account(leased: .megabytes(3))
+        let meter = allowance(leased: .megabytes(3))
         while meter.canSendRequests, meter.spend(ByteCount(1000), for: .overlay) {}
         let questions = meter.usage.spent[.overlay]
         while meter.canAnnounce, meter.spend(ByteCount(1000), for: .overlay) {}
@@ -84,7 +84,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a datagram that never left gives questions nothing`() {
-        let meter = account(leased: .megabytes(3))
+        let meter = allowance(leased: .megabytes(3))
         #expect(meter.spend(ByteCount(1_400_000), for: .overlay))
         #expect(meter.spendOnDatagram(.megabytes(1)))
         meter.creditDatagram(.megabytes(1), debitedIn: meter.periodNumber)
@@ -96,7 +96,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `nothing is debited before it is leased`() {
-        let meter = account(leased: .zero)
+        let meter = allowance(leased: .zero)
         #expect(meter.reserve(.megabytes(2), for: .serving))
         #expect(!meter.debit(.megabytes(1), from: .serving))
         let asked = meter.takeRenewal()
@@ -108,7 +108,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a spend is whole or nothing`() {
-        let meter = account(leased: .megabytes(2))
+        let meter = allowance(leased: .megabytes(2))
         #expect(meter.spend(ByteCount(1200), for: .overlay))
         let before = meter.usage
         #expect(!meter.spend(.megabytes(3), for: .overlay))
@@ -116,7 +116,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `what was sent is recorded beyond lease and class and the others pay`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.record(.megabytes(30), likely: .megabytes(1), for: .serving) == .megabytes(31))
         #expect(meter.record(.megabytes(4), likely: .megabytes(1), for: .serving) == .megabytes(4))
         #expect(meter.usage.spent == ClassTotals(serving: .megabytes(35)))
@@ -135,7 +135,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a renewal is asked for once at half the lease`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.reserve(.megabytes(10), for: .serving))
         #expect(meter.debit(ByteCount(500_000), from: .serving))
         #expect(meter.takeRenewal() == nil)
@@ -148,14 +148,14 @@ struct AllowanceMeterTests {
     }
 
     @Test func `an extension never lowers a lease`() {
-        let meter = account(leased: .megabytes(2))
+        let meter = allowance(leased: .megabytes(2))
         meter.extend(to: ClassTotals(serving: .megabytes(1), answers: .megabytes(3)))
         #expect(meter.usage.durable[.serving] == .megabytes(2))
         #expect(meter.usage.durable[.answers] == .megabytes(3))
     }
 
     @Test func `a refusal that lasts does not ask again and again`() {
-        let meter = account(leased: .zero)
+        let meter = allowance(leased: .zero)
         #expect(!meter.spend(ByteCount(1200), for: .overlay))
         #expect(meter.takeRenewal() != nil)
         meter.extend(to: .zero)
@@ -163,7 +163,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a large credit is taken off the disk with the next renewal`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.reserve(.megabytes(20), for: .serving))
         for total in 2...11 {
             #expect(meter.debit(.megabytes(1), from: .serving))
@@ -177,7 +177,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `a new period starts from nothing but keeps reservations`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         let periodNumber = meter.periodNumber
         #expect(meter.reserve(.megabytes(10), for: .serving))
         #expect(meter.debit(.megabytes(1), from: .serving))
@@ -190,8 +190,8 @@ struct AllowanceMeterTests {
         #expect(meter.takeRenewal() != nil)
     }
 
-    @Test func `a closed account spends nothing`() {
-        let meter = account(leased: .megabytes(1))
+    @Test func `a closed allowance spends nothing`() {
+        let meter = allowance(leased: .megabytes(1))
         #expect(meter.reserve(.megabytes(1), for: .serving))
         #expect(meter.debit(ByteCount(1000), from: .serving))
         let final = meter.close()
@@ -211,7 +211,7 @@ struct AllowanceMeterTests {
 
     @Test func `the last part of the lease for answers is kept until the disk takes no leases`() {
         for (leased, kept) in [(ByteCount.mebibytes(8), Ledger.errorReserve), (.kibibytes(100), .kibibytes(50))] {
-            let meter = account(leased: leased, share: .gigabytes(8))
+            let meter = allowance(leased: leased, share: .gigabytes(8))
             while meter.spend(answer, for: .answers) {}
             let left = leased - meter.usage.spent.answers
             #expect(left >= kept && left < kept + answer)
@@ -229,7 +229,7 @@ struct AllowanceMeterTests {
         var ledger = Ledger(
             limits: AllowanceLimits(share: .gigabytes(8)),
             period: Period(starts: WallTime(milliseconds: 0), ends: WallTime(milliseconds: 1000)), restored: nil)
-        let meter = account(leased: .mebibytes(2), share: .gigabytes(8))
+        let meter = allowance(leased: .mebibytes(2), share: .gigabytes(8))
         while meter.spend(answer, for: .answers) {}
         let asked = try #require(meter.takeRenewal())
         meter.cannotLease = true
@@ -243,7 +243,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `near the end of the allowance nothing is kept from who waits`() {
-        let meter = Account(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
+        let meter = MeteredLedger(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
         let ceiling = ClassTotals(answers: limits.ceiling(.answers))
         #expect(meter.takeRenewal() != nil)
         meter.extend(to: ceiling)
@@ -257,7 +257,7 @@ struct AllowanceMeterTests {
     }
 
     @Test func `while the disk takes no leases nothing is begun that the last ones do not cover`() {
-        let meter = account(leased: .megabytes(1))
+        let meter = allowance(leased: .megabytes(1))
         meter.cannotLease = true
         #expect(!meter.reserve(.megabytes(2), for: .serving))
         #expect(meter.reserve(ByteCount(700_000), for: .serving))

@@ -88,7 +88,7 @@ struct DayTests {
     @Test func `gossip keeps half of the day's part`() {
         let ledger = Ledger(limits: limits, period: may, restored: nil, day: day(1))
         let all = ClassTotals(serving: .megabytes(50), overlay: .megabytes(50))
-        let meter = Account(AllowanceMeter(limits: ledger.limits, spent: .zero, durable: all))
+        let meter = MeteredLedger(AllowanceMeter(limits: ledger.limits, spent: .zero, durable: all))
         #expect(meter.spend(.megabytes(1), for: .overlay))
         #expect(meter.canSendRequests && meter.canAnswerRequests)
         #expect(meter.spend(ByteCount(500_000), for: .overlay))

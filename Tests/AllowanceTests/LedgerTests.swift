@@ -8,11 +8,11 @@ final class LedgerTests {
     private let june = Period(starts: WallTime(milliseconds: 2_000_000), ends: WallTime(milliseconds: 3_000_000))
 
     private var ledger: Ledger
-    private let meter: Account
+    private let meter: MeteredLedger
 
     init() {
         ledger = Ledger(limits: limits, period: may, restored: nil)
-        meter = Account(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
+        meter = MeteredLedger(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
     }
 
     private func handle(_ event: Ledger.Event, at milliseconds: Int64 = 0) -> [Ledger.Action] {
@@ -58,7 +58,8 @@ final class LedgerTests {
         #expect(handle(.usage(usage)) == first)
     }
 
-    @Test func `a suspended account promises and leases clients nothing from that moment on and all of it afterwards`()
+    @Test
+    func `a suspended allowance promises and leases clients nothing from that moment on and all of it afterwards`()
         throws
     {
         #expect(meter.reserve(.megabytes(2), for: .serving) && !meter.debit(.megabytes(1), from: .serving))
@@ -108,7 +109,7 @@ final class LedgerTests {
     @Test func `a lease grows while something waits for it however slow the disk`() throws {
         let limits = AllowanceLimits(share: .gigabytes(100))
         ledger = Ledger(limits: limits, period: may, restored: nil)
-        let meter = Account(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
+        let meter = MeteredLedger(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
         #expect(meter.reserve(.gigabytes(50), for: .serving))
         var leased: [ByteCount] = []
         // Each write takes two seconds, and each lease is spent at once.
@@ -125,7 +126,7 @@ final class LedgerTests {
     @Test func `a lease grows with the rate to a second of it and no further`() throws {
         let limits = AllowanceLimits(share: .gigabytes(100))
         ledger = Ledger(limits: limits, period: may, restored: nil)
-        let meter = Account(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
+        let meter = MeteredLedger(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
         #expect(meter.reserve(.gigabytes(50), for: .serving))
         var lease = ByteCount.zero
         // Ten megabytes a second, in steps of ten milliseconds.
@@ -145,7 +146,7 @@ final class LedgerTests {
             var generator = SeededGenerator(seed: seed)
             let limits = AllowanceLimits(share: .gigabytes(100_000))
             ledger = Ledger(limits: limits, period: may, restored: nil)
-            let meter = Account(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
+            let meter = MeteredLedger(AllowanceMeter(limits: limits, spent: .zero, durable: .zero))
             #expect(meter.reserve(.gigabytes(50), for: .serving))
             var now: Int64 = 0
             func renew(_ usage: AllowanceSnapshot?) {
@@ -253,7 +254,7 @@ final class LedgerTests {
         #expect(ledger.state == LedgerState(period: june, leased: .zero))
     }
 
-    @Test func `a graceful stop settles to what was sent and ends the account`() throws {
+    @Test func `a graceful stop settles to what was sent and ends the allowance`() throws {
         let usage = try renew()
         #expect(meter.spend(ByteCount(1000), for: .overlay))
         let spent = ClassTotals(overlay: ByteCount(1000))
@@ -278,13 +279,14 @@ final class LedgerTests {
             (.gigabytes(1), ByteCount(30_000_000 / 64)),
         ] {
             ledger = Ledger(limits: AllowanceLimits(share: share), period: may, restored: nil)
-            let meter = Account(AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero))
+            let meter = MeteredLedger(
+                AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero))
             _ = handle(.usage(try #require(meter.takeRenewal())))
             #expect(ledger.state.leased.answers == lease)
         }
     }
 
-    @Test func `an account ends where the calendar's next period begins after its own end`() {
+    @Test func `an allowance ends where the calendar's next period begins after its own end`() {
         #expect(may.end(beside: may) == may.ends)
         #expect(may.end(beside: june) == june.starts)
         #expect(june.end(beside: may) == nil, "a period from the future outlasts this one")

@@ -66,7 +66,7 @@ struct StrangerBudgetTests {
             limits.day = LedgerDay(Period(starts: starts, ends: starts + .seconds(1)), before: .zero)
             return limits
         }
-        let meter = Account(AllowanceMeter(limits: limits(onDay: 1), spent: .zero, durable: .zero))
+        let meter = MeteredLedger(AllowanceMeter(limits: limits(onDay: 1), spent: .zero, durable: .zero))
         while meter.admitAnswerToStranger(answer) {}
         #expect(meter.strangerShortage?.endsWithDay == true && meter.canAnswerRequests)
         meter.amend(limits(onDay: 1))

@@ -46,11 +46,11 @@ import Testing
     @Test func `keys and certificates are kept for the owner only`() throws {
         let address = CertificateSubject.address(.v6(high: 0x2001_0DB8_0000_0000, low: 1))
         #expect(folder.certificate(for: host) == nil)
-        let key = try folder.accountKey()
+        let key = try folder.acmeAccountKey()
         let certificates = [try certificate(for: host, address), try certificate(for: address)]
         try folder.save(certificates[0], for: host)
         try folder.save(certificates[1], for: address)
-        #expect(try folder.accountKey().thumbprint == key.thumbprint)
+        #expect(try folder.acmeAccountKey().thumbprint == key.thumbprint)
         #expect(folder.certificate(for: host) == certificates[0])
         #expect(folder.certificate(for: address) == certificates[1])
         let names = try FileManager.default.contentsOfDirectory(atPath: path).sorted()
@@ -74,9 +74,9 @@ import Testing
     }
 
     @Test func `a damaged file counts as absent and is reported`() throws {
-        let key = try folder.accountKey()
+        let key = try folder.acmeAccountKey()
         try place.write("nonsense", to: "certificates/account.key")
-        #expect(try folder.accountKey().thumbprint != key.thumbprint)
+        #expect(try folder.acmeAccountKey().thumbprint != key.thumbprint)
         #expect(reported.take() == [.damagedFile(path: path + "/account.key")])
 
         let damaged = CertificateError.damagedFile(path: path + "/potluck.example.org.pem")
@@ -103,7 +103,7 @@ import Testing
     @Test func `a folder that cannot be made is an error`() throws {
         try place.write("a file", to: "certificates")
         #expect(throws: CertificateError.fileFailed(path: path + "/account.key", code: ENOTDIR)) {
-            try folder.accountKey()
+            try folder.acmeAccountKey()
         }
     }
 }

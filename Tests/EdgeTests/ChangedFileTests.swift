@@ -35,7 +35,7 @@ struct ChangedFileTests {
         let client = try world.client(receiveBuffer: receiveBuffer)
         try await client.send(world.get())
         #expect(
-            try await world.settled { !client.isSilent && $0.account.usage.spent.serving.bytes > $0.content.count })
+            try await world.settled { !client.isSilent && $0.allowance.usage.spent.serving.bytes > $0.content.count })
         try await Task.sleep(for: .milliseconds(100))
         return client
     }
@@ -47,7 +47,7 @@ struct ChangedFileTests {
         world.overwrite(wrong, at: offset)
         let got = try await client.rest()
         #expect(got.count < world.content.count)
-        #expect(try await world.settled { $0.log.count == 1 && $0.account.usage.reserved == .zero })
+        #expect(try await world.settled { $0.log.count == 1 && $0.allowance.usage.reserved == .zero })
         #expect(world.log.map(\.isComplete) == [false])
         await world.stop()
     }
@@ -112,11 +112,11 @@ struct ChangedFileTests {
             #expect(response.body == Array(world.content[part]))
             sent += response.byteCount
         }
-        #expect(try await world.settled { $0.log.count == parts.count && $0.account.usage.reserved == .zero })
+        #expect(try await world.settled { $0.log.count == parts.count && $0.allowance.usage.reserved == .zero })
         if countsPacketOverhead {
-            #expect(world.account.usage.spent.serving.bytes >= sent)
+            #expect(world.allowance.usage.spent.serving.bytes >= sent)
         } else {
-            #expect(world.account.usage.spent == ClassTotals(serving: ByteCount(sent)))
+            #expect(world.allowance.usage.spent == ClassTotals(serving: ByteCount(sent)))
         }
         await world.stop()
     }
@@ -127,15 +127,15 @@ struct ChangedFileTests {
         let world = try await EdgeWorld(length: 3_000_000, verification: damage)
         let client = try world.client()
         try await client.send(world.get())
-        #expect(try await world.settled { $0.account.usage.spent.serving > .zero })
-        world.account.begin(
+        #expect(try await world.settled { $0.allowance.usage.spent.serving > .zero })
+        world.allowance.begin(
             limits: AllowanceLimits(share: .gigabytes(10)),
             durable: ClassTotals(serving: .megabytes(50), answers: .megabytes(1)))
-        #expect(world.account.spend(.megabytes(20), for: .serving))
+        #expect(world.allowance.spend(.megabytes(20), for: .serving))
         damage.gate.signal()
         #expect(try await client.response().status == 503)
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
-        #expect(world.account.usage.spent.serving == .megabytes(20))
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
+        #expect(world.allowance.usage.spent.serving == .megabytes(20))
         await world.stop()
     }
 }

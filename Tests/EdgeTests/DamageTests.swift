@@ -41,8 +41,8 @@ struct DamageTests {
             #expect(response.text == "This node cannot read the file now.\n")
         }
         #expect(try await client.exchange(world.get("/")).status == 200)
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
-        #expect(world.account.usage.spent.serving == .zero)
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
+        #expect(world.allowance.usage.spent.serving == .zero)
         await world.stop()
     }
 
@@ -81,8 +81,8 @@ struct DamageTests {
         let world = try await EdgeWorld(length: 3_000_000, verification: OneBadByte(0))
         let response = try await world.client().exchange(world.signed("GET", world.path))
         #expect(response.status == 503)
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
-        #expect(world.account.usage.spent.replication == .zero)
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
+        #expect(world.allowance.usage.spent.replication == .zero)
         await world.stop()
     }
 }

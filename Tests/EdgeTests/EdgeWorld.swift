@@ -19,7 +19,7 @@ final class EdgeWorld: Sendable {
     static let wallTime = WallTime(milliseconds: 1_700_000_000_000)
 
     let server: PublicServer
-    let account: LockedAllowance
+    let allowance: LockedAllowance
     let routing: RoutingTable
     let own: Identity
     /// A member of the same network.
@@ -43,10 +43,10 @@ final class EdgeWorld: Sendable {
         let (own, member) = (Identity.generate(), Identity.generate())
         (self.own, self.member, statementVerifier) = (own, member, StatementVerifier(founder: member.nodeID))
         let lender = Lender(meter)
-        account = LockedAllowance(
+        allowance = LockedAllowance(
             AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero)
         ) { lender.renew($0) }
-        lender.lend(to: account)
+        lender.lend(to: allowance)
         var generator = SeededGenerator(seed: UInt64(length))
         // A prime number of random bytes, repeated, so that no two slices of the file are equal.
         let pattern = (0..<min(length, 65_521)).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
@@ -59,7 +59,7 @@ final class EdgeWorld: Sendable {
         file = FileID(Bytes32(7, 8, 9, UInt64(length)))
         routing = RoutingTable(Router(own: own.nodeID, generator: SeededGenerator(seed: 1)))
         var services = EdgeServices(
-            own: own.nodeID, routing: routing, account: account, files: files, backend: backend,
+            own: own.nodeID, routing: routing, allowance: allowance, files: files, backend: backend,
             statementVerifier: statementVerifier,
             verifier: RequestVerifier(own: own.nodeID, statementVerifier: statementVerifier, run: run),
             via: { [tokens] in tokens },
@@ -196,19 +196,19 @@ final class Lender: Sendable {
     }
 
     private let policy: Policy
-    private let account = Mutex<LockedAllowance?>(nil)
+    private let allowance = Mutex<LockedAllowance?>(nil)
 
     init(_ policy: Policy) {
         self.policy = policy
     }
 
-    func lend(to account: LockedAllowance) {
-        self.account.withLock { $0 = account }
-        renew(account.usage)
+    func lend(to allowance: LockedAllowance) {
+        self.allowance.withLock { $0 = allowance }
+        renew(allowance.usage)
     }
 
     func renew(_ usage: AllowanceSnapshot) {
-        guard let account = account.withLock({ $0 }) else { return }
+        guard let allowance = allowance.withLock({ $0 }) else { return }
         var durable = usage.spent
         for kind in TrafficClass.allCases {
             switch policy {
@@ -218,9 +218,9 @@ final class Lender: Sendable {
             }
         }
         if case .once = policy, usage.durable != .zero { return }
-        if usage.spent == .zero { return account.extend(to: durable) }
+        if usage.spent == .zero { return allowance.extend(to: durable) }
         DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(1)) { [durable] in
-            account.extend(to: durable)
+            allowance.extend(to: durable)
         }
     }
 }

@@ -139,7 +139,7 @@ struct EncryptionTests {
         // 22 bytes for each record of 16 KiB, and the handshake.
         let least = 8_000_000 + 8_000_000 / 16_384 * 22 + 1_000
         // Besides, 4.5 % for the packets' headers, and more if the kernel has sent packets again.
-        let spent = world.account.usage.spent.sum.bytes
+        let spent = world.allowance.usage.spent.sum.bytes
         #expect(spent >= least && spent < least + least / 8)
         await world.stop()
     }

@@ -33,7 +33,7 @@ struct HostileTests {
         }
         #expect(try await world.client().exchange(world.get()).body == world.content)
         #expect(try await world.settled { $0.server.counts.connections <= 1 })
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         #expect(world.server.counts[.malformed] > 50)
         #expect(world.server.counts[.oversized] == 4)
         #expect(world.server.counts[.method] == 6)
@@ -65,7 +65,7 @@ struct HostileTests {
         // written before this was noticed.
         let kernel = try Self.largestBuffer(of: "wmem") + 2 * Self.receiveBuffer + 1 << 16
         let held = Connection.waterMarks.high + Connection.readSize + 1024
-        let answered = world.account.usage.spent.answers
+        let answered = world.allowance.usage.spent.answers
         #expect(answered <= ByteCount(kernel + held), "\(answered) in \(world.server.counts.responses) answers")
         _ = await flood.result
         #expect(try await world.client().exchange(world.get()).status == 200)
@@ -99,7 +99,7 @@ struct HostileTests {
             if round % 2 == 0 { #expect(try await client.response().status == (round % 3 == 0 ? 408 : 200)) }
             client.abort()
         }
-        #expect(try await world.settled { $0.server.counts.connections == 0 && $0.account.usage.reserved == .zero })
+        #expect(try await world.settled { $0.server.counts.connections == 0 && $0.allowance.usage.reserved == .zero })
         #expect(try await world.client().exchange(world.get()).body == world.content)
         await world.stop()
     }
@@ -110,7 +110,7 @@ struct HostileTests {
             length: 20_000_000, settings: { ($0.connectionLimit, $0.memberReserve) = (20, 4) })
         let reader = try world.client(receiveBuffer: 8192, network: 1)
         try await reader.send(world.get())
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(10) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(10) })
         let idle = try (0..<15).map { _ in try world.client(network: 2) }
         #expect(try await world.settled { $0.server.counts.connections == 16 })
         var others: [RawClient] = []
@@ -132,7 +132,7 @@ struct HostileTests {
             length: 20_000_000, settings: { ($0.connectionLimit, $0.memberReserve) = (16, 4) })
         let readers = try (0..<12).map { try world.client(receiveBuffer: 8192, network: UInt32($0 + 1)) }
         for reader in readers { try await reader.send(world.get()) }
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(100) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(100) })
         let stranger = try await world.client(network: 20).exchange(world.get())
         #expect(stranger.status == 503)
         #expect(stranger["Retry-After"] == "2")
@@ -152,7 +152,7 @@ struct HostileTests {
         let world = try await EdgeWorld(length: 20_000_000, settings: { $0.prefixRequestLimit = 2 })
         var readers = try (0..<2).map { _ in try world.client(receiveBuffer: 8192, network: 1) }
         for reader in readers { try await reader.send(world.get()) }
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(20) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(20) })
         let third = try await world.client(network: 1).exchange(world.get())
         #expect(third.status == 429)
         #expect(third["Retry-After"] == "2")
@@ -180,7 +180,7 @@ struct HostileTests {
         #expect(try await world.client(network: 1).exchange(world.get(method: "HEAD"), hasBody: false).status == 200)
         #expect(try await world.client(network: 1, host: 2).exchange(world.get()).status == 200)
         #expect(try await world.client(network: 1).exchange(world.signed("GET", world.path)).status == 200)
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         #expect(world.server.counts[.reservation] == 1)
         await world.stop()
     }

@@ -18,14 +18,14 @@ struct LastWordsTests {
         let world = try await EdgeWorld(length: 3_000_000, meter: .once(.kibibytes(300)))
         let client = try world.client()
         try await client.send(world.get() + world.get("/nothing"))
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .zero })
-        #expect(world.account.usage.spent == .zero)
-        world.account.setCannotLease(true)
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .zero })
+        #expect(world.allowance.usage.spent == .zero)
+        world.allowance.setCannotLease(true)
         let refusal = try await client.response()
         #expect(isRefusal(refusal))
         let next = try await client.response()
         #expect(next.status == 404)
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent == ClassTotals(answers: ByteCount(refusal.byteCount + next.byteCount)))
         #expect(usage.reserved == .zero)
         await world.stop()
@@ -36,12 +36,12 @@ struct LastWordsTests {
         let world = try await EdgeWorld(length: 3_000_000, meter: .once(ByteCount(1_100_000)))
         let client = try world.client()
         try await client.send(world.get())
-        #expect(try await world.settled { $0.account.usage.spent.serving > .zero })
-        world.account.setCannotLease(true)
+        #expect(try await world.settled { $0.allowance.usage.spent.serving > .zero })
+        world.allowance.setCannotLease(true)
         try await Task.sleep(for: .milliseconds(100))
-        #expect(world.account.usage.reserved.serving > .zero)
-        world.account.setCannotLease(false)
-        world.account.extend(to: ClassTotals(serving: .gigabytes(1)))
+        #expect(world.allowance.usage.reserved.serving > .zero)
+        world.allowance.setCannotLease(false)
+        world.allowance.extend(to: ClassTotals(serving: .gigabytes(1)))
         #expect(try await client.response().body == world.content)
         await world.stop()
     }
@@ -51,7 +51,7 @@ struct LastWordsTests {
         async throws
     {
         let world = try await EdgeWorld(length: 40_000, meter: .once(ByteCount(100_000)))
-        world.account.setCannotLease(true)
+        world.allowance.setCannotLease(true)
         var received: (serving: Int64, answers: Int64) = (0, 0)
         var statuses: [Int] = []
         while true {
@@ -69,7 +69,7 @@ struct LastWordsTests {
                 #expect(text.contains("\r\nRetry-After: 30\r\n") && text.hasSuffix(Self.unkept))
             }
         }
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(statuses.prefix(2) == [200, 200])
         #expect(statuses.count > 250 && statuses.dropFirst(2).allSatisfy { $0 == 503 })
         #expect(usage.spent.serving == ByteCount(received.serving))
@@ -85,14 +85,14 @@ struct LastWordsTests {
         let client = try world.client()
         let long = try await client.exchange(world.get("\(world.path)?why"))
         #expect(long.status == 200)
-        world.account.setCannotLease(true)
+        world.allowance.setCannotLease(true)
         let left = ByteCount(long.byteCount - 1)
-        let usage = world.account.usage
-        #expect(world.account.spend(usage.durable.answers - usage.spent.answers - left, for: .answers))
-        let before = world.account.usage.spent.answers
+        let usage = world.allowance.usage
+        #expect(world.allowance.spend(usage.durable.answers - usage.spent.answers - left, for: .answers))
+        let before = world.allowance.usage.spent.answers
         let refusal = try await client.exchange(world.get("\(world.path)?why"))
         #expect(isRefusal(refusal) && refusal.byteCount < long.byteCount)
-        #expect(world.account.usage.spent.answers == before + ByteCount(refusal.byteCount))
+        #expect(world.allowance.usage.spent.answers == before + ByteCount(refusal.byteCount))
         await world.stop()
     }
 
@@ -101,17 +101,17 @@ struct LastWordsTests {
         let world = try await EdgeWorld(length: 10, meter: .once(ByteCount(20_000)))
         var count: Int64 = 0
         let client = try world.client()
-        while world.account.usage.reserved == .zero, count < 200 {
+        while world.allowance.usage.reserved == .zero, count < 200 {
             try await client.send(world.get("/nothing"))
             count += 1
-            _ = try await world.settled { $0.log.count == count || $0.account.usage.reserved != .zero }
+            _ = try await world.settled { $0.log.count == count || $0.allowance.usage.reserved != .zero }
         }
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent.answers <= ByteCount(10_000))
         #expect(usage.reserved.answers > .zero, "the last of them waits")
-        world.account.setCannotLease(true)
-        #expect(try await world.settled { $0.account.usage.reserved == .zero && $0.log.count == count })
-        #expect(world.account.usage.spent.answers > usage.spent.answers)
+        world.allowance.setCannotLease(true)
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero && $0.log.count == count })
+        #expect(world.allowance.usage.spent.answers > usage.spent.answers)
         await world.stop()
     }
 }

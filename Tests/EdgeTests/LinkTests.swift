@@ -13,7 +13,7 @@ struct LinkTests {
         let world = try await EdgeWorld()
         let client = try world.client()
         let posted = try #require(try await client.exchange(world.get(nil, "Range: bytes=0-0"))["Last-Modified"])
-        let before = world.account.usage.spent.serving
+        let before = world.allowance.usage.spent.serving
         for field in ["If-Modified-Since: \(posted)", "If-Modified-Since: Wednesday, 15-Nov-23 00:00:00 GMT"] {
             let fresh = try await client.exchange(world.get(nil, field), hasBody: false)
             #expect(fresh.status == 304)
@@ -22,7 +22,7 @@ struct LinkTests {
         #expect(
             try await client.exchange(world.get(nil, "If-Unmodified-Since: Sat, 01 Jan 2000 00:00:00 GMT")).status
                 == 412)
-        #expect(world.account.usage.spent.serving == before)
+        #expect(world.allowance.usage.spent.serving == before)
         let part = try await client.exchange(world.get(nil, "Range: bytes=1-2", "If-Range: \(posted)"))
         #expect(part.status == 206)
         // A date in the future is ignored.

@@ -7,7 +7,7 @@ import Transport
 
 @testable import Edge
 
-@Suite("The account of the public door")
+@Suite("The allowance of the public door")
 struct SharedAllowanceTests {
     @Test
     func `many downloads at once over leases of any size cost exactly what the clients got`() async throws {
@@ -27,8 +27,8 @@ struct SharedAllowanceTests {
             }
             return try await group.reduce(0, +)
         }
-        #expect(try await world.settled { $0.account.usage.reserved == .zero && $0.log.count == 36 })
-        #expect(world.account.usage.spent == ClassTotals(serving: ByteCount(sent)))
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero && $0.log.count == 36 })
+        #expect(world.allowance.usage.spent == ClassTotals(serving: ByteCount(sent)))
         #expect(world.log.reduce(0) { $0 + $1.sent.bytes } == sent)
         #expect(world.log.allSatisfy { $0.isComplete && $0.status == 206 })
         await world.stop()
@@ -47,8 +47,8 @@ struct SharedAllowanceTests {
             received += Int64(try await client.skip(atLeast: Int.random(in: 0..<3_000_000, using: &generator)))
             client.abort()
         }
-        #expect(try await world.settled { $0.account.usage.reserved == .zero && $0.log.count == 6 })
-        let usage = world.account.usage
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero && $0.log.count == 6 })
+        let usage = world.allowance.usage
         let recorded = world.log.reduce(0) { $0 + $1.sent.bytes }
         #expect(usage.spent == ClassTotals(serving: ByteCount(recorded)))
         #expect(usage.spent.serving.bytes >= received)
@@ -65,13 +65,13 @@ struct SharedAllowanceTests {
             length: 40_000_000, share: .megabytes(100), settings: { $0.limitsClients = false })
         let others = try (0..<2).map { _ in try world.client(receiveBuffer: 65_536) }
         for other in others { try await other.send(world.get()) }
-        #expect(try await world.settled { $0.account.remaining < .megabytes(40) })
+        #expect(try await world.settled { $0.allowance.remaining < .megabytes(40) })
         let response = try await world.client().exchange(world.get())
         #expect(response.status == 503)
         #expect(response["Retry-After"] == "30")
         #expect(response.text.contains("reserved for downloads in progress"))
         for other in others { other.abort() }
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
         #expect(try await world.client().exchange(world.get()).status == 200)
         await world.stop()
     }
@@ -84,21 +84,21 @@ struct SharedAllowanceTests {
         var client: RawClient? = try world.client()
         let response = try #require(try await client?.exchange(world.get()))
         let ahead = PacketOverhead.usual.ahead(8_000_000)
-        #expect(world.account.usage.spent.serving.bytes > response.byteCount)
+        #expect(world.allowance.usage.spent.serving.bytes > response.byteCount)
         client = nil
         #expect(try await world.settled { $0.server.counts.connections == 0 })
-        let whole = world.account.usage.spent.serving.bytes
+        let whole = world.allowance.usage.spent.serving.bytes
         #expect(whole > response.byteCount && whole < ahead - 400_000)
 
         client = try world.client(receiveBuffer: 8192)
         try await client?.send(world.get())
-        #expect(try await world.settled { $0.account.usage.spent.serving.bytes > whole + ResponseBudget.slice })
+        #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > whole + ResponseBudget.slice })
         let received = Int64(try #require(try await client?.skip(atLeast: 20_000)))
         client = nil
         #expect(try await world.settled { $0.server.counts.connections == 0 })
-        let cut = world.account.usage.spent.serving.bytes - whole
+        let cut = world.allowance.usage.spent.serving.bytes - whole
         #expect(cut >= received && cut < Int64(world.log[1].sent.bytes))
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 
@@ -108,12 +108,12 @@ struct SharedAllowanceTests {
     {
         let world = try await EdgeWorld(settings: { $0.countsPacketOverhead = true })
         func cost(of requests: String...) async throws -> ByteCount {
-            let before = world.account.usage.spent.sum
+            let before = world.allowance.usage.spent.sum
             var client: RawClient? = try world.client()
             for request in requests { #expect(try await client?.exchange(request).status == 200) }
             client = nil
             #expect(try await world.settled { $0.server.counts.connections == 0 })
-            return world.account.usage.spent.sum - before
+            return world.allowance.usage.spent.sum - before
         }
         func page(_ mark: String) -> String { "GET / HTTP/1.1\r\nHost: a\r\n\(OwnRequestToken.field): \(mark)\r\n\r\n" }
         let own = page(world.server.shared.services.ownRequestToken.value)
@@ -130,17 +130,17 @@ struct SharedAllowanceTests {
     {
         let world = try await EdgeWorld(length: 8_000_000, settings: { $0.countsPacketOverhead = true })
         for round in 0..<rounds {
-            let before = world.account.usage.spent.serving.bytes
+            let before = world.allowance.usage.spent.serving.bytes
             var client: RawClient? = try world.client(receiveBuffer: 8192)
             try await client?.send(world.get())
-            #expect(try await world.settled { $0.account.usage.spent.serving.bytes > before + ResponseBudget.slice })
+            #expect(try await world.settled { $0.allowance.usage.spent.serving.bytes > before + ResponseBudget.slice })
             let received = Int64(try #require(try await client?.skip(atLeast: 20_000 + 500 * round)))
             client = nil
             #expect(try await world.settled { $0.server.counts.connections == 0 && $0.log.count == round + 1 })
-            let cut = world.account.usage.spent.serving.bytes - before
+            let cut = world.allowance.usage.spent.serving.bytes - before
             #expect(cut >= received && cut < Int64(world.log[round].sent.bytes), "round \(round)")
         }
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 
@@ -157,12 +157,12 @@ struct SharedAllowanceTests {
         let packets = try #require(client?.packets)
         #expect(packets > 0)
         client = nil
-        #expect(try await world.settled { $0.account.usage.spent.sum > .zero && $0.server.counts.connections == 0 })
-        let spent = world.account.usage.spent
+        #expect(try await world.settled { $0.allowance.usage.spent.sum > .zero && $0.server.counts.connections == 0 })
+        let spent = world.allowance.usage.spent
         #expect(spent == ClassTotals(answers: spent.sum))
         #expect(spent.sum.bytes >= packets * PacketOverhead.usual.frame)
         #expect(spent.sum.bytes <= (packets + ConnectionUsage.framesAround) * PacketOverhead.usual.frame)
-        #expect(world.account.usage.remaining == .zero)
+        #expect(world.allowance.usage.remaining == .zero)
         await world.stop()
     }
 
@@ -174,7 +174,7 @@ struct SharedAllowanceTests {
         for client in clients { #expect(try await client.rest() == []) }
         #expect(try await world.settled { $0.server.counts.connections == 0 })
         let packets = clients.reduce(0) { $0 + $1.packets }
-        let spent = world.account.usage.spent
+        let spent = world.allowance.usage.spent
         #expect(spent == ClassTotals(answers: spent.sum))
         #expect(spent.sum.bytes >= packets * PacketOverhead.usual.frame)
         #expect(spent.sum.bytes <= Int64(clients.count) * ConnectionUsage.framesAround * PacketOverhead.usual.frame)
@@ -191,7 +191,7 @@ struct SharedAllowanceTests {
         var received = Int64(try await client.skip(atLeast: 5_000_000))
         #expect(await world.server.shutDown(grace: .zero) == ShutdownReport(cut: 1))
         received += Int64(try await client.rest().count)
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent.sum.bytes >= received + client.packets * PacketOverhead.usual.frame)
         #expect(usage.spent.sum < ByteCount(30_000_000))
         #expect(usage.reserved == .zero)
@@ -255,14 +255,14 @@ struct SharedAllowanceTests {
         let world = try await EdgeWorld(length: 30_000_000)
         let client = try world.client(receiveBuffer: 32_768)
         try await client.send(world.get())
-        _ = try await world.settled { $0.account.usage.spent.serving > .zero }
+        _ = try await world.settled { $0.allowance.usage.spent.serving > .zero }
         try await Task.sleep(for: .milliseconds(200))
-        let early = world.account.usage
+        let early = world.allowance.usage
         #expect(early.spent.serving < .megabytes(20))
         #expect(early.spent.serving + early.reserved.serving >= .megabytes(30))
         let response = try await client.response()
         #expect(response.body == world.content)
-        #expect(world.account.usage.spent.serving == ByteCount(response.byteCount))
+        #expect(world.allowance.usage.spent.serving == ByteCount(response.byteCount))
         await world.stop()
     }
 
@@ -285,8 +285,8 @@ struct SharedAllowanceTests {
         let ceiling = AllowanceLimits(share: .megabytes(10)).ceiling(.serving)
         #expect(outcomes.count { $0.0 == 200 } == Int(ceiling.bytes / 1_000_700))
         #expect(outcomes.allSatisfy { $0.0 == 200 || $0.0 == 503 })
-        #expect(world.account.usage.spent.sum == ByteCount(sent))
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
+        #expect(world.allowance.usage.spent.sum == ByteCount(sent))
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
         await world.stop()
     }
 
@@ -296,7 +296,7 @@ struct SharedAllowanceTests {
         let client = try world.client()
         try await client.send(world.get() + world.get("/"))
         #expect(try await client.rest() == [])
-        #expect(world.account.usage.spent == .zero)
+        #expect(world.allowance.usage.spent == .zero)
         await world.stop()
     }
 
@@ -307,11 +307,11 @@ struct SharedAllowanceTests {
         try await client.send(world.get())
         #expect(try await client.skip(atLeast: 1_048_576) >= 1_048_576)
         try await Task.sleep(for: .milliseconds(200))
-        #expect(world.account.usage.spent.serving < ByteCount(1_100_000))
-        #expect(world.account.usage.reserved.serving > .zero)
+        #expect(world.allowance.usage.spent.serving < ByteCount(1_100_000))
+        #expect(world.allowance.usage.reserved.serving > .zero)
         client.abort()
-        world.account.extend(to: ClassTotals(serving: .gigabytes(1)))
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
+        world.allowance.extend(to: ClassTotals(serving: .gigabytes(1)))
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
         await world.stop()
     }
 
@@ -320,12 +320,12 @@ struct SharedAllowanceTests {
         let world = try await EdgeWorld(length: 10, meter: .upTo(ByteCount(10)))
         let client = try world.client()
         try await client.send(world.get("/nothing"))
-        #expect(try await world.settled { $0.account.usage.reserved.answers > .zero })
-        world.account.extend(to: ClassTotals(answers: .kibibytes(100)))
+        #expect(try await world.settled { $0.allowance.usage.reserved.answers > .zero })
+        world.allowance.extend(to: ClassTotals(answers: .kibibytes(100)))
         let response = try await client.response()
         #expect(response.status == 404)
-        #expect(world.account.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 }

@@ -30,7 +30,7 @@ struct OldKernelTests {
         let response = try #require(try await client?.exchange(world.get()))
         client = nil
         #expect(try await world.settled { $0.server.counts.connections == 0 })
-        let whole = world.account.usage.spent.serving.bytes
+        let whole = world.allowance.usage.spent.serving.bytes
         #expect(whole > response.byteCount && whole < response.byteCount * 5 / 4, "\(kernel.name)")
 
         client = try world.client(receiveBuffer: 65_536)
@@ -39,8 +39,8 @@ struct OldKernelTests {
         client?.abort()
         client = nil
         #expect(try await world.settled { $0.server.counts.connections == 0 })
-        #expect(world.account.usage.spent.serving.bytes - whole >= received, "\(kernel.name)")
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.spent.serving.bytes - whole >= received, "\(kernel.name)")
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 }

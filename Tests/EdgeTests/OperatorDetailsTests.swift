@@ -39,7 +39,7 @@ struct OperatorDetailsTests {
         let lines = "Contact: abuse@example.org\nLegal notice: Jane <b>Doe</b>, https://example.org/notice.\n"
         #expect(try await client.exchange(world.get("/nothing")).text == sentence + lines)
         #expect(try await client.exchange(world.signed("GET", "/nothing")).text == sentence)
-        world.account.setCannotLease(true)
+        world.allowance.setCannotLease(true)
         #expect(try await client.exchange(world.get("/nothing")).text == sentence)
         await world.stop()
     }

@@ -54,16 +54,16 @@ struct PaceTests {
     }
 
     @Test(arguments: [true, false])
-    func `that take nothing go sooner where the account has no room for another`(isScarce: Bool) async throws {
+    func `that take nothing go sooner where the allowance has no room for another`(isScarce: Bool) async throws {
         let world = try await EdgeWorld(
             length: 10_000_000, share: isScarce ? .megabytes(20) : .gigabytes(1),
             settings: settings { $0.scarceStallLimit = .milliseconds(200) })
         let client = try world.client(receiveBuffer: 8192)
         try await client.send(world.get())
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .zero })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .zero })
         try await Task.sleep(for: .milliseconds(800))
         #expect(world.server.counts[.slow] == (isScarce ? 1 : 0))
-        #expect((world.account.usage.reserved == .zero) == isScarce)
+        #expect((world.allowance.usage.reserved == .zero) == isScarce)
         _ = client
         await world.stop()
     }
@@ -74,7 +74,7 @@ struct PaceTests {
             length: 20_000_000, settings: settings { ($0.connectionLimit, $0.memberReserve) = (16, 4) })
         let readers = try (0..<12).map { try world.client(receiveBuffer: 8192, network: UInt32($0 + 1)) }
         for reader in readers { try await reader.send(world.get()) }
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(100) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(100) })
         try await Task.sleep(for: .milliseconds(300))
         let idle = try (0..<3).map { try world.client(network: UInt32($0 + 20)) }
         #expect(try await world.settled { $0.server.counts.connections == 15 })
@@ -94,7 +94,7 @@ struct PaceTests {
         let world = try await EdgeWorld(length: 20_000_000, settings: settings { $0.prefixRequestLimit = 2 })
         let readers = try (0..<2).map { _ in try world.client(receiveBuffer: 8192, network: 1) }
         for reader in readers { try await reader.send(world.get()) }
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(20) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(20) })
         try await Task.sleep(for: .milliseconds(300))
         #expect(try await world.client(network: 1).exchange(world.get(nil, "Range: bytes=0-1")).status == 206)
         #expect(world.server.counts[.displaced] == 1 && world.server.counts[.requestsOfPrefix] == 0)

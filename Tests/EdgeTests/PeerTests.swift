@@ -29,7 +29,7 @@ struct PeerTests {
         #expect(world.backend.asked.withLock { $0.map(\.request) } == [request])
         #expect(world.backend.asked.withLock { $0.map(\.from) } == [world.member.nodeID])
         #expect(
-            world.account.usage.spent
+            world.allowance.usage.spent
                 == ClassTotals(
                     overlay: ByteCount(response.byteCount + Int64("HTTP/1.1 100 Continue\r\n\r\n".utf8.count))))
         await world.stop()
@@ -61,7 +61,7 @@ struct PeerTests {
     @Test
     func `without an allowance for answers all requests are refused, but withdrawals take effect`() async throws {
         let world = try await EdgeWorld(share: .megabytes(100))
-        while world.account.canAnswerRequests { try #require(world.account.spend(.kibibytes(1), for: .overlay)) }
+        while world.allowance.canAnswerRequests { try #require(world.allowance.spend(.kibibytes(1), for: .overlay)) }
         let draft = Withdrawal(
             file: world.file, publisher: world.member.nodeID, sequence: 1, at: WallTime(milliseconds: 1), keptUntil: nil
         )
@@ -165,7 +165,7 @@ struct PeerTests {
         let part = try await client.exchange(world.signed("GET", world.path, "Range: bytes=100-16383"))
         #expect(part.status == 206)
         #expect(part.body == Array(world.content[100..<16_384]))
-        #expect(world.account.usage.spent == ClassTotals(replication: ByteCount(part.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(replication: ByteCount(part.byteCount)))
         #expect(try await world.settled { $0.log.map(\.traffic) == [.replication] })
         let missing = try await client.exchange(world.signed("GET", world.path, "Range: bytes=100-16384"))
         #expect(missing.status == 404)
@@ -215,7 +215,7 @@ struct PeerTests {
         world.backend.kept.withLock { $0 = manifest }
         let response = try await world.client().exchange(world.get(world.path + ".manifest"))
         #expect(response.body == manifest.wireBytes)
-        #expect(world.account.usage.spent == ClassTotals(serving: ByteCount(response.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(serving: ByteCount(response.byteCount)))
         await world.stop()
     }
 }
@@ -227,7 +227,7 @@ struct LimitTests {
         let world = try await EdgeWorld(length: 20_000_000, settings: { $0.connectionLimit = 2 })
         let readers = try (0..<2).map { _ in try world.client(receiveBuffer: 8192) }
         for reader in readers { try await reader.send(world.get()) }
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(20) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(20) })
         let three = try world.client()
         #expect(try await three.rest() == [])
         #expect(world.server.counts[.connections] == 1)
@@ -355,7 +355,7 @@ struct LimitTests {
             #expect(try await client.rest() == [])
             sent += ByteCount(answer.byteCount)
         }
-        #expect(world.account.usage.spent == ClassTotals(answers: sent))
+        #expect(world.allowance.usage.spent == ClassTotals(answers: sent))
         #expect(world.log.map(\.status) == [408, 408])
         #expect(world.log.reduce(.zero) { $0 + $1.sent } == sent)
         #expect(world.server.counts[.late] == 2)
@@ -367,13 +367,13 @@ struct LimitTests {
         let world = try await EdgeWorld(length: 10, settings: { $0.idleLimit = .milliseconds(150) })
         let silent = try world.client()
         #expect(try await silent.rest() == [])
-        #expect(world.account.usage.spent == .zero)
+        #expect(world.allowance.usage.spent == .zero)
         let half = try world.client()
         try await half.send("GET / HTTP/1.1\r\nHost: ")
         let answer = try await half.response()
         #expect(answer.status == 408)
         #expect(try await half.rest() == [])
-        #expect(world.account.usage.spent == ClassTotals(answers: ByteCount(answer.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(answer.byteCount)))
         await world.stop()
     }
 
@@ -384,7 +384,7 @@ struct LimitTests {
         let client = try world.client(receiveBuffer: 32_768)
         try await client.send(world.get())
         #expect(try await world.settled { $0.log.count == 1 })
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         #expect(world.log.map(\.isComplete) == [false])
         await world.stop()
     }
@@ -398,13 +398,13 @@ struct LimitTests {
         #expect(try await idle.exchange(world.get(nil, "Range: bytes=0-0")).status == 206)
         try await reader.send(world.get())
         try await sleeper.send(world.get())
-        #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(30) })
+        #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(30) })
         async let report = world.server.shutDown(grace: .seconds(2))
         #expect(try await reader.response().body == world.content)
         #expect(try await idle.rest() == [])
         #expect(await report == ShutdownReport(cut: 1))
         #expect(throws: (any Error).self) { try world.client() }
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 }

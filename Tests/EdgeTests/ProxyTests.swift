@@ -80,7 +80,7 @@ struct ProxyTests {
         let world = try await world(proxies)
         for _ in 0..<6 { #expect(try await status(world, for: nil) == 200) }
         #expect(world.records.proxies.withLock(\.self) == [.unnamed(own)])
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
         // A request as nginx sends it is recognised at once.
         let second = try await self.world(proxies)

@@ -82,11 +82,11 @@ struct BacklogTests {
         try await client.send(world.get(nil, "Range: \(range)"))
         var count = try await client.skip(atLeast: 1_000_000)
         let remaining = await world.server.letResponsesEnd()
-        let next = world.account.handOver()
+        let next = world.allowance.handOver()
         #expect(remaining.count == 1)
         count += try await client.rest().count
         #expect(count > 100_000_000)
         await remaining.end()
-        #expect(remaining.count == 0 && world.account.usage.spent.sum <= next.spent.sum)
+        #expect(remaining.count == 0 && world.allowance.usage.spent.sum <= next.spent.sum)
     }
 }

@@ -123,32 +123,32 @@ struct ResponsePartTests {
 struct PaymentTests {
     private static let mebibyte: Int64 = 1 << 20
 
-    private func account(share: ByteCount, durable: ByteCount = .max / 4) -> LockedAllowance {
-        let account = LockedAllowance(
+    private func allowance(share: ByteCount, durable: ByteCount = .max / 4) -> LockedAllowance {
+        let allowance = LockedAllowance(
             AllowanceMeter(limits: AllowanceLimits(share: share), spent: .zero, durable: .zero), onLow: { _ in })
-        account.extend(to: ClassTotals(serving: durable))
-        return account
+        allowance.extend(to: ClassTotals(serving: durable))
+        return allowance
     }
 
     @Test
     func `a range is reserved whole, paid slice by slice with its head first, and leaves nothing reserved`() throws {
-        let account = account(share: .gigabytes(1))
+        let allowance = allowance(share: .gigabytes(1))
         var budget = try #require(
             ResponseBudget(
                 head: 100, body: 10..<10 + 5 * Self.mebibyte / 2, isOpenEnded: false, traffic: .serving,
-                account: account))
-        #expect(account.usage.reserved.serving == ByteCount(100 + 5 * Self.mebibyte / 2))
+                allowance: allowance))
+        #expect(allowance.usage.reserved.serving == ByteCount(100 + 5 * Self.mebibyte / 2))
         var steps: [ResponseBudget.Step] = []
-        for _ in 0..<5 { steps.append(budget.step(account, orResume: {})) }
+        for _ in 0..<5 { steps.append(budget.step(allowance, orResume: {})) }
         #expect(
             steps == [
                 .send(10..<10 + Self.mebibyte, head: true),
                 .send(10 + Self.mebibyte..<10 + 2 * Self.mebibyte, head: false),
                 .send(10 + 2 * Self.mebibyte..<10 + 5 * Self.mebibyte / 2, head: false), .done, .done,
             ])
-        budget.settle(account)
-        #expect(account.usage.reserved == .zero)
-        #expect(account.usage.spent.serving == ByteCount(100 + 5 * Self.mebibyte / 2))
+        budget.settle(allowance)
+        #expect(allowance.usage.reserved == .zero)
+        #expect(allowance.usage.spent.serving == ByteCount(100 + 5 * Self.mebibyte / 2))
         #expect(budget.paid == 100 + 5 * Self.mebibyte / 2)
     }
 
@@ -159,18 +159,18 @@ struct PaymentTests {
         let beyond = cost.ahead(ResponseBudget.slice) - cost.of(ResponseBudget.slice)
         let held = cost.ahead(100) + cost.of(body, slice: ResponseBudget.slice) + beyond
         for isCrowded in [false, true] {
-            let account = account(share: .gigabytes(1))
+            let allowance = allowance(share: .gigabytes(1))
             var budget = try #require(
                 ResponseBudget(
-                    head: 100, body: 0..<body, isOpenEnded: false, traffic: .serving, cost: cost, account: account))
-            #expect(account.usage.reserved.serving == ByteCount(held))
+                    head: 100, body: 0..<body, isOpenEnded: false, traffic: .serving, cost: cost, allowance: allowance))
+            #expect(allowance.usage.reserved.serving == ByteCount(held))
             if isCrowded {
                 for size in [100_000_000, 1_000_000, 10_000, 100, 1] as [Int64] {
-                    while account.reserve(ByteCount(size), for: .serving) {}
+                    while allowance.reserve(ByteCount(size), for: .serving) {}
                 }
             }
             var sent: Int64 = 0
-            while case .send(let slice, _) = budget.step(account, orResume: {}) { sent += Int64(slice.count) }
+            while case .send(let slice, _) = budget.step(allowance, orResume: {}) { sent += Int64(slice.count) }
             #expect(sent == body)
             #expect(budget.paid == (isCrowded ? held : held + 9 * beyond))
         }
@@ -178,59 +178,59 @@ struct PaymentTests {
 
     @Test
     func `what does not fit does not start`() {
-        let account = account(share: .megabytes(10))
+        let allowance = allowance(share: .megabytes(10))
         let budget = ResponseBudget(
-            head: 100, body: 0..<9_000_000, isOpenEnded: false, traffic: .serving, account: account)
+            head: 100, body: 0..<9_000_000, isOpenEnded: false, traffic: .serving, allowance: allowance)
         #expect(budget == nil)
-        #expect(account.usage.reserved == .zero)
+        #expect(allowance.usage.reserved == .zero)
     }
 
     @Test
     func `an empty file is a head`() throws {
-        let account = account(share: .gigabytes(1))
+        let allowance = allowance(share: .gigabytes(1))
         var budget = try #require(
-            ResponseBudget(head: 100, body: 0..<0, isOpenEnded: false, traffic: .serving, account: account))
-        #expect(budget.step(account, orResume: {}) == .send(0..<0, head: true))
-        #expect(budget.step(account, orResume: {}) == .done)
-        #expect(account.usage.spent.serving == ByteCount(100))
+            ResponseBudget(head: 100, body: 0..<0, isOpenEnded: false, traffic: .serving, allowance: allowance))
+        #expect(budget.step(allowance, orResume: {}) == .send(0..<0, head: true))
+        #expect(budget.step(allowance, orResume: {}) == .done)
+        #expect(allowance.usage.spent.serving == ByteCount(100))
     }
 
     @Test
     func `an open-ended range holds a window that slides, and ends where the allowance does`() throws {
-        let account = account(share: .mebibytes(150))
+        let allowance = allowance(share: .mebibytes(150))
         let ceiling = AllowanceLimits(share: .mebibytes(150)).ceiling(.serving).bytes
         var budget = try #require(
             ResponseBudget(
-                head: 100, body: 0..<1000 * Self.mebibyte, isOpenEnded: true, traffic: .serving, account: account))
-        #expect(account.usage.reserved.serving == ByteCount(100 + ResponseBudget.window))
-        #expect(budget.step(account, orResume: {}) == .send(0..<Self.mebibyte, head: true))
-        #expect(budget.step(account, orResume: {}) == .send(Self.mebibyte..<2 * Self.mebibyte, head: false))
-        #expect(account.usage.reserved.serving == ByteCount(ResponseBudget.window - Self.mebibyte))
+                head: 100, body: 0..<1000 * Self.mebibyte, isOpenEnded: true, traffic: .serving, allowance: allowance))
+        #expect(allowance.usage.reserved.serving == ByteCount(100 + ResponseBudget.window))
+        #expect(budget.step(allowance, orResume: {}) == .send(0..<Self.mebibyte, head: true))
+        #expect(budget.step(allowance, orResume: {}) == .send(Self.mebibyte..<2 * Self.mebibyte, head: false))
+        #expect(allowance.usage.reserved.serving == ByteCount(ResponseBudget.window - Self.mebibyte))
         var last = ResponseBudget.Step.wait
         for _ in 0..<1000 {
-            last = budget.step(account, orResume: {})
+            last = budget.step(allowance, orResume: {})
             guard case .send = last else { break }
         }
         #expect(last == .exhausted)
         #expect(budget.paid <= ceiling && budget.paid > ceiling - 2 * Self.mebibyte)
-        budget.settle(account)
-        #expect(account.usage.reserved == .zero)
-        #expect(account.usage.spent.serving == ByteCount(budget.paid))
+        budget.settle(allowance)
+        #expect(allowance.usage.reserved == .zero)
+        #expect(allowance.usage.spent.serving == ByteCount(budget.paid))
     }
 
     @Test
     func `a slice waits for its lease, and is not paid until it came`() throws {
-        let account = account(share: .gigabytes(1), durable: ByteCount(Self.mebibyte + 100))
+        let allowance = allowance(share: .gigabytes(1), durable: ByteCount(Self.mebibyte + 100))
         let resumed = Mutex(0)
         var budget = try #require(
             ResponseBudget(
-                head: 100, body: 0..<2 * Self.mebibyte, isOpenEnded: false, traffic: .serving, account: account))
-        #expect(budget.step(account, orResume: {}) == .send(0..<Self.mebibyte, head: true))
-        #expect(budget.step(account, orResume: { resumed.withLock { $0 += 1 } }) == .wait)
+                head: 100, body: 0..<2 * Self.mebibyte, isOpenEnded: false, traffic: .serving, allowance: allowance))
+        #expect(budget.step(allowance, orResume: {}) == .send(0..<Self.mebibyte, head: true))
+        #expect(budget.step(allowance, orResume: { resumed.withLock { $0 += 1 } }) == .wait)
         #expect(budget.paid == Self.mebibyte + 100)
-        account.extend(to: ClassTotals(serving: .gigabytes(1)))
+        allowance.extend(to: ClassTotals(serving: .gigabytes(1)))
         #expect(resumed.withLock { $0 } == 1)
         #expect(
-            budget.step(account, orResume: {}) == .send(Self.mebibyte..<2 * Self.mebibyte, head: false))
+            budget.step(allowance, orResume: {}) == .send(Self.mebibyte..<2 * Self.mebibyte, head: false))
     }
 }

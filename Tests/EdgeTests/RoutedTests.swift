@@ -61,7 +61,7 @@ struct RoutedTests {
         #expect(response["Access-Control-Allow-Origin"] == "*")
         // For clients that do not follow the redirect and would otherwise save an empty file.
         #expect(response.text.contains("curl follows it with -L"))
-        #expect(world.account.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
         await world.stop()
     }
 
@@ -89,8 +89,8 @@ struct RoutedTests {
         #expect(response["Retry-After"] == "4321")
         #expect(response["Refresh"] == nil, "no reader leaves a page open that long")
         #expect(world.routing.traffic.take() == [ReaderTraffic(file: world.file, region: nil, size: .zero)])
-        #expect(world.account.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
-        #expect(world.account.usage.reserved == .zero)
+        #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
+        #expect(world.allowance.usage.reserved == .zero)
         let check = try await world.client().exchange(world.get(method: "HEAD"), hasBody: false)
         #expect(check.status == 503)
         #expect(world.routing.traffic.take().isEmpty, "a link checker does not want the file")

@@ -96,7 +96,7 @@ struct RateTests {
             if number == 15 { world.server.setRate(BitRate(bitsPerSecond: 900_000_000)) }
             #expect(try await client.response().body == world.content)
         }
-        #expect(try await world.settled { $0.account.usage.reserved == .zero })
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero })
         await world.stop()
     }
 

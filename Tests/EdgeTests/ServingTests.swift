@@ -29,7 +29,7 @@ struct ServingTests {
                 "Cross-Origin-Resource-Policy": "cross-origin", "Content-Length": "3000000",
                 "Last-Modified": "Tue, 14 Nov 2023 22:13:19 GMT", "X-Accel-Buffering": "no",
             ])
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent == ClassTotals(serving: ByteCount(response.byteCount)))
         #expect(usage.reserved == .zero)
         await world.stop()
@@ -53,13 +53,13 @@ struct ServingTests {
         #expect(several.status == 200)
         #expect(several.body.count == 100_000)
         sent += several.byteCount
-        #expect(world.account.usage.spent == ClassTotals(serving: ByteCount(sent)))
+        #expect(world.allowance.usage.spent == ClassTotals(serving: ByteCount(sent)))
         let beyond = try await client.exchange(world.get(nil, "Range: bytes=100000-"))
         #expect(beyond.status == 416)
         #expect(beyond["Content-Range"] == "bytes */100000")
         #expect(
-            world.account.usage.spent == ClassTotals(serving: ByteCount(sent), answers: ByteCount(beyond.byteCount)))
-        #expect(world.account.usage.reserved == .zero)
+            world.allowance.usage.spent == ClassTotals(serving: ByteCount(sent), answers: ByteCount(beyond.byteCount)))
+        #expect(world.allowance.usage.reserved == .zero)
         await world.stop()
     }
 
@@ -77,7 +77,7 @@ struct ServingTests {
         #expect(stale.status == 200)
         let current = try await client.exchange(world.get(nil, "If-Range: \"\(world.file)\"", "Range: bytes=1-2"))
         #expect(current.status == 206)
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent.answers == ByteCount(fresh.byteCount + failed.byteCount))
         #expect(usage.spent.serving == ByteCount(stale.byteCount + current.byteCount))
         await world.stop()
@@ -91,7 +91,7 @@ struct ServingTests {
         let get = try await client.exchange(world.get())
         #expect(head.status == 200)
         #expect(head.lines == get.lines)
-        #expect(world.account.usage.spent.answers == ByteCount(head.byteCount))
+        #expect(world.allowance.usage.spent.answers == ByteCount(head.byteCount))
         await world.stop()
     }
 
@@ -107,7 +107,7 @@ struct ServingTests {
             // it.
             let cold = try (0..<6).map { _ in try world.client() }
             for client in cold { try await client.send(world.get()) }
-            #expect(try await world.settled { $0.account.usage.reserved.serving > .megabytes(100) })
+            #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(100) })
             #expect(try await world.client().exchange(world.get("/")).status == 200)
             #expect(cold.allSatisfy { $0.isSilent })
             disk.letGo()
@@ -146,7 +146,7 @@ struct ServingTests {
         #expect(response.status == 200)
         #expect(response["Content-Length"] == "0")
         #expect(try await client.exchange(world.get(nil, "Range: bytes=0-")).status == 416)
-        #expect(world.account.usage.spent.serving == ByteCount(response.byteCount))
+        #expect(world.allowance.usage.spent.serving == ByteCount(response.byteCount))
         await world.stop()
     }
 
@@ -224,7 +224,7 @@ struct ServingTests {
         let allowed = request.contains(" /peer/") ? "POST" : "GET, HEAD"
         #expect(response["Allow"] == (status == 405 ? allowed : nil))
         #expect(response.text.hasSuffix(".\n"))
-        #expect(world.account.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
         await world.stop()
     }
 

@@ -40,7 +40,7 @@ struct StrangerTests {
     }
 
     private func useUpAnswers(of world: EdgeWorld) {
-        while world.account.admitAnswerToStranger(.megabytes(1)) {}
+        while world.allowance.admitAnswerToStranger(.megabytes(1)) {}
     }
 
     /// Ten thousand connections take 1.4 MB. If the kernel acknowledged each request, they would take 2.06 MB.
@@ -71,9 +71,9 @@ struct StrangerTests {
         }
         #expect(try await world.client(network: 10).exchange(world.get("/nothing")).status == 404, "a reader's request")
         #expect(try await world.settled { $0.server.counts.connections == 0 })
-        let spent = world.account.usage.spent
+        let spent = world.allowance.usage.spent
         #expect(spent.sum <= share && spent.sum.bytes >= packets * PacketOverhead.usual.frame)
-        #expect(world.account.strangerShortage?.part == ByteCount(7500))
+        #expect(world.allowance.strangerShortage?.part == ByteCount(7500))
         #expect(received > 0 && received <= 7500)
         await world.stop()
     }
@@ -108,13 +108,13 @@ struct StrangerTests {
         try await client.send(join(world))
         let admitted = try await client.response()
         #expect(admitted.status == 200)
-        #expect(world.account.usage.spent == ClassTotals(overlay: ByteCount(admitted.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(overlay: ByteCount(admitted.byteCount)))
         closeNetwork(of: world)
         try await client.send(join(world))
         let refused = try await client.response()
         #expect(refused.status == 403)
         #expect(
-            world.account.usage.spent
+            world.allowance.usage.spent
                 == ClassTotals(overlay: ByteCount(admitted.byteCount), answers: ByteCount(refused.byteCount)))
         await world.stop()
     }
@@ -137,7 +137,7 @@ struct StrangerTests {
             try await client.send(request(number, to: world))
             #expect(try await client.rest() == [])
         }
-        #expect(world.account.usage.spent == ClassTotals(overlay: ByteCount(admitted.byteCount)))
+        #expect(world.allowance.usage.spent == ClassTotals(overlay: ByteCount(admitted.byteCount)))
         await world.stop()
     }
 

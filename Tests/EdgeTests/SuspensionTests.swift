@@ -18,14 +18,14 @@ struct SuspensionTests {
     func `says so, to members too, and serves again afterwards`() async throws {
         let world = try await EdgeWorld(length: 3_000)
         let client = try world.client()
-        world.account.suspend(.twin, true)
-        #expect(world.account.isSuspended && world.account.remaining == .zero)
+        world.allowance.suspend(.twin, true)
+        #expect(world.allowance.isSuspended && world.allowance.remaining == .zero)
         #expect(isRefusal(try await client.exchange(world.get())))
         #expect(isRefusal(try await client.exchange(world.get(nil, "Range: bytes=0-0"))))
         #expect(isRefusal(try await client.exchange(world.signed("GET", world.path))))
-        let usage = world.account.usage
+        let usage = world.allowance.usage
         #expect(usage.spent.serving == .zero && usage.spent.replication == .zero && usage.spent.answers > .zero)
-        world.account.suspend(.twin, false)
+        world.allowance.suspend(.twin, false)
         #expect(try await client.exchange(world.get()).body == world.content)
         await world.stop()
     }
@@ -36,7 +36,7 @@ struct SuspensionTests {
         let other = NodeID(Bytes32(9, 9, 9, 9))
         world.route(other, url: "http://other.example:81", remaining: .gigabytes(1))
         world.routing.apply(.file(world.facts(of: world.file, .complete, holders: [other])))
-        world.account.suspend(.twin, true)
+        world.allowance.suspend(.twin, true)
         let response = try await world.client().exchange(world.get())
         #expect(response.status == 302)
         #expect(response["Location"]?.hasPrefix("http://other.example:81\(world.path)?via=") == true)
@@ -49,9 +49,9 @@ struct SuspensionTests {
         let client = try world.client(receiveBuffer: 65_536)
         try await client.send(world.get())
         _ = try await client.skip(atLeast: 100_000)
-        world.account.suspend(.twin, true)
+        world.allowance.suspend(.twin, true)
         _ = try? await client.rest()
-        #expect(try await world.settled { $0.account.usage.reserved == .zero && $0.log.count == 1 })
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero && $0.log.count == 1 })
         #expect(world.log.allSatisfy { !$0.isComplete && $0.sent < .megabytes(30) })
         await world.stop()
     }
@@ -62,11 +62,11 @@ struct SuspensionTests {
         let client = try world.client(receiveBuffer: 65_536)
         try await client.send(world.get())
         _ = try await client.skip(atLeast: 100_000)
-        let limit = world.account.usage.spent.sum + .megabytes(5)
-        world.account.amend(AllowanceLimits(share: limit))
+        let limit = world.allowance.usage.spent.sum + .megabytes(5)
+        world.allowance.amend(AllowanceLimits(share: limit))
         _ = try? await client.rest()
-        #expect(try await world.settled { $0.account.usage.reserved == .zero && $0.log.count == 1 })
-        #expect(world.account.usage.mostSpent.sum <= limit && world.log.allSatisfy { !$0.isComplete })
+        #expect(try await world.settled { $0.allowance.usage.reserved == .zero && $0.log.count == 1 })
+        #expect(world.allowance.usage.mostSpent.sum <= limit && world.log.allSatisfy { !$0.isComplete })
         await world.stop()
     }
 }

@@ -36,7 +36,7 @@ extension NetworkTests {
                 let refused = answers.filter { $0.status != 200 }
                 #expect(refused.count == Self.clients - 3)
                 #expect(refused.allSatisfy { $0.status == 503 && (Int($0.retryAfter) ?? 0) > 0 })
-                #expect(try await network.founder.account().spent <= Self.share)
+                #expect(try await network.founder.allowance().spent <= Self.share)
 
                 // The node remembers what it has spent, even if it is killed.
                 await network.founder.kill()
@@ -66,7 +66,7 @@ extension NetworkTests {
                 let sent = Self.received(answers, from: poor)
                 figure("sent by the poor node:", ByteCount(sent))
                 #expect((10_000_000...Self.share).contains(sent))
-                #expect(try await poor.account().spent <= Self.share)
+                #expect(try await poor.allowance().spent <= Self.share)
                 #expect(Self.received(answers, from: network.founder) == Self.length.bytes * Int64(Self.clients) - sent)
             }
         }

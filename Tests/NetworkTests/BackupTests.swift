@@ -30,7 +30,7 @@ extension NetworkTests {
                 _ = try await old.succeed(["backup", backup])
                 #expect(try Data(contentsOf: bait).isEmpty, "the secret keys do not follow a link")
                 #expect(try await isServed(by: old))
-                let (identity, account) = (try await old.status().id, try await old.account())
+                let (identity, allowance) = (try await old.status().id, try await old.allowance())
 
                 // All clocks go on.
                 for node in network.nodes { #expect(await node.stop() == 0) }
@@ -43,7 +43,7 @@ extension NetworkTests {
                 try await start(network.founder)
                 let new = TestNode(
                     NodePlan(name: "new", country: "US"), in: network.directory.url, port: try FreePorts.take(1)[0])
-                let sent = account.spent / 1000 + 100
+                let sent = allowance.spent / 1000 + 100
                 let restoring = try await Outcome.of(
                     Program.path,
                     ["restore", "--used", "\(sent)kB", backup, "--data", new.directory.path(percentEncoded: false)],
@@ -51,9 +51,9 @@ extension NetworkTests {
                 #expect(restoring.status == 0, "\(restoring.errors)")
                 try await start(new)
                 do {
-                    let restored = try await new.account()
+                    let restored = try await new.allowance()
                     #expect(restored.spent >= sent * 1000)
-                    #expect(hours == 1 || restored.periodStarts > account.periodStarts)
+                    #expect(hours == 1 || restored.periodStarts > allowance.periodStarts)
                     #expect(try await new.status().id == identity)
                     let files: [View.File] = try await new.ask(["list"])
                     #expect(files.map(\.name) == ["song.bin"])

@@ -33,12 +33,12 @@ extension NetworkTests {
                 figure("started 40 days ahead, told after", telling)
                 let sentence = try await node.status().trouble("clock")
                 figure("  status says", sentence ?? "")
-                let account = try await node.account()
-                #expect(account.spent(on: "serving") > 1_000_000, "what was spent before stays spent")
+                let allowance = try await node.allowance()
+                #expect(allowance.spent(on: "serving") > 1_000_000, "what was spent before stays spent")
                 try await eventually("clients get files out of the old period", within: .seconds(10)) {
                     try await isServed()
                 }
-                #expect(try await node.account().periodStarts == account.periodStarts)
+                #expect(try await node.allowance().periodStarts == allowance.periodStarts)
                 try await eventually("so they do of a file that would have ended", within: .seconds(10)) {
                     try await readers.ask([.init(link: briefLink, address: client)])[0].isRight(brief)
                 }
@@ -51,7 +51,7 @@ extension NetworkTests {
                 for node in network.nodes { try await node.isUp() }
                 let turning = try await eventually("the new period has begun", within: .seconds(40)) {
                     for node in network.nodes {
-                        guard try await node.account().periodStarts > account.periodStarts else { return false }
+                        guard try await node.allowance().periodStarts > allowance.periodStarts else { return false }
                     }
                     return true
                 }
@@ -59,7 +59,7 @@ extension NetworkTests {
                 try await eventually("nothing is wrong any more", within: .seconds(20)) {
                     try await node.status().trouble("clock") == nil
                 }
-                #expect(try await node.account().spent(on: "serving") == 0)
+                #expect(try await node.allowance().spent(on: "serving") == 0)
                 try await eventually("clients get files", within: .seconds(20)) { try await isServed() }
             }
         }

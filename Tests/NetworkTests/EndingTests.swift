@@ -31,7 +31,7 @@ extension NetworkTests {
             try await eventually("all buffers are full", within: .seconds(30)) {
                 let before = sent
                 try await Task.sleep(for: .seconds(1))
-                sent = try await node.account().spent(on: "serving")
+                sent = try await node.allowance().spent(on: "serving")
                 return sent == before
             }
             return clients
@@ -48,7 +48,7 @@ extension NetworkTests {
         private static func serving(after node: TestNode) async throws -> Int64 {
             try node.start()
             try await node.isUp()
-            return try await node.account().spent(on: "serving")
+            return try await node.allowance().spent(on: "serving")
         }
 
         /// The most that a crash can waste: for each response, what was recorded for its head and current slice before
@@ -59,7 +59,7 @@ extension NetworkTests {
             return Int64(readers) * paid + cost.ahead(sent) - sent + 2 * Ledger.smallestLease.bytes
         }
 
-        /// How much more than the received bytes the account may show after everything is settled: the headers of
+        /// How much more than the received bytes the allowance may show after everything is settled: the headers of
         /// packets. Loopback has long packets and needs few. The kernel's next window probe fills a window that is not
         /// full, so nothing may be sent between the last check of a stuck connection and its reset.
         private static func headers(_ sent: Int64) -> Int64 {
@@ -76,17 +76,17 @@ extension NetworkTests {
                 let clients = try await Self.stalled(at: node, link)
                 // The lease halves each second.
                 try await eventually("the lease is no more than is needed now", within: .seconds(20)) {
-                    try await node.account().leased(ahead: "serving") <= 2 * Ledger.smallestLease.bytes
+                    try await node.allowance().leased(ahead: "serving") <= 2 * Ledger.smallestLease.bytes
                 }
                 await node.kill()
                 let sent = await Self.drained(clients)
-                let account = try await Self.serving(after: node)
+                let allowance = try await Self.serving(after: node)
                 figure("sent before and after the kill:", ByteCount(sent))
-                figure("  the account says more by", ByteCount(account - sent))
+                figure("  the allowance says more by", ByteCount(allowance - sent))
                 #expect(sent > 1_000_000)
-                #expect(account >= sent)
+                #expect(allowance >= sent)
                 figure("  of at most", ByteCount(Self.mostWasted(sent)))
-                #expect(account - sent <= Self.mostWasted(sent))
+                #expect(allowance - sent <= Self.mostWasted(sent))
             }
         }
 
@@ -107,12 +107,12 @@ extension NetworkTests {
                 #expect(await node.stop() == 0)
                 reportTiming("stopping with stuck clients, beyond the grace", clock.now - began - grace)
                 let sent = await Self.drained(clients)
-                let account = try await Self.serving(after: node)
+                let allowance = try await Self.serving(after: node)
                 figure("sent:", ByteCount(sent))
-                figure("  the account says more by", ByteCount(account - sent))
+                figure("  the allowance says more by", ByteCount(allowance - sent))
                 figure("  of at most", ByteCount(Self.headers(sent)))
-                #expect(account >= sent)
-                #expect(account - sent <= Self.headers(sent))
+                #expect(allowance >= sent)
+                #expect(allowance - sent <= Self.headers(sent))
                 let incoming = node.directory.appending(path: "files/incoming").path(percentEncoded: false)
                 #expect(try FileManager.default.contentsOfDirectory(atPath: incoming).isEmpty)
             }

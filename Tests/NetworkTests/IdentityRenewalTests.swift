@@ -99,11 +99,11 @@ extension NetworkTests {
                     try await eventually("the owner is told what to do", within: .seconds(45)) {
                         try await owner.status().trouble("twin")?.contains("renew-identity") == true
                     }
-                    let (old, account) = (try await owner.status().id, try await owner.account())
+                    let (old, allowance) = (try await owner.status().id, try await owner.allowance())
                     let stored = try network.nodes.map(Self.storedFiles)
                     #expect(stored.map(\.count) == [1, 1, 1, 1, 2])
                     var copied: [Int64] = []
-                    for node in network.nodes { copied.append(try await node.account().spent(on: "replication")) }
+                    for node in network.nodes { copied.append(try await node.allowance().spent(on: "replication")) }
 
                     let start = ContinuousClock.now
                     let renewal: Renewal = try await owner.ask(["renew-identity"])
@@ -116,9 +116,9 @@ extension NetworkTests {
                     }
                     reportTiming("all exclude a revoked key", ContinuousClock.now - start)
 
-                    let after = try await owner.account()
-                    #expect(after.periodStarts == account.periodStarts && after.spent >= account.spent)
-                    #expect(after.spent(on: "serving") == account.spent(on: "serving"))
+                    let after = try await owner.allowance()
+                    #expect(after.periodStarts == allowance.periodStarts && after.spent >= allowance.spent)
+                    #expect(after.spent(on: "serving") == allowance.spent(on: "serving"))
                     #expect(after.spent(on: "serving") >= Self.length.bytes)
                     // The readers are in the copy's country, so it would be the nearest holder.
                     for (link, file) in [(link, film), (secret, contract)] {
@@ -128,7 +128,7 @@ extension NetworkTests {
                     }
                     for node in others { #expect(try await node.detail(of: link).file.copy.state == "complete") }
                     for (node, before) in zip(network.nodes, copied) {
-                        let spent = try await node.account().spent(on: "replication")
+                        let spent = try await node.allowance().spent(on: "replication")
                         #expect(spent == before, "no copy was made again at \(node.name)")
                     }
                     #expect(try network.nodes.map(Self.storedFiles) == stored, "no file was written again")

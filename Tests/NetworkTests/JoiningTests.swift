@@ -25,8 +25,8 @@ extension NetworkTests {
                     // Most tests ask the socket. The commands have to print the same.
                     let status: View.Status = try await newcomer.ask(["status"])
                     #expect(try await status.id == newcomer.status().id)
-                    let account: View.Account = try await newcomer.ask(["allowance"])
-                    #expect(try await account.share == newcomer.account().share)
+                    let allowance: View.AllowanceState = try await newcomer.ask(["allowance"])
+                    #expect(try await allowance.share == newcomer.allowance().share)
                     let names = try await newcomer.peers().map(\.name)
                     #expect(Set(names) == Set(all.map(\.name)))
                     for node in all {

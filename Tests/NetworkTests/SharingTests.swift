@@ -14,7 +14,7 @@ extension NetworkTests {
             try await TestNetwork.with(TestNetwork.world) { network in
                 let file = try network.makeFile("Ünïcode 🍲.bin", Self.length)
                 let publisher = network.founder
-                let before = try await publisher.account()
+                let before = try await publisher.allowance()
                 let link = try await publisher.post(file, replicas: 3)
                 let detail = try await publisher.detail(of: link)
                 let holders = detail.holders.filter(\.isComplete)
@@ -22,7 +22,7 @@ extension NetworkTests {
                 #expect(detail.file.replicas == 3)
                 #expect(try await detail.sha256 == Self.sha256(of: file))
 
-                let copies = try await publisher.account().spent(on: "replication") - before.spent(on: "replication")
+                let copies = try await publisher.allowance().spent(on: "replication") - before.spent(on: "replication")
                 let ratio = Double(copies) / Double(Self.length.bytes)
                 figure("copies sent by the origin for three replicas:", ratio)
                 #expect(ratio <= 2.3)
@@ -138,7 +138,7 @@ extension NetworkTests {
                     network.nodes.dropFirst().first { node in
                         holders.contains { $0.isComplete && $0.node.name == node.name }
                     })
-                let before = try await (status: victim.status(), account: victim.account())
+                let before = try await (status: victim.status(), allowance: victim.allowance())
 
                 let readers = try Readers()
                 defer { readers.leave() }
@@ -171,10 +171,10 @@ extension NetworkTests {
                 try await eventually("everybody knows that it is back", within: .seconds(15)) {
                     try await network.isComplete()
                 }
-                let after = try await (status: victim.status(), account: victim.account())
+                let after = try await (status: victim.status(), allowance: victim.allowance())
                 #expect(after.status.id == before.status.id)
-                #expect(after.account.periodStarts == before.account.periodStarts)
-                #expect(after.account.spent >= before.account.spent)
+                #expect(after.allowance.periodStarts == before.allowance.periodStarts)
+                #expect(after.allowance.spent >= before.allowance.spent)
                 #expect(try await victim.detail(of: link).file.copy.state == "complete")
                 let again = try await readers.ask([
                     .init(

@@ -76,7 +76,7 @@ import Testing
         }
     }
 
-    @Test func `a crash under load wastes what is sent in a second, and the account is never below what was sent`() {
+    @Test func `a crash under load wastes what is sent in a second, and the ledger is never below what was sent`() {
         for seed in 1...8 as ClosedRange<UInt64> {
             let limits = AllowanceLimits(share: .megabytes(100))
             var network = VirtualNetwork.settled(3, seed: seed) { _ in limits.share }

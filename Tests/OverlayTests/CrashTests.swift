@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test(arguments: Part.allCases)
-    func `a crash between any two actions loses neither the file nor the account`(part: Part) {
+    func `a crash between any two actions loses neither the file nor the ledger`(part: Part) {
         var accepted = 0
         for seed in 1...20 as ClosedRange<UInt64> {
             var network = VirtualNetwork.settled(5, seed: seed)

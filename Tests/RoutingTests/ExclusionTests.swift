@@ -149,7 +149,7 @@ struct ExclusionTests {
         #expect(choice(nil) == .nobody(.filling))
     }
 
-    @Test func `own budget is the account's, not the status's`() {
+    @Test func `own budget is the allowance's, not the status's`() {
         let router = Table.router([], ownCopy: .complete)
         #expect(router.choice(Table.query(from: nil, ownRemaining: .megabytes(10))) == Table.own)
         let decision = router.explain(

@@ -1,5 +1,5 @@
-import Console
 import Foundation
+import Operations
 import Testing
 
 @testable import Runtime

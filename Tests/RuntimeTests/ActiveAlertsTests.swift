@@ -1,8 +1,8 @@
 import Allowance
-import Console
 import Edge
 import Glibc
 import Logging
+import Operations
 import Primitives
 import Storage
 import Synchronization
@@ -45,28 +45,28 @@ import Transport
         let log = LineLog()
         let alerts = ActiveAlerts(logger: log.logger)
         let settings = try Settings(overrides: ["allowance": "8GB/month"], environment: [:], data: "/none")
-        func check(_ account: LockedAllowance) {
+        func check(_ allowance: LockedAllowance) {
             // 25 October 2026, 12:00 UTC.
             let noon = WallTime(milliseconds: 1_792_929_600_000)
-            PeriodicTasks.check(account, SendingLimits.Values(settings), alerts, at: noon)
+            PeriodicTasks.check(allowance, settings, alerts, at: noon)
         }
         let cases = [
             (AllowanceLimits(share: .megabytes(2)), "2026-11-01"),
             (AllowanceLimits(share: .gigabytes(1), daily: .megabytes(2)), "2026-10-26"),
         ]
         for (limits, end) in cases {
-            let account = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: .zero)) { _ in }
-            check(account)
+            let allowance = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: .zero)) { _ in }
+            check(allowance)
             #expect(alerts.current.isEmpty)
-            while account.admitAnswerToStranger(ByteCount(400)) {}
-            check(account)
+            while allowance.admitAnswerToStranger(ByteCount(400)) {}
+            check(allowance)
             #expect(alerts.current.map(\.kind) == [.strangers])
             #expect(
                 log.lines.last?.hasPrefix(
                     "Nodes that are not members have used up the 7.50 kB that this node keeps for them; they get no "
                         + "answers until \(end) at 00:00 UTC. ") == true)
-            account.begin(limits: limits, durable: .zero)
-            check(account)
+            allowance.begin(limits: limits, durable: .zero)
+            check(allowance)
             #expect(alerts.current.isEmpty && log.lines.last == "Nodes that are not members get answers again.")
         }
     }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct ClockSentenceTests {
     private let now = WallTime(milliseconds: 1_790_000_000_000)
 
-    @Test func `an account from the future is told with its dates`() {
+    @Test func `an allowance from the future is told with its dates`() {
         let period = Period(
             starts: WallTime(milliseconds: 1_793_491_200_000), ends: WallTime(milliseconds: 1_796_083_200_000))
         #expect(
@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test(arguments: [-86_400, 0, 60])
-    func `an account of now is none of them`(offset: Int64) {
+    func `an allowance of now is none of them`(offset: Int64) {
         let starts = now + .seconds(offset)
         #expect(Period(starts: starts, ends: starts + .seconds(2_592_000)).warning(at: now) == nil)
     }

@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Foundation
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Storage

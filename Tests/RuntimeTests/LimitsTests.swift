@@ -11,10 +11,6 @@ struct LimitsTests {
         try Settings(overrides: overrides, environment: [:], data: "/nowhere")
     }
 
-    private func values(_ overrides: [String: String]) throws -> SendingLimits.Values {
-        SendingLimits.Values(try settings(overrides))
-    }
-
     @Test
     func `are read as they are written, and are none unless set`() throws {
         let none = try settings([:])
@@ -33,7 +29,7 @@ struct LimitsTests {
         func offer(daily: String?) throws -> String {
             var overrides = ["allowance": "100GB/month", "share": "30GB"]
             overrides["daily"] = daily
-            let offer = try values(overrides).offer
+            let offer = try settings(overrides).offer
             return "\(offer.share) in \(offer.period.wholeMilliseconds / 86_400_000) days"
         }
         #expect(try offer(daily: nil) == "30.0 GB in 30 days")
@@ -49,9 +45,9 @@ struct LimitsTests {
     func `begin their days at midnight, also where clocks are changed`() throws {
         // 25 October 2026, 12:00 UTC: that day has 25 hours in Berlin.
         let noon = WallTime(milliseconds: 1_792_929_600_000)
-        let berlin = try values(["timeZone": "Europe/Berlin"]).day(containing: noon)
+        let berlin = try settings(["timeZone": "Europe/Berlin"]).day(containing: noon)
         #expect(berlin.starts == noon + .seconds(-14 * 3600) && berlin.ends - berlin.starts == .seconds(25 * 3600))
-        let utc = try values([:]).day(containing: noon)
+        let utc = try settings([:]).day(containing: noon)
         #expect(utc.starts == noon + .seconds(-12 * 3600) && utc.ends - utc.starts == .seconds(24 * 3600))
     }
 
@@ -77,12 +73,12 @@ struct LimitsTests {
     @Test
     func `are said to be exceeded where more was sent before they were set`() throws {
         func notes(_ overrides: [String: String]) throws -> [String] {
-            let old = try values(["allowance": "100GB/month", "share": "1GB"])
+            let old = try settings(["allowance": "100GB/month", "share": "1GB"])
             let usage = AllowanceSnapshot(
                 limits: old.limits, spent: ClassTotals(serving: .megabytes(834)),
                 reserved: ClassTotals(serving: .megabytes(37)),
                 durable: .zero, wanted: .zero, periodNumber: 0)
-            return try values(["allowance": "100GB/month", "share": "1GB"].merging(overrides) { $1 })
+            return try settings(["allowance": "100GB/month", "share": "1GB"].merging(overrides) { $1 })
                 .exceeded(by: usage, since: old)
         }
         #expect(try notes([:]).isEmpty && notes(["share": "850MB"]).isEmpty)
@@ -103,12 +99,14 @@ struct LimitsTests {
             return error?.description
         }
         let remedy = "lower the share with --share, or raise the allowance with --set."
-        #expect(complaint([.allowance: "much"])?.hasPrefix("--set: “much” is not an amount per period ") == true)
         #expect(
-            complaint([.share: "20GB"])
+            complaint([Settings.Key.allowance: "much"])?.hasPrefix("--set: “much” is not an amount per period ") == true
+        )
+        #expect(
+            complaint([Settings.Key.share: "20GB"])
                 == "--share: a share of 20.0 GB is more than the allowance of 10.0 GB per month; \(remedy)")
         #expect(
-            complaint([.allowance: "5GB/month"])
+            complaint([Settings.Key.allowance: "5GB/month"])
                 == "--set: a share of 8.00 GB is more than the allowance of 5.00 GB per month; \(remedy)")
     }
 
@@ -118,12 +116,12 @@ struct LimitsTests {
             overrides: ["allowance": "10GB/month"], environment: ["NODE_SHARE": "8GB"])
         let end = " again; to keep it, remove that from the command or service that starts the node."
         #expect(
-            launchOptions.advice(on: .allowance)
+            launchOptions.advice(on: Settings.Key.allowance)
                 == "The new allowance applies until the node is started with `--allowance 10GB/month`" + end)
         #expect(
-            launchOptions.advice(on: .share)
+            launchOptions.advice(on: Settings.Key.share)
                 == "The new share applies until the node is started with `NODE_SHARE=8GB` in its environment" + end)
-        #expect(launchOptions.advice(on: .daily) == nil)
+        #expect(launchOptions.advice(on: Settings.Key.daily) == nil)
     }
 
     @Test
@@ -180,7 +178,7 @@ struct LimitsTests {
         try FileManager.default.createDirectory(at: file, withIntermediateDirectories: false)
         let error = #expect(throws: SettingsError.self) {
             try SettingsEdit(
-                [.share: "9GB"], in: folder.path(percentEncoded: false),
+                [Settings.Key.share: "9GB"], in: folder.path(percentEncoded: false),
                 Settings.LaunchOptions(environment: ["NODE_ALLOWANCE": "10GB/month"]))
         }
         #expect(error?.description.contains("cannot be read") == true)

@@ -37,7 +37,7 @@ private func complaint(
         #expect(settings.advertise == nil)
         #expect(!settings.isPrivate)
         #expect(settings.location == nil)
-        #expect(settings.quota == Settings.Quota(limit: .gigabytes(10), period: .month))
+        #expect(settings.allowance == Settings.Quota(limit: .gigabytes(10), period: .month))
         #expect(settings.share == .gigabytes(8))
         #expect(settings.disk == nil)
         #expect(settings.replicas == 3)
@@ -124,7 +124,7 @@ private func complaint(
         #expect(settings.advertise == HostAndPort("example.org:81"))
         #expect(settings.isPrivate)
         #expect(settings.location == Place(latitude: 52.52, longitude: 13.40))
-        #expect(settings.quota == Settings.Quota(limit: ByteCount(2 << 40 as Int64), period: .week))
+        #expect(settings.allowance == Settings.Quota(limit: ByteCount(2 << 40 as Int64), period: .week))
         #expect(settings.share == ByteCount(1_500_000_000_000 as Int64))
         #expect(settings.disk == .zero)
         #expect(settings.replicas == 0)
@@ -376,7 +376,7 @@ private func complaint(
     @Test
     func `explains every key, and is valid as it is`() throws {
         let text = try Settings.file(overrides: [:])
-        for key in Settings.Key.allCases where key != .tls {
+        for key in Settings.Key.allCases where key != Settings.Key.tlsParts {
             #expect(text.contains("\n#\(key.rawValue): "))
             #expect(text.contains("(\(key.flag), \(key.environmentVariable))") == !key.isInFileOnly)
         }
@@ -392,7 +392,7 @@ private func complaint(
         }
         let settings = try read(yaml: used.joined(separator: "\n"))
         #expect(settings.name == "kitchen")
-        #expect(settings.quota == Settings.quotaDefault)
+        #expect(settings.allowance == Settings.Quota(limit: .gigabytes(10), period: .month))
         #expect(settings.share == .gigabytes(8))
         #expect(settings.replicas == 3)
         #expect(settings.trustedProxies.map(\.description) == ["10.0.0.0/8"])

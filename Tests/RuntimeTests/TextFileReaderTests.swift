@@ -45,7 +45,7 @@ private func complaint(_ yaml: String) -> String? {
             let settings = try settings(TextFileReader.read(file))
             #expect(settings.name == "Küche \(family)", "file \(index)")
             #expect(settings.replicas == 5)
-            #expect(settings.quota == Settings.Quota(limit: .gigabytes(20), period: .week))
+            #expect(settings.allowance == Settings.Quota(limit: .gigabytes(20), period: .week))
         }
     }
 
@@ -67,7 +67,7 @@ private func complaint(_ yaml: String) -> String? {
         "replicas: 3\r\n\u{FEFF}allowance: 20GB/week\r\n", "allowance:\u{A0}\"20GB/week\"\u{A0}",
     ])
     func `what is not seen changes nothing`(yaml: String) throws {
-        #expect(try settings(yaml).quota == Settings.Quota(limit: .gigabytes(20), period: .week))
+        #expect(try settings(yaml).allowance == Settings.Quota(limit: .gigabytes(20), period: .week))
     }
 
     @Test func `indentation and lists may have other spaces too`() throws {

@@ -126,41 +126,41 @@ import Transport
     }
 
     @Test func `what is sent while a new period waits is counted to it too, once it begins`() {
-        let account = account()
-        account.suspend(.clock, true)
-        account.extend(to: lease)
-        #expect(account.spend(.kibibytes(7), for: .overlay))
+        let allowance = allowance()
+        allowance.suspend(.clock, true)
+        allowance.extend(to: lease)
+        #expect(allowance.spend(.kibibytes(7), for: .overlay))
         var bytesInBoth = BytesAtPeriodChange()
-        account.settle(&bytesInBoth, .uncertain)
-        #expect(account.spend(.kibibytes(4), for: .overlay) && account.spend(.kibibytes(2), for: .answers))
-        #expect(!account.spend(.kibibytes(1), for: .serving))
-        account.settle(&bytesInBoth, .uncertain)
-        account.end(by: .over)
-        account.settle(&bytesInBoth, .over)
-        #expect(!account.spend(.kibibytes(1), for: .overlay), "it waits for the new period")
-        #expect(account.usage.spent.overlay == .kibibytes(11))
-        account.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
-        account.settle(&bytesInBoth, .running(nil))
-        #expect(account.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
-        account.settle(&bytesInBoth, .running(nil))
-        #expect(account.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
+        allowance.settle(&bytesInBoth, .uncertain)
+        #expect(allowance.spend(.kibibytes(4), for: .overlay) && allowance.spend(.kibibytes(2), for: .answers))
+        #expect(!allowance.spend(.kibibytes(1), for: .serving))
+        allowance.settle(&bytesInBoth, .uncertain)
+        allowance.end(by: .over)
+        allowance.settle(&bytesInBoth, .over)
+        #expect(!allowance.spend(.kibibytes(1), for: .overlay), "it waits for the new period")
+        #expect(allowance.usage.spent.overlay == .kibibytes(11))
+        allowance.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
+        allowance.settle(&bytesInBoth, .running(nil))
+        #expect(allowance.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
+        allowance.settle(&bytesInBoth, .running(nil))
+        #expect(allowance.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
     }
 
     @Test func `where no period begins after all, nothing is counted twice`() {
-        let account = account()
+        let allowance = allowance()
         var bytesInBoth = BytesAtPeriodChange()
-        account.settle(&bytesInBoth, .uncertain)
-        #expect(account.spend(.kibibytes(4), for: .overlay))
-        account.settle(&bytesInBoth, .running(nil))
-        account.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
-        account.settle(&bytesInBoth, .over)
-        #expect(account.usage.spent == .zero)
+        allowance.settle(&bytesInBoth, .uncertain)
+        #expect(allowance.spend(.kibibytes(4), for: .overlay))
+        allowance.settle(&bytesInBoth, .running(nil))
+        allowance.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
+        allowance.settle(&bytesInBoth, .over)
+        #expect(allowance.usage.spent == .zero)
     }
 
     private let lease = ClassTotals(
         serving: .megabytes(10), replication: .megabytes(10), overlay: .megabytes(10), answers: .megabytes(10))
 
-    private func account() -> LockedAllowance {
+    private func allowance() -> LockedAllowance {
         LockedAllowance(
             AllowanceMeter(limits: AllowanceLimits(share: .gigabytes(8)), spent: .zero, durable: lease), onLow: { _ in }
         )

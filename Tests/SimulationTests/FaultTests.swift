@@ -106,7 +106,7 @@ import Testing
         #expect(network.nodes[1].process?.proven.contains(0) == false)
     }
 
-    @Test func `a full disk takes nothing but the account, and what was refused is written when there is room`() {
+    @Test func `a full disk takes nothing but the ledger, and what was refused is written when there is room`() {
         for seed in 1...3 as ClosedRange<UInt64> {
             var network = VirtualNetwork.settled(5, seed: seed)
             let fault = network.begin(.fullDisk, on: [2])
@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func `a disk that refused the account alone takes what comes next`() {
+    @Test func `a disk that refused the ledger alone takes what comes next`() {
         let network = VirtualNetwork.settled(1, seed: 1)
         let account = StoredChange.ledger(LedgerState(period: network.period(of: 0), leased: .zero))
         var disk = VirtualDisk()

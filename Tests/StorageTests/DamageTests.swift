@@ -48,8 +48,8 @@ private typealias Database = Storage::Database
         }
     }
 
-    @Test func `a bit of the account is not guessed`() throws {
-        let spent = account(0x0123_4567_89AB)
+    @Test func `a bit of the ledger is not guessed`() throws {
+        let spent = ledger(0x0123_4567_89AB)
         try make([.ledger(spent)])
         try flip([0x01, 0x23, 0x45, 0x67, 0x89, 0xAB], at: 2)
         expectRefusal("the account")
@@ -62,14 +62,14 @@ private typealias Database = Storage::Database
     }
 
     @Test func `a bit of a member's statement costs that statement`() throws {
-        try make([.member(.news(card(1))), .member(.news(card(2))), .ledger(account(5)), .member(.ownVersion(4))])
+        try make([.member(.news(card(1))), .member(.news(card(2))), .ledger(ledger(5)), .member(.ownVersion(4))])
         try flip(Array("http://192.0.2.1".utf8), at: 9)
         let database = try Database(at: path)
         var damage = DamageReport()
         damage.news = 2
         #expect(try database.setDamagedAside() == damage)
         #expect(try database.load().news == [])
-        #expect(try database.load().ledger == account(5))
+        #expect(try database.load().ledger == ledger(5))
         #expect(try database.load().lastVersion == 4)
         #expect(try database.setDamagedAside().isNone)
         #expect(try database.read { try Int.fetchOne($0, sql: "SELECT count(*) FROM damaged") } == 2)
@@ -133,9 +133,9 @@ private typealias Database = Storage::Database
         #expect(try database.load().lastVersion == 0)
     }
 
-    @Test func `whatever bit flips the account never shrinks`() throws {
-        let spent = account(1_000_000_007)
-        try make([.ledger(account(9)), .ledger(spent), .member(.ownVersion(41)), .member(.news(card(1)))])
+    @Test func `whatever bit flips the ledger never shrinks`() throws {
+        let spent = ledger(1_000_000_007)
+        try make([.ledger(ledger(9)), .ledger(spent), .member(.ownVersion(41)), .member(.news(card(1)))])
         let whole = try content(of: path)
         var generator = SeededGenerator(seed: 7)
         var (refused, right) = (0, 0)
@@ -199,7 +199,7 @@ private typealias Database = Storage::Database
         }
         let database = try Database(at: path)
         #expect(try database.setDamagedAside().isNone)
-        #expect(try database.load().ledger == account(5))
+        #expect(try database.load().ledger == ledger(5))
         #expect(try database.load().holdings == [file])
         #expect(try database.membership()?.cardVersion == 3)
     }
@@ -260,7 +260,7 @@ private typealias Database = Storage::Database
     }
 }
 
-@Suite struct AccountFileTests {
+@Suite struct LedgerBackupTests {
     let scratch: Scratch
     let path: String
     let file: String
@@ -274,48 +274,48 @@ private typealias Database = Storage::Database
     @Test func `what the database lost is still counted`() throws {
         do {
             let database = try Database(at: path)
-            try database.write([.ledger(account(100))])
+            try database.write([.ledger(ledger(100))])
         }
         let before = try content(of: path)
         do {
             let database = try Database(at: path)
-            try database.write([.ledger(account(200))])
-            try database.write([.ledger(account(300))])
+            try database.write([.ledger(ledger(200))])
+            try database.write([.ledger(ledger(300))])
         }
         // Restores a backup that contains only the database.
         for name in ["-wal", "-shm"] { try removeFile(path + name) }
         try write(before, to: path)
-        #expect(try Database(at: path).load().ledger == account(300))
+        #expect(try Database(at: path).load().ledger == ledger(300))
     }
 
     @Test func `the database counts where it is ahead of the file`() throws {
         let database = try Database(at: path)
-        try database.write([.ledger(account(100))])
+        try database.write([.ledger(ledger(100))])
         let before = try content(of: file)
         // Less than before: unused leases are given back.
-        try database.write([.ledger(account(50))])
+        try database.write([.ledger(ledger(50))])
         try write(before, to: file)
-        #expect(try Database(at: path).load().ledger == account(50))
+        #expect(try Database(at: path).load().ledger == ledger(50))
     }
 
     @Test func `a lease that the database could not take is there after a crash`() throws {
         let database = try Database(at: path)
-        try database.write([.ledger(account(100))])
-        try database.writeAside(account(200))
-        try database.writeAside(account(300))
+        try database.write([.ledger(ledger(100))])
+        try database.writeAside(ledger(200))
+        try database.writeAside(ledger(300))
         let found = try Database(at: path)
-        #expect(try found.load().ledger == account(300))
-        try found.write([.ledger(account(350))])
-        #expect(try Database(at: path).load().ledger == account(350))
+        #expect(try found.load().ledger == ledger(300))
+        try found.write([.ledger(ledger(350))])
+        #expect(try Database(at: path).load().ledger == ledger(350))
     }
 
     @Test(arguments: [0, 1])
     func `one damaged slot is harmless and two are refused`(slot: Int) throws {
-        try Database(at: path).writeAside(account(300))
+        try Database(at: path).writeAside(ledger(300))
         var damaged = try content(of: file)
         damaged[slot * 4096 + 50] ^= 4
         try write(damaged, to: file)
-        #expect(try Database(at: path).load().ledger == account(300))
+        #expect(try Database(at: path).load().ledger == ledger(300))
         damaged[(1 - slot) * 4096 + 33] ^= 4
         try write(damaged, to: file)
         #expect(throws: StorageError.ledgerBackupDamaged(path: file)) { try Database(at: path) }
@@ -323,34 +323,34 @@ private typealias Database = Storage::Database
 
     @Test(arguments: [96, 4095, 4096, 4097, 4196, 8191, 8193, 100_000])
     func `another length keeps the entry that is there`(length: Int) throws {
-        try Database(at: path).writeAside(account(300))
+        try Database(at: path).writeAside(ledger(300))
         var bytes = try content(of: file)
         bytes = Array(bytes.prefix(length)) + [UInt8](repeating: 7, count: max(0, length - bytes.count))
         try write(bytes, to: file)
-        #expect(try Database(at: path).load().ledger == account(300))
+        #expect(try Database(at: path).load().ledger == ledger(300))
         #expect(try content(of: file).count == 8192)
         // Both slots contain it again.
         for slot in 0..<2 {
             var damaged = try content(of: file)
             damaged[slot * 4096 + 50] ^= 4
             try write(damaged, to: file)
-            #expect(try Database(at: path).load().ledger == account(300))
+            #expect(try Database(at: path).load().ledger == ledger(300))
             damaged[slot * 4096 + 50] ^= 4
             try write(damaged, to: file)
         }
     }
 
     @Test func `zeros of any length are a file that was being made`() throws {
-        do { try Database(at: path).write([.ledger(account(100))]) }
+        do { try Database(at: path).write([.ledger(ledger(100))]) }
         for length in [0, 1, 4096, 8191, 8192] {
             try write([UInt8](repeating: 0, count: length), to: file)
-            #expect(try Database(at: path).load().ledger == account(100))
+            #expect(try Database(at: path).load().ledger == ledger(100))
             #expect(try content(of: file) == [UInt8](repeating: 0, count: 8192))
         }
     }
 
     @Test func `what reads as nothing is not blanked whatever its length`() throws {
-        try Database(at: path).writeAside(account(300))
+        try Database(at: path).writeAside(ledger(300))
         let whole = try content(of: file)
         // The first slot is truncated, or the file is too long and contains nothing valid.
         for bytes in [Array(whole.prefix(50)), Array(whole.prefix(1)), [UInt8](repeating: 0, count: 8192) + [1]] {

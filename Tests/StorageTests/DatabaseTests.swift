@@ -46,7 +46,7 @@ private typealias Database = Storage::Database
             .member(.news(card(1))), .member(.news(card(2))), .member(.news(vote(2, by: 1, version: 7))),
             .member(.news(vote(2, by: 3, version: 7))), .member(.news(departure(1, version: 9))),
             .member(.ownVersion(41)), .holding(.holding(small)), .holding(.holding(large)),
-            .holding(.holding(holding(of: []))), .ledger(account(10)),
+            .holding(.holding(holding(of: []))), .ledger(ledger(10)),
         ]
         do { try Database(at: path).write(records) }
         let restored = try Database(at: path).load()
@@ -58,7 +58,7 @@ private typealias Database = Storage::Database
                 ])
         #expect(restored.lastVersion == 41)
         #expect(restored.holdings == [small, large, holding(of: [])].sorted { $0.file < $1.file })
-        #expect(restored.ledger == account(10))
+        #expect(restored.ledger == ledger(10))
     }
 
     @Test func `keeps withdrawals and denials until they are forgotten`() throws {
@@ -120,18 +120,18 @@ private typealias Database = Storage::Database
         var file = holding(of: bytes(1_000_000))
         try database.write([
             .member(.news(card(1, version: 1))), .member(.news(vote(5, by: 1, version: 1))), .member(.ownVersion(7)),
-            .holding(.holding(file)), .ledger(account(5)),
+            .holding(.holding(file)), .ledger(ledger(5)),
         ])
         file.pieces.insert(1..<3)
         try database.write([
             .member(.news(card(1, version: 2))), .member(.news(vote(5, by: 1, version: 2))), .member(.ownVersion(6)),
-            .holding(.pieces(file.file, file.pieces)), .ledger(account(4)),
+            .holding(.pieces(file.file, file.pieces)), .ledger(ledger(4)),
         ])
         var restored = try database.load()
         #expect(restored.news == [card(1, version: 2), vote(5, by: 1, version: 2)])
         #expect(restored.lastVersion == 7)
         #expect(restored.holdings == [file])
-        #expect(restored.ledger == account(4))
+        #expect(restored.ledger == ledger(4))
 
         file.pieces = Bitfield(count: 4, full: true)
         file.sha256 = Bytes32(1, 2, 3, 4)
@@ -160,11 +160,11 @@ private typealias Database = Storage::Database
 
     @Test func `writes all records or none`() throws {
         let database = try Database(at: path)
-        try database.write([.ledger(account(5))])
+        try database.write([.ledger(ledger(5))])
         #expect(throws: StorageError.self) {
-            try database.write([.ledger(account(6)), .member(.ownVersion(3)), .ledger(account(-10))])
+            try database.write([.ledger(ledger(6)), .member(.ownVersion(3)), .ledger(ledger(-10))])
         }
-        #expect(try database.load().ledger == account(5))
+        #expect(try database.load().ledger == ledger(5))
         #expect(try database.load().lastVersion == 0)
     }
 
@@ -173,13 +173,13 @@ private typealias Database = Storage::Database
         let copies = try Scratch()
         for number in 1...20 {
             let file = holding(of: bytes(number))
-            try database.write([.ledger(account(number)), .holding(.holding(file))])
+            try database.write([.ledger(ledger(number)), .holding(.holding(file))])
             // Copies the files as a killed process leaves them: nothing was closed, and nothing is only in memory.
             for name in try names(in: scratch.path) where !name.hasSuffix("-shm") {
                 try write(try content(of: scratch.path + "/" + name), to: copies.path + "/" + name)
             }
             let found = try Database(at: copies.path + "/potluck.sqlite").load()
-            #expect(found.ledger == account(number))
+            #expect(found.ledger == ledger(number))
             #expect(found.holdings.count == number)
             for name in try names(in: copies.path) { try removeFile(copies.path + "/" + name) }
         }
@@ -187,17 +187,17 @@ private typealias Database = Storage::Database
 
     @Test func `is at its last whole transaction when the log is torn`() throws {
         let database = try Database(at: path)
-        try database.write([.ledger(account(1))])
+        try database.write([.ledger(ledger(1))])
         let log = path + "-wal"
         let before = try content(of: log).count
-        try database.write([.ledger(account(2)), .holding(.holding(holding(of: bytes(5_000_000))))])
+        try database.write([.ledger(ledger(2)), .holding(.holding(holding(of: bytes(5_000_000))))])
         let whole = try content(of: log)
         let copies = try Scratch()
         for length in stride(from: before, to: whole.count, by: 1009) {
             try write(try content(of: path), to: copies.path + "/potluck.sqlite")
             try write(Array(whole.prefix(length)), to: copies.path + "/potluck.sqlite-wal")
             let found = try Database(at: copies.path + "/potluck.sqlite").load()
-            #expect(found.ledger == account(1))
+            #expect(found.ledger == ledger(1))
             #expect(found.holdings == [])
             for name in try names(in: copies.path) { try removeFile(copies.path + "/" + name) }
         }
@@ -206,7 +206,7 @@ private typealias Database = Storage::Database
     @Test func `is refused and left alone when a newer version wrote it`() throws {
         do {
             let database = try Database(at: path)
-            try database.write([.ledger(account(1))])
+            try database.write([.ledger(ledger(1))])
             try database.transaction { try $0.execute(sql: "INSERT INTO grdb_migrations VALUES ('2 from the future')") }
         }
         // The first attempt moves the log into the database when it closes it.

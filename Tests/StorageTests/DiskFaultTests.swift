@@ -85,7 +85,7 @@ struct DiskFaultTests {
     @Test func `the database goes on after the disk was full`() throws {
         let disk = try SmallDisk(megabytes: 1)
         let database = try Database(at: disk.path + "/potluck.sqlite")
-        try database.write([.ledger(account(1))])
+        try database.write([.ledger(ledger(1))])
         do {
             let ballast = try OpenFile(disk.path + "/ballast", O_WRONLY | O_CREAT)
             while (try? ballast.write(bytes(4096), at: try ballast.length().bytes)) != nil {}
@@ -94,14 +94,14 @@ struct DiskFaultTests {
             for spent in 2...400 { try database.write([.holding(.holding(holding(of: bytes(spent * 1000))))]) }
         }
         try removeFile(disk.path + "/ballast")
-        try database.write([.ledger(account(3))])
-        #expect(try database.load().ledger == account(3))
+        try database.write([.ledger(ledger(3))])
+        #expect(try database.load().ledger == ledger(3))
     }
 
     @Test func `a database is opened or the disk is said to be full however little is left`() throws {
         let disk = try SmallDisk(megabytes: 1)
         let path = disk.path + "/potluck.sqlite"
-        do { try Database(at: path).write([.ledger(account(1))]) }
+        do { try Database(at: path).write([.ledger(ledger(1))]) }
         let ballast = try OpenFile(disk.path + "/ballast", O_WRONLY | O_CREAT)
         while (try? ballast.write(bytes(4096), at: try ballast.length().bytes)) != nil {}
         let full = try ballast.length()
@@ -109,7 +109,7 @@ struct DiskFaultTests {
         for pages in 0..<40 as Range<Int64> {
             try ballast.truncate(to: full - .kibibytes(4) * pages)
             do throws(StorageError) {
-                #expect(try Database(at: path).load().ledger == account(1))
+                #expect(try Database(at: path).load().ledger == ledger(1))
             } catch {
                 refusals += 1
                 #expect(error == .full(path: path), "\(pages) pages left")
@@ -122,7 +122,7 @@ struct DiskFaultTests {
         let disk = try SmallDisk(megabytes: 2)
         let path = disk.path + "/potluck.sqlite"
         let folder = try PieceFolder(at: disk.path + "/files")
-        do { try Database(at: path).write([.ledger(account(1))]) }
+        do { try Database(at: path).write([.ledger(ledger(1))]) }
         try disk.becomeReadOnly()
         #expect(throws: StorageError.readOnly(path: path)) { try Database(at: path) }
         #expect(throws: StorageError.self) { try folder.ingest() }
@@ -166,7 +166,7 @@ struct DiskFaultTests {
     @Test func `a database that finds no descriptor says so`() throws {
         let scratch = try Scratch()
         let path = scratch.path + "/potluck.sqlite"
-        try Database(at: path).write([.ledger(account(1))])
+        try Database(at: path).write([.ledger(ledger(1))])
         var before = rlimit()
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &before)
         // The limit applies to the highest descriptor number. Other open files leave gaps below it, which must be

@@ -11,7 +11,7 @@ private typealias Database = Storage::Database
 @Suite struct LedgerDayTests {
     private let scratch: Scratch
     private let path: String
-    private var state = account(90)
+    private var state = ledger(90)
 
     init() throws {
         scratch = try Scratch()
@@ -21,16 +21,16 @@ private typealias Database = Storage::Database
             before: ClassTotals(serving: ByteCount(50 as Int64), overlay: ByteCount(-7 as Int64)))
     }
 
-    @Test func `is kept with the account`() throws {
+    @Test func `is kept with the ledger`() throws {
         try Database(at: path).write([.ledger(state)])
         #expect(try Database(at: path).load().ledger == state)
-        try Database(at: path).write([.ledger(account(91))])
-        #expect(try Database(at: path).load().ledger == account(91))
+        try Database(at: path).write([.ledger(ledger(91))])
+        #expect(try Database(at: path).load().ledger == ledger(91))
     }
 
     @Test func `is kept where the database takes nothing`() throws {
         let database = try Database(at: path)
-        try database.write([.ledger(account(80))])
+        try database.write([.ledger(ledger(80))])
         try database.writeAside(state)
         #expect(try Database(at: path).load().ledger == state)
     }
@@ -42,7 +42,7 @@ private typealias Database = Storage::Database
         #expect(throws: StorageError.self) { try database.load() }
     }
 
-    @Test func `is not known of an account of the first release`() throws {
+    @Test func `is not known of a ledger of the first release`() throws {
         do {
             var configuration = Configuration()
             configuration.prepareDatabase { $0.add(function: RowChecksum.function) }
@@ -56,7 +56,7 @@ private typealias Database = Storage::Database
                         """)
             }
         }
-        #expect(try Database(at: path).load().ledger == account(5))
+        #expect(try Database(at: path).load().ledger == ledger(5))
         try Database(at: path).write([.ledger(state)])
         #expect(try Database(at: path).load().ledger == state)
     }

@@ -20,7 +20,7 @@ import Testing
         let scratch = try Scratch()
         let path = scratch.path + "/potluck.sqlite"
         let database = try Database(at: path)
-        try database.write([.ledger(account(1))])
+        try database.write([.ledger(ledger(1))])
         let before = try [path, path + "-shm"].map(locks)
         #expect(before.contains { !$0.isEmpty })
         for code in [ResultCode.SQLITE_CANTOPEN, .SQLITE_IOERR, .SQLITE_FULL] {
@@ -29,7 +29,7 @@ import Testing
         }
         _ = try Database(at: path).load()
         #expect(try [path, path + "-shm"].map(locks) == before)
-        #expect(try database.load().ledger == account(1))
+        #expect(try database.load().ledger == ledger(1))
         #expect(try scratch.contents().filter { $0.hasSuffix("-probe") } == [])
     }
 }

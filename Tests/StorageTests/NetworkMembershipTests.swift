@@ -74,7 +74,7 @@ import Testing
         let (own, others) = (holding(of: [1], isOwn: true), holding(of: [2]))
         try database.write([
             .member(.news(card(3))), .member(.ownVersion(7)), .holding(.holding(own)), .holding(.holding(others)),
-            .holding(.denial(.publisher(node(5)))), .ledger(account(100)),
+            .holding(.denial(.publisher(node(5)))), .ledger(ledger(100)),
         ])
 
         let alone = NetworkMembership(
@@ -89,20 +89,20 @@ import Testing
             #expect(try database.setting("other") == "kept")
             let restored = try database.load()
             #expect(restored.news == [] && restored.holdings == [own] && restored.lastVersion == 7)
-            #expect(restored.denials == [.publisher(node(5)): .unwanted] && restored.ledger == account(100))
+            #expect(restored.denials == [.publisher(node(5)): .unwanted] && restored.ledger == ledger(100))
         }
     }
 
     @Test func `leaving under another identity keeps nothing that the old one posted`() throws {
         let (own, others) = (holding(of: [1], isOwn: true), holding(of: [2]))
-        try database.write([.holding(.holding(own)), .holding(.holding(others)), .ledger(account(100))])
+        try database.write([.holding(.holding(own)), .holding(.holding(others)), .ledger(ledger(100))])
         let alone = NetworkMembership(
             founder: node(7), networkKey: Bytes32(1, 2, 3, 4), certificate: nil, cardVersion: 4)
         let dropped = try database.leaveNetwork(founding: alone, keepsPosted: false)
         #expect(Set(dropped) == [own.file, others.file])
         #expect(try database.leftovers() == [own.file, others.file])
         let restored = try database.load()
-        #expect(restored.holdings == [] && restored.ledger == account(100))
+        #expect(restored.holdings == [] && restored.ledger == ledger(100))
     }
 
     @Test func `settings are kept replaced and forgotten`() throws {

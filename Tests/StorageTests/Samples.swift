@@ -3,7 +3,7 @@ import Catalogue
 import Membership
 @_spi(Verification) import Primitives
 
-func account(_ bytes: Int) -> LedgerState {
+func ledger(_ bytes: Int) -> LedgerState {
     LedgerState(
         period: Period(starts: WallTime(milliseconds: 1000), ends: WallTime(milliseconds: 2000)),
         leased: ClassTotals(

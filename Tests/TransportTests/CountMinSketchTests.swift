@@ -2,7 +2,7 @@ import Testing
 import Transport
 
 @Suite struct CountMinSketchTests {
-    @Test func `nobody is guessed too little nor most much too much`() {
+    @Test func `estimates are never too low, and rarely much too high`() {
         var sketch = CountMinSketch<Int, Int64>(columns: 4096)
         let (keys, amount) = (10_000, Int64(1000))
         for key in 0..<keys { sketch.add(amount + Int64(key % 7), for: key) }

@@ -44,7 +44,7 @@ import Testing
         func bind(_ own: Identity, _ address: String) async throws -> DatagramTransport {
             try await DatagramTransport.bind(
                 to: [#require(Endpoint(address))], on: group, identity: own, statementVerifier: statementVerifier,
-                networkKey: club.networkKey, account: account(),
+                networkKey: club.networkKey, allowance: allowance(),
                 received: { envelope, _ in
                     if case .probe(let number) = envelope.value.message { heard.withLock { $0.append(number) } }
                 }, onOutage: { outages.note($0) })

@@ -26,11 +26,11 @@ import Testing
             try await DatagramTransport.bind(
                 to: [any], on: MultiThreadedEventLoopGroup.singleton, identity: own,
                 statementVerifier: statementVerifier,
-                networkKey: club.networkKey, account: payer
+                networkKey: club.networkKey, allowance: payer
             ) { continuation.yield(Heard(envelope: $0.value, sender: $1)) }
         }
         let alices = try await bind(alice, payer)
-        let bobs = try await bind(bob, account())
+        let bobs = try await bind(bob, allowance())
         for (own, endpoint) in [(alice, alices.endpoints[0]), (bob, bobs.endpoints[0])] {
             let card = club.card(own, by: club.founder, endpoint: endpoint.description)
             for verified in statementVerifier.verifying([.card(card)]) {
@@ -49,7 +49,7 @@ import Testing
 
     @Test(arguments: [("127.0.0.1", 14 + 28), ("[::1]", 14 + 48)])
     func `an envelope arrives and is paid for with its headers`(host: String, headers: Int) async throws {
-        let payer = account()
+        let payer = allowance()
         try await exchange(host, payer) { alices, bobs, heard in
             let stranger = MemberNews.status(club.status(identity(99)))
             let known = MemberNews.status(club.status(alice))
@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test func `what cannot be paid or routed is dropped and counted`() async throws {
-        try await exchange("127.0.0.1", account(leased: false)) { alices, bobs, _ in
+        try await exchange("127.0.0.1", allowance(leased: false)) { alices, bobs, _ in
             alices.send(Envelope(.probe(number: 1)), to: bob.nodeID)
             alices.send(Envelope(.probe(number: 1)), to: identity(99).nodeID)
             #expect(alices.counts.dropped == [.unaffordable: 1, .unroutable: 1])
@@ -84,14 +84,14 @@ import Testing
     }
 
     @Test func `the last half of the allowance is for datagrams alone`() async throws {
-        let payer = account(share: .megabytes(100))
+        let payer = allowance(share: .megabytes(100))
         let half = payer.usage.limits.guaranteed(.overlay) / 2
         let answer = PeerAnswer.table([]).wireBytes
         let server = TinyServer { _ in .binary("HTTP/1.1 200 OK\r\nContent-Length: \(answer.count)\r\n\r\n", answer) }
         defer { server.close() }
         let client = PeerClient(
             httpClient: try HTTPClient(), identity: alice, statementVerifier: club.statementVerifier(knowing: []),
-            account: payer,
+            allowance: payer,
             now: { present })
         let card = club.card(bob, by: club.founder, url: server.url)
         #expect(payer.spend(half - ByteCount(1), for: .overlay))
@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test func `who asks to be called back is told which endpoints answer`() async throws {
-        try await exchange("127.0.0.1", account()) { alices, bobs, _ in
+        try await exchange("127.0.0.1", allowance()) { alices, bobs, _ in
             let heard = Mutex<[Int]>([])
             let nobody = try await DatagramSocket.bind(
                 to: #require(Endpoint("127.0.0.1:0")), onlyIPv6: true, on: MultiThreadedEventLoopGroup.singleton
@@ -146,7 +146,7 @@ import Testing
     }
 
     @Test func `noise is counted and changes nothing`() async throws {
-        try await exchange("127.0.0.1", account()) { alices, bobs, heard in
+        try await exchange("127.0.0.1", allowance()) { alices, bobs, heard in
             let noise = try await DatagramSocket.bind(
                 to: #require(Endpoint("127.0.0.1:0")), onlyIPv6: true, on: MultiThreadedEventLoopGroup.singleton
             ) { _, _ in }
@@ -191,7 +191,7 @@ import Testing
         let node = try await DatagramTransport.bind(
             to: [#require(Endpoint("127.0.0.1:0"))], on: MultiThreadedEventLoopGroup.singleton,
             identity: members[side], statementVerifier: statementVerifier, networkKey: club.networkKey,
-            account: account()
+            allowance: allowance()
         ) { [continuation] envelope, _ in
             if case .probe(let number) = envelope.value.message { continuation.yield((side, number)) }
         }

@@ -58,21 +58,21 @@ struct Club {
 }
 
 /// An allowance whose leases are always extended at once to the whole allowance, or never.
-func account(share: ByteCount = .gigabytes(8), leased: Bool = true) -> LockedAllowance {
+func allowance(share: ByteCount = .gigabytes(8), leased: Bool = true) -> LockedAllowance {
     final class Holder: Sendable {
-        let account = Mutex<LockedAllowance?>(nil)
+        let allowance = Mutex<LockedAllowance?>(nil)
     }
     let limits = AllowanceLimits(share: share)
     var all = ClassTotals.zero
     for kind in TrafficClass.allCases { all[kind] = limits.ceiling(kind) }
     let (holder, durable) = (Holder(), all)
-    let account = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: leased ? all : .zero)) {
+    let allowance = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: leased ? all : .zero)) {
         usage in
         // Bytes recorded beyond the allowance have been sent already.
-        if leased { holder.account.withLock { $0 }?.extend(to: durable.max(usage.spent)) }
+        if leased { holder.allowance.withLock { $0 }?.extend(to: durable.max(usage.spent)) }
     }
-    holder.account.withLock { $0 = account }
-    return account
+    holder.allowance.withLock { $0 = allowance }
+    return allowance
 }
 
 /// The same bytes with one bit flipped, once for each byte.

@@ -92,7 +92,7 @@ struct NameServerTests {
         earlier.close()
         let server = try #require(
             await NameServer.open(
-                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", account(),
+                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance(),
                 current: { Self.addresses }))
         let connections = (0..<NameServer.connectionLimit).map { _ in connection(to: earlier.port) }
         defer { for connection in connections { close(connection) } }
@@ -106,7 +106,7 @@ struct NameServerTests {
     @Test func `pays for the packets of an answer, not only for its content`() async throws {
         let earlier = TinyServer { _ in .stall("") }
         earlier.close()
-        let allowance = account()
+        let allowance = allowance()
         let server = try #require(
             await NameServer.open(
                 at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
@@ -121,7 +121,7 @@ struct NameServerTests {
     @Test func `stops at a hundredth of the share, and takes nothing from gossip`() async throws {
         let earlier = TinyServer { _ in .stall("") }
         earlier.close()
-        let allowance = account(share: .megabytes(1))
+        let allowance = allowance(share: .megabytes(1))
         let server = try #require(
             await NameServer.open(
                 at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,

@@ -22,7 +22,7 @@ import Testing
         ])
         let client = PeerClient(
             httpClient: try HTTPClient(), identity: own ?? asker, statementVerifier: statementVerifier,
-            account: payer ?? account(),
+            allowance: payer ?? allowance(),
             now: { present })
         return (client, statementVerifier)
     }
@@ -38,7 +38,7 @@ import Testing
         let known = MemberNews.status(club.status(holder))
         let server = TinyServer { _ in Self.ok(PeerAnswer.table([stranger, known]).wireBytes) }
         defer { server.close() }
-        let payer = account()
+        let payer = allowance()
         let (client, statementVerifier) = try client(payer)
         let question = PeerRequest.introduce([known])
         let answer = await client.call(question, to: card(of: server))
@@ -120,7 +120,7 @@ import Testing
             let (client, _) = try client()
             #expect(await client.call(.introduce([]), to: card(of: server)) == .failure(failure))
         }
-        let poor = account(share: .zero)
+        let poor = allowance(share: .zero)
         let server = TinyServer { _ in Self.ok([]) }
         defer { server.close() }
         #expect(await (try client(poor).0).call(.introduce([]), to: card(of: server)) == .failure(.untried))

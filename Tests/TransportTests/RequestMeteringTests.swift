@@ -22,7 +22,7 @@ import Testing
             club.card(holder, by: club.founder), club.card(asker, by: club.founder),
         ])
         return PeerClient(
-            httpClient: httpClient, identity: asker, statementVerifier: statementVerifier, account: payer,
+            httpClient: httpClient, identity: asker, statementVerifier: statementVerifier, allowance: payer,
             now: { present })
     }
 
@@ -42,7 +42,7 @@ import Testing
         let content = [UInt8](repeating: 1, count: 8 << 20)
         let server = TinyServer { _ in .binary(head(Int64(content.count)), content) }
         defer { server.close() }
-        let (payer, httpClient) = (account(), try HTTPClient())
+        let (payer, httpClient) = (allowance(), try HTTPClient())
         try await fetch(Int64(content.count), client(payer, httpClient), from: server).get()
         let (spent, heard) = (payer.usage.spent, server.heard)
         #expect(spent == ClassTotals(replication: spent.sum))
@@ -65,7 +65,7 @@ import Testing
         }
         defer { server.close() }
         // If each byte is acknowledged separately, 20,000 bytes cost 1.3 MB.
-        let (payer, httpClient) = (account(share: .megabytes(isPoor ? 1 : 4)), try HTTPClient())
+        let (payer, httpClient) = (allowance(share: .megabytes(isPoor ? 1 : 4)), try HTTPClient())
         let room = payer.usage.remaining(for: .replication)
         if isPoor { #expect(payer.spend(room - ByteCount(60_000), for: .replication)) }
         let before = payer.usage.spent.sum.bytes
@@ -85,7 +85,7 @@ import Testing
                 ? .binary(head(Int64(content.count)), content) : .binary(head(Int64(answer.count)), answer)
         }
         defer { server.close() }
-        let (payer, httpClient) = (account(), try HTTPClient())
+        let (payer, httpClient) = (allowance(), try HTTPClient())
         let client = client(payer, httpClient)
         for round in 1...3 {
             try await fetch(Int64(content.count), client, from: server).get()
@@ -103,7 +103,7 @@ import Testing
     @Test func `what fails costs what it sent`() async throws {
         let silent = TinyServer { _ in .thenClose("") }
         defer { silent.close() }
-        let (payer, httpClient) = (account(), try HTTPClient())
+        let (payer, httpClient) = (allowance(), try HTTPClient())
         let client = client(payer, httpClient)
         #expect(await client.call(.introduce([]), to: card(of: silent)) == .failure(.unreachable))
         let (spent, heard) = (payer.usage.spent.sum.bytes, silent.heard)
@@ -120,7 +120,7 @@ import Testing
     @Test func `a fetch that is given up pays for what was on its way`() async throws {
         let server = TinyServer { _ in .endless(head(1 << 30), piece: String(repeating: "x", count: 100_000)) }
         defer { server.close() }
-        let (payer, httpClient) = (account(), try HTTPClient())
+        let (payer, httpClient) = (allowance(), try HTTPClient())
         let client = client(payer, httpClient)
         let task = Task { await fetch(1 << 30, client, from: server) }
         try await until { server.heard > 3_000 }
@@ -141,7 +141,7 @@ import Testing
         let content = [UInt8](repeating: 1, count: 1 << 20)
         let server = TinyServer { _ in .binary(head(Int64(content.count)), content) }
         defer { server.close() }
-        let (payer, httpClient) = (account(), try HTTPClient())
+        let (payer, httpClient) = (allowance(), try HTTPClient())
         let length = UInt32(try #require(end))
         // The setting is per thread, so it is made on the client's thread, during a download from another server.
         let other = TinyServer { _ in .thenClose(head(1) + "x") }
@@ -160,7 +160,7 @@ import Testing
     }
 
     @Test func `what was paid in another period is not given back in this`() async throws {
-        let payer = account()
+        let payer = allowance()
         let metering = try #require(
             await RequestMetering.paying(for: ByteCount(100_000), answer: .megabytes(1), from: .replication, of: payer))
         #expect(payer.usage.spent[.replication] > ByteCount(100_000))
@@ -175,7 +175,7 @@ import Testing
     }
 
     @Test func `what is sent counts though nothing is left`() async throws {
-        let payer = account(share: .megabytes(1))
+        let payer = allowance(share: .megabytes(1))
         let metering = try #require(
             await RequestMetering.paying(for: ByteCount(1_000), answer: .megabytes(1), from: .replication, of: payer))
         #expect(payer.spend(payer.usage.remaining(for: .replication), for: .replication))

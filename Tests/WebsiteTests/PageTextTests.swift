@@ -1,6 +1,6 @@
 import Allowance
-import Console
 import Drawing
+import Operations
 import Primitives
 import Testing
 

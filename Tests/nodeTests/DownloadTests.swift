@@ -1,7 +1,7 @@
 import ArgumentParser
 import Catalogue
-import Console
 import Foundation
+import Operations
 import Primitives
 import Testing
 import Transport

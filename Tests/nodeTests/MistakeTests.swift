@@ -3,7 +3,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 @Suite struct MistakeTests {

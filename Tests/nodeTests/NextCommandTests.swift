@@ -1,7 +1,7 @@
 import Primitives
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 /// Commands that are called with --data suggest other commands with the same option.

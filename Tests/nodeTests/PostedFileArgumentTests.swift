@@ -2,7 +2,7 @@ import ArgumentParser
 import Primitives
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 @Suite struct FileArgumentTests {

@@ -3,7 +3,7 @@ import Catalogue
 import Primitives
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 @Suite("A private file, as commands show it,") struct PrivateFileTests {

@@ -7,7 +7,7 @@ import Runtime
 import Storage
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 /// Advice for users whose settings do not have the effect that they expect.
@@ -55,9 +55,9 @@ import Testing
             try AllowanceCommand.parse(flags).changeStopped(in: data, " --data /srv", environment: [:])
         }
         #expect(try notes("--daily", "5GB") == [])
-        let account = try LocalNode.allowance(Settings(environment: [:], data: data))
-        let period = Period(starts: account.periodStarts, ends: account.periodEnds)
-        let midnight = WallTime(milliseconds: account.now.milliseconds / 86_400_000 * 86_400_000)
+        let allowance = try LocalNode.allowance(Settings(environment: [:], data: data))
+        let period = Period(starts: allowance.periodStarts, ends: allowance.periodEnds)
+        let midnight = WallTime(milliseconds: allowance.now.milliseconds / 86_400_000 * 86_400_000)
         let today = LedgerDay(Period(starts: midnight, ends: midnight + .seconds(86_400)), before: .zero)
         try Database(at: DataDirectory(existing: data).databasePath)
             .write([.ledger(LedgerState(period: period, leased: ClassTotals(serving: .megabytes(1)), day: today))])

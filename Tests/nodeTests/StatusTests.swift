@@ -1,7 +1,7 @@
 import Primitives
 import Testing
 
-@testable import Console
+@testable import Operations
 @testable import node
 
 @Suite struct StatusTests {

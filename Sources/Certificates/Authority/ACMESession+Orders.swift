@@ -53,7 +53,8 @@ extension ACMESession {
             throw .malformed("a check without a valid token")
         }
         let challenge = Challenge(
-            kind: kind, subject: subject, token: token, keyAuthorization: client.accountKey.authorization(for: token))
+            kind: kind, subject: subject, token: token,
+            keyAuthorization: client.acmeAccountKey.authorization(for: token))
         try await responder.begin(challenge)
         do throws(CertificateError) {
             try await pass(challenge, document.url, of: url)

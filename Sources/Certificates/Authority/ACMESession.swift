@@ -14,7 +14,7 @@ struct ACMESession {
     let client: ACMEClient
     private let now: @Sendable () -> WallTime
     /// The account's URL; nil until the account is open.
-    private var account: String?
+    private var acmeAccount: String?
     private var nonce: String?
     /// How much longer the session may wait for the authority. Let's Encrypt takes a few seconds.
     private var patience = Duration.seconds(600)
@@ -29,10 +29,10 @@ struct ACMESession {
         if let error = answer.error(at: now()) { throw error }
         directory = try answer.document()
         guard directory.meta?.externalAccountRequired != true else { throw .externalAccountRequired }
-        try await openAccount()
+        try await openACMEAccount()
     }
 
-    private mutating func openAccount() async throws(CertificateError) {
+    private mutating func openACMEAccount() async throws(CertificateError) {
         var content = JSONText()
         content.object { content in
             content.key("termsOfServiceAgreed")
@@ -43,7 +43,7 @@ struct ACMESession {
         }
         let answer = try await post(content.bytes, to: directory.newAccount)
         guard let url = answer.field("location"), url.isSecureURL else { throw .malformed("an account without a URL") }
-        account = url
+        acmeAccount = url
     }
 
     // MARK: Requests
@@ -54,7 +54,7 @@ struct ACMESession {
         var retries = 0
         while true {
             let nonce = try await takeNonce()
-            let body = client.accountKey.sign(content, for: url, nonce: nonce, account: account)
+            let body = client.acmeAccountKey.sign(content, for: url, nonce: nonce, acmeAccount: acmeAccount)
             let answer = try await exchange(
                 ACMERequest(method: "POST", url: url, body: body, contentType: "application/jose+json"))
             guard let error = answer.error(at: now()) else { return answer }

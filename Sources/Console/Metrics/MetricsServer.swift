@@ -1,18 +1,19 @@
 import Hummingbird
 import HummingbirdCore
 public import Logging
+public import Operations
 public import Primitives
 public import ServiceLifecycle
 
 /// Answers `GET /metrics` on a loopback port, for a Prometheus that cannot read the operator's socket.
 public struct MetricsServer: Service {
-    private let node: any NodeAdministration
+    private let node: NodeOperations
     private let endpoint: Endpoint
     private let logger: Logger
     private let onFailure: @Sendable (_ sentence: String) -> Void
 
     public init(
-        of node: any NodeAdministration, on endpoint: Endpoint, logger: Logger,
+        of node: NodeOperations, on endpoint: Endpoint, logger: Logger,
         onFailure: @escaping @Sendable (String) -> Void
     ) {
         self.node = node

@@ -1,4 +1,5 @@
 import Allowance
+import Operations
 import Primitives
 import Synchronization
 

@@ -2,6 +2,7 @@ import Foundation
 import Hummingbird
 import HummingbirdCore
 public import Logging
+public import Operations
 public import ServiceLifecycle
 
 /// The operator's server: the JSON API on `<data>/node.sock`.
@@ -10,7 +11,7 @@ public import ServiceLifecycle
 /// cannot belong to another running node. The daemon's user and its group may write to the socket, so they can operate
 /// the node.
 public struct AdminServer: Service {
-    private let node: any NodeAdministration
+    private let node: NodeOperations
     private let accounts: (any AccountAdministration)?
     private let path: String
     private let logger: Logger
@@ -22,7 +23,7 @@ public struct AdminServer: Service {
     /// - Parameter onReady: called once the socket accepts requests.
     /// - Throws: `AdminError` if the directory's path is too long for a socket.
     public init(
-        operator node: any NodeAdministration, accounts: (any AccountAdministration)? = nil, dataDirectory: String,
+        operator node: NodeOperations, accounts: (any AccountAdministration)? = nil, dataDirectory: String,
         logger: Logger, onReady: @escaping @Sendable () -> Void
     ) throws(AdminError) {
         self.node = node

@@ -3,6 +3,7 @@ import HTTPTypes
 import Hummingbird
 import Logging
 import NIOCore
+import Operations
 import Primitives
 
 /// Turns every failure into an answer with one sentence that a command can print.

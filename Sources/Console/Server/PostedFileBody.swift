@@ -1,5 +1,6 @@
 import Hummingbird
 import NIOCore
+import Operations
 
 /// The bytes of a posted file as they arrive on the socket. The socket is read only as fast as the bytes are used.
 ///

@@ -1,4 +1,5 @@
 import Hummingbird
+import Operations
 
 /// The decoded query parameters of a request. Each name may occur only once.
 struct QueryParameters {

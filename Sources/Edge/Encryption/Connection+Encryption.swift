@@ -51,11 +51,13 @@ extension Connection {
     /// charged but not sent are refunded when the connection's cost is settled.
     private func payForHandshake() -> Bool {
         guard usage != nil else { return true }
-        let (account, size) = (services.account, ByteCount(cost.of(Self.handshakeSize)))
-        let period = account.periodNumber
-        guard admitAnswer(size, isRefusal: false, to: peer), account.reserve(size, for: .answers) else { return false }
-        account.release(size, of: .answers)
-        usage?.pay(account.record(size, likely: .zero, for: .answers, in: period).bytes, for: .answers)
+        let (allowance, size) = (services.allowance, ByteCount(cost.of(Self.handshakeSize)))
+        let period = allowance.periodNumber
+        guard admitAnswer(size, isRefusal: false, to: peer), allowance.reserve(size, for: .answers) else {
+            return false
+        }
+        allowance.release(size, of: .answers)
+        usage?.pay(allowance.record(size, likely: .zero, for: .answers, in: period).bytes, for: .answers)
         return true
     }
 

@@ -65,6 +65,6 @@ extension Connection {
         let named = settings.trustedProxies.sitePrefix(of: client, from: peer).map { quotaClient(client, $0) }
         guard named != nil || isRefusal else { return true }
         return shared.answerQuotas.admit(
-            size, isRefusal: isRefusal, to: named, services.account.usage, at: services.now())
+            size, isRefusal: isRefusal, to: named, services.allowance.usage, at: services.now())
     }
 }

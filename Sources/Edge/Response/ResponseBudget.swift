@@ -54,11 +54,11 @@ struct ResponseBudget: Sendable {
     /// Nil when the response does not fit into the allowance.
     init?(
         head: Int, body: Range<Int64>, isOpenEnded: Bool, traffic: TrafficClass, cost: PacketOverhead = .payload,
-        opening: Int64 = 0, withheld: ByteCount = .zero, account: LockedAllowance
+        opening: Int64 = 0, withheld: ByteCount = .zero, allowance: LockedAllowance
     ) {
         let count = Self.bytesToReserve(of: body, isOpenEnded: isOpenEnded)
         let held = opening + cost.ahead(Int64(head)) + Self.holding(count, cost)
-        guard account.reserve(ByteCount(held), for: traffic, leaving: withheld) else { return nil }
+        guard allowance.reserve(ByteCount(held), for: traffic, leaving: withheld) else { return nil }
         self.traffic = traffic
         self.cost = cost
         self.head = Int64(head)
@@ -71,12 +71,12 @@ struct ResponseBudget: Sendable {
 
     /// - Parameter most: the most bytes of the file in this step.
     mutating func step(
-        _ account: LockedAllowance, atMost most: Int64 = ResponseBudget.slice,
+        _ allowance: LockedAllowance, atMost most: Int64 = ResponseBudget.slice,
         orResume resume: @escaping @Sendable () -> Void
     ) -> Step {
         let isFirst = head > 0
         guard isFirst || !rest.isEmpty else { return .done }
-        slide(account)
+        slide(allowance)
         let headCost = headCost
         var count = min(Self.slice, most, Int64(rest.count))
         if cost.of(count) > reserved - headCost { count = min(count, cost.affordable(reserved - headCost)) }
@@ -85,9 +85,9 @@ struct ResponseBudget: Sendable {
         let due = headCost + min(cost.ahead(count), max(cost.of(count), reserved - headCost - later))
         // The period's number is read before the bytes are charged. So if a new period begins in between, unsent bytes
         // are not given back to the new period.
-        if isFirst { periodNumber = account.periodNumber }
-        guard account.debit(ByteCount(due), from: traffic, orResume: resume) else {
-            return account.exceedsLimits(ByteCount(due), of: traffic) ? .exhausted : .wait
+        if isFirst { periodNumber = allowance.periodNumber }
+        guard allowance.debit(ByteCount(due), from: traffic, orResume: resume) else {
+            return allowance.exceedsLimits(ByteCount(due), of: traffic) ? .exhausted : .wait
         }
         let slice = rest.lowerBound..<rest.lowerBound + count
         rest = slice.upperBound..<rest.upperBound
@@ -99,14 +99,14 @@ struct ResponseBudget: Sendable {
     }
 
     /// Reserves all the rest of an open-ended range, if the allowance has room for it.
-    mutating func reserveRest(_ account: LockedAllowance) {
+    mutating func reserveRest(_ allowance: LockedAllowance) {
         isOpenEnded = false
-        slide(account)
+        slide(allowance)
     }
 
     /// Gives back the reservation for the bytes that will not be sent.
-    mutating func settle(_ account: LockedAllowance) {
-        account.release(ByteCount(reserved), of: traffic)
+    mutating func settle(_ allowance: LockedAllowance) {
+        allowance.release(ByteCount(reserved), of: traffic)
         reserved = 0
         rest = rest.upperBound..<rest.upperBound
         head = 0
@@ -132,8 +132,8 @@ struct ResponseBudget: Sendable {
 
     /// Tops up the reservation, so that it covers the surplus of the next slice and, for an open-ended range, a full
     /// window.
-    private mutating func slide(_ account: LockedAllowance) {
+    private mutating func slide(_ allowance: LockedAllowance) {
         let more = Self.holding(bytesToReserve, cost) - (reserved - headCost)
-        if more > 0, account.reserve(ByteCount(more), for: traffic, leaving: withheld) { reserved += more }
+        if more > 0, allowance.reserve(ByteCount(more), for: traffic, leaving: withheld) { reserved += more }
     }
 }

@@ -249,7 +249,7 @@ extension Connection {
     /// Sends file bytes to a member that makes a copy, or refuses. A member is never redirected, since it has to know
     /// which node sent the bytes.
     private func serveMember(_ request: FileRequest) {
-        guard !services.account.isSuspended else { return refuseSuspended() }
+        guard !services.allowance.isSuspended else { return refuseSuspended() }
         guard request.file.own.covers(request.bytes) else {
             return refuse(HTTPError(.notFound, "This node does not have these bytes yet."))
         }
@@ -265,7 +265,7 @@ extension Connection {
         case .unreadable: refuseUnreadable()
         case .overQuota(_, let pause, let sentence): askToRetry(.tooManyRequests, after: pause, sentence)
         case .unaffordable:
-            if services.account.cannotLease { return refuseWithoutLease() }
+            if services.allowance.cannotLease { return refuseWithoutLease() }
             askToRetry(after: .busyPause, "This node has no allowance left for copies.")
         }
     }

@@ -86,7 +86,7 @@ extension Connection {
             let services = connection.services
             // The response head takes less than 1024 bytes.
             let size = ByteCount(bytes.count + 1024)
-            guard services.account.usage.remaining >= size else {
+            guard services.allowance.usage.remaining >= size else {
                 return connection.askToRetry(
                     after: max(.seconds(1), services.untilAffordable(size)), "This node has spent its allowance.")
             }

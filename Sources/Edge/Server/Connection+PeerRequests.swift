@@ -40,7 +40,7 @@ extension Connection {
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
         let isStranger = isStranger(signed.signer)
-        let isAnswered = services.account.canAnswerRequests || name == PeerProtocol.fileBudgetName
+        let isAnswered = services.allowance.canAnswerRequests || name == PeerProtocol.fileBudgetName
         let mayWithdraw =
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
@@ -80,7 +80,7 @@ extension Connection {
     /// Strangers get no `100 Continue` once their part of the allowance is used up.
     private func askForBody(isStranger: Bool) -> Bool {
         let size = ByteCount(Self.continueLine.utf8.count)
-        guard !isStranger || services.account.admitAnswerToStranger(size) else { return true }
+        guard !isStranger || services.allowance.admitAnswerToStranger(size) else { return true }
         return askForBody(paying: isStranger ? .answers : .overlay)
     }
 
@@ -90,7 +90,7 @@ extension Connection {
 
     func send(interim response: String, paying traffic: TrafficClass) -> Bool {
         let size = ByteCount(response.utf8.count)
-        guard services.account.spend(size, for: traffic) else { return false }
+        guard services.allowance.spend(size, for: traffic) else { return false }
         usage?.pay(size.bytes, for: traffic)
         outgoing.writeString(response)
         flush()

@@ -72,7 +72,7 @@ extension Connection {
         return RoutingQuery(
             file: request.file.id, bytes: request.bytes, client: place(of: request.client),
             family: AddressFamilies(request.client), isSecure: isSecure, tried: tried ?? [],
-            ownRemaining: services.account.remaining, network: request.client.network)
+            ownRemaining: services.allowance.remaining, network: request.client.network)
     }
 
     func place(of client: IPAddress) -> Place? {
@@ -96,8 +96,8 @@ extension Connection {
 
     /// Refuses the reader, and says when a holder might be able to afford the file.
     private func refuseExhausted(_ request: FileRequest, _ query: RoutingQuery) {
-        guard !services.account.cannotLease else { return refuseWithoutLease() }
-        guard !services.account.isSuspended else { return refuseSuspended() }
+        guard !services.allowance.cannotLease else { return refuseWithoutLease() }
+        guard !services.allowance.isSuspended else { return refuseSuspended() }
         let isPromised = isPromised(request, query)
         // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
         if head.method != .head { services.routing.traffic.turnedAway(from: request.file.id) }
@@ -124,7 +124,7 @@ extension Connection {
     /// Whether this node could serve the request if no allowance were reserved for other downloads. If so, the client
     /// should retry soon, since these downloads may end early.
     private func isPromised(_ request: FileRequest, _ query: RoutingQuery) -> Bool {
-        let usage = services.account.usage
+        let usage = services.allowance.usage
         guard usage.reserved != .zero else { return false }
         let size = Int64(request.bytes.count)
         // Every response head takes less than 2048 bytes.

@@ -48,7 +48,7 @@ extension Connection {
         _ status: HTTPStatus, text: String, isStranger: Bool = false, fields: (inout ByteBuffer) -> Void = { _ in }
     ) {
         // While the allowance record cannot be written, few bytes are left for errors, so the details are omitted.
-        let hasDetails = status.rawValue >= 400 && isFromReader && !services.account.cannotLease
+        let hasDetails = status.rawValue >= 400 && isFromReader && !services.allowance.cannotLease
         let text = text + "\n" + (hasDetails ? services.operatorDetails.lines : "")
         respond(
             status, isStranger: isStranger, contentType: "text/plain; charset=utf-8", body: Array(text.utf8)
@@ -152,22 +152,22 @@ extension Connection {
     ) {
         let length = outgoing.writerIndex - start
         let size = ByteCount(opening + cost.of(Int64(length)))
-        let account = services.account
+        let allowance = services.allowance
         let isAdmitted =
             isStranger
-            ? account.admitAnswerToStranger(size)
+            ? allowance.admitAnswerToStranger(size)
             : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400, to: client)
         guard isAdmitted else {
             outgoing.moveWriterIndex(to: start)
             record(status, traffic, sent: .zero, isComplete: false)
             return leaveUnanswered()
         }
-        if account.spend(size, for: traffic) {
+        if allowance.spend(size, for: traffic) {
             return endPaid(status, traffic, size, sent: length, bodyLength: bodyLength)
         }
-        guard account.reserve(size, for: traffic), let bytes = outgoing.getSlice(at: start, length: length) else {
+        guard allowance.reserve(size, for: traffic), let bytes = outgoing.getSlice(at: start, length: length) else {
             outgoing.moveWriterIndex(to: start)
-            if account.cannotLease, status != .unavailable { return refuseWithoutLease() }
+            if allowance.cannotLease, status != .unavailable { return refuseWithoutLease() }
             flush()
             record(status, traffic, sent: .zero, isComplete: false)
             return linger()
@@ -185,7 +185,7 @@ extension Connection {
         guard case .paying(let response) = phase else { return }
         let bound = NIOLoopBound(self, eventLoop: loop)
         let loop = loop
-        let isPaid = services.account.debit(response.cost, from: response.traffic) {
+        let isPaid = services.allowance.debit(response.cost, from: response.traffic) {
             loop.execute { bound.value.payReserved() }
         }
         guard isPaid else { return }
@@ -209,7 +209,7 @@ extension Connection {
 
     /// Gives back the reservation of a response whose connection ends before the response is paid.
     func drop(_ response: UnpaidResponse) {
-        services.account.release(response.cost, of: response.traffic)
+        services.allowance.release(response.cost, of: response.traffic)
         record(response.status, response.traffic, sent: .zero, isComplete: false)
     }
 

@@ -37,7 +37,7 @@ extension Connection {
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
             withheld: services.routing.withheld(from: request.file, isCopy: request.signer != nil),
-            account: services.account)
+            allowance: services.allowance)
         guard var budget else {
             reservation.giveBack(sent: 0, shared)
             throw .unaffordable
@@ -47,13 +47,13 @@ extension Connection {
         do {
             file = request.bytes.isEmpty ? nil : try open(request, isWatched: isWatched)
         } catch {
-            budget.settle(services.account)
+            budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
             services.unreadable(request.file.id, error)
             throw .unreadable
         }
         guard let countSent = beginCounting(request) else {
-            budget.settle(services.account)
+            budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
             file?.close()
             throw .unaffordable
@@ -115,9 +115,9 @@ extension Connection {
     /// Answers a request whose file cannot be sent after all. No byte of the original response has been sent.
     func answer(_ request: FileRequest, insteadOfFile failure: SendFailure) {
         phase = .idle
-        if failure == .unaffordable, services.account.isSuspended {
+        if failure == .unaffordable, services.allowance.isSuspended {
             refuseSuspended()
-        } else if failure == .unaffordable, services.account.cannotLease {
+        } else if failure == .unaffordable, services.allowance.cannotLease {
             refuseWithoutLease()
         } else if request.signer == nil {
             serveElsewhere(request, because: failure)

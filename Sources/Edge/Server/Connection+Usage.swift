@@ -32,7 +32,7 @@ extension Connection {
         if isReset { socket.resetOnClose() }
         guard usage != nil, let info = socket.info else { return }
         settleUsage(info, isReset: isReset)
-        usage?.end(services.account)
+        usage?.end(services.allowance)
         usage = nil
     }
 
@@ -42,7 +42,7 @@ extension Connection {
             response.noteUnsent(info)
             unhanded = response.unhanded
         }
-        usage?.settle(info, unhanded: unhanded, isReset: isReset, services.account, shared.rate)
+        usage?.settle(info, unhanded: unhanded, isReset: isReset, services.allowance, shared.rate)
     }
 
     /// Whether this node sent the request to itself.

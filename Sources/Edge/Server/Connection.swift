@@ -91,8 +91,8 @@ final class Connection: ChannelDuplexHandler {
     func channelActive(context: ChannelHandlerContext) {
         guard let address = context.remoteAddress?.ipAddress.flatMap({ IPAddress($0) }) else { return close() }
         peer = address
-        mayDelayAcknowledgements = services.account.strangerShortage != nil
-        if settings.countsPacketOverhead { usage = ConnectionUsage(with: peer, services.account) }
+        mayDelayAcknowledgements = services.allowance.strangerShortage != nil
+        if settings.countsPacketOverhead { usage = ConnectionUsage(with: peer, services.allowance) }
         slot = ConnectionSlot(for: channel, from: peer, shared)
         guard slot != nil else { return close() }
         expect(within: settings.idleLimit)
@@ -340,7 +340,7 @@ final class Connection: ChannelDuplexHandler {
     /// for other clients of a proxy.
     func leaveUnanswered() {
         guard outgoing.readableBytes == 0, socket.unacknowledged == 0 else { return linger() }
-        usage?.resetUnanswered(services.account)
+        usage?.resetUnanswered(services.allowance)
         end(isReset: true)
     }
 

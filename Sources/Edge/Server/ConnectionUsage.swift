@@ -41,10 +41,10 @@ struct ConnectionUsage {
     private var handshake: Int64 = 0
 
     /// Pays for opening the connection, which costs bytes even if the client sends no request, or is refused.
-    init(with peer: IPAddress, _ account: LockedAllowance) {
+    init(with peer: IPAddress, _ allowance: LockedAllowance) {
         cost = if case .v4 = peer { .usual } else { .usual6 }
-        periodNumber = account.periodNumber
-        let counted = account.record(ByteCount(costAround), likely: .zero, for: traffic, in: periodNumber)
+        periodNumber = allowance.periodNumber
+        let counted = allowance.record(ByteCount(costAround), likely: .zero, for: traffic, in: periodNumber)
         pay(counted.bytes, for: traffic)
     }
 
@@ -93,11 +93,11 @@ struct ConnectionUsage {
     /// method moves the connection's cost to the traffic class `serving`. Anybody can open thousands of connections,
     /// and these must not use up the allowance of the other classes. If a response was sent on the connection, this
     /// method does nothing.
-    mutating func resetUnanswered(_ account: LockedAllowance) {
-        guard isUnused, !isFree, account.periodNumber == periodNumber else { return }
-        account.credit(paid[traffic], to: traffic, debitedIn: periodNumber)
+    mutating func resetUnanswered(_ allowance: LockedAllowance) {
+        guard isUnused, !isFree, allowance.periodNumber == periodNumber else { return }
+        allowance.credit(paid[traffic], to: traffic, debitedIn: periodNumber)
         (paid, isUnanswered) = (.zero, true)
-        let counted = account.record(ByteCount(costAround), likely: .zero, for: .serving, in: periodNumber)
+        let counted = allowance.record(ByteCount(costAround), likely: .zero, for: .serving, in: periodNumber)
         pay(counted.bytes, for: .serving)
     }
 
@@ -107,15 +107,16 @@ struct ConnectionUsage {
     ///   - unhanded: bytes that are paid but not yet handed to the kernel.
     ///   - isReset: the connection is about to be reset, and the kernel discards what it has not sent.
     mutating func settle(
-        _ info: clinux_tcp_info, unhanded: Int64, isReset: Bool, _ account: LockedAllowance, _ rate: SendingRateLimiter
+        _ info: clinux_tcp_info, unhanded: Int64, isReset: Bool, _ allowance: LockedAllowance,
+        _ rate: SendingRateLimiter
     ) {
         guard !isFree else { return }
         let tcpUsage = TCPUsage(info, cost: cost, isReset: isReset)
         rate.charge(tcpUsage.certain - charged)
         charged = tcpUsage.certain
-        guard account.periodNumber == periodNumber else {
+        guard allowance.periodNumber == periodNumber else {
             // Another period has begun: what was paid in the last one is final.
-            (periodNumber, before) = (account.periodNumber, tcpUsage.certain + tcpUsage.likely)
+            (periodNumber, before) = (allowance.periodNumber, tcpUsage.certain + tcpUsage.likely)
             (paid, traffic, isMeasured, isFree) = (.zero, .answers, false, false)
             return
         }
@@ -123,23 +124,23 @@ struct ConnectionUsage {
         let certain = tcpUsage.certain + (isOver ? 0 : cost.of(unhanded))
         let owed = certain + costAround - before - paid.sum.bytes
         if owed + tcpUsage.likely > 0 {
-            let counted = account.record(
+            let counted = allowance.record(
                 ByteCount(max(0, owed)), likely: ByteCount(tcpUsage.likely + min(0, owed)), for: traffic,
                 in: periodNumber)
             pay(counted.bytes, for: traffic)
         } else {
             let unspent = min(ByteCount(-owed - tcpUsage.likely), paid[traffic])
-            account.credit(unspent, to: traffic, debitedIn: periodNumber)
+            allowance.credit(unspent, to: traffic, debitedIn: periodNumber)
             paid[traffic] -= unspent
         }
     }
 
     /// Has to be called when the connection has closed. If the connection was free, gives back all that was paid for
     /// it.
-    func end(_ account: LockedAllowance) {
+    func end(_ allowance: LockedAllowance) {
         guard isFree else { return }
         for traffic in TrafficClass.allCases {
-            account.credit(paid[traffic], to: traffic, debitedIn: periodNumber)
+            allowance.credit(paid[traffic], to: traffic, debitedIn: periodNumber)
         }
     }
 }

@@ -10,15 +10,15 @@ import Transport
 final class DelayedAcknowledgementHandler: ChannelInboundHandler {
     typealias InboundIn = any Channel
 
-    private let account: LockedAllowance
+    private let allowance: LockedAllowance
     private var isDelaying = false
 
-    init(account: LockedAllowance) {
-        self.account = account
+    init(allowance: LockedAllowance) {
+        self.allowance = allowance
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        if isDelaying != (account.strangerShortage != nil) {
+        if isDelaying != (allowance.strangerShortage != nil) {
             isDelaying.toggle()
             try? context.channel.syncOptions?.setOption(.tcpOption(.quickAcknowledgements), value: isDelaying ? 0 : 1)
         }

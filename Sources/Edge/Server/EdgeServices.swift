@@ -101,7 +101,7 @@ struct ResponseRecord: Equatable, Sendable {
 public struct EdgeServices: Sendable {
     public var own: NodeID
     public var routing: RoutingTable
-    public var account: LockedAllowance
+    public var allowance: LockedAllowance
     public var files: any LocalFileOpener
     public var backend: any EdgeBackend
     public var statementVerifier: StatementVerifier
@@ -159,7 +159,7 @@ public struct EdgeServices: Sendable {
     public var reportProxies: @Sendable (ProxySetupNotice) -> Void
 
     public init(
-        own: NodeID, routing: RoutingTable, account: LockedAllowance, files: any LocalFileOpener,
+        own: NodeID, routing: RoutingTable, allowance: LockedAllowance, files: any LocalFileOpener,
         backend: any EdgeBackend,
         statementVerifier: StatementVerifier, verifier: RequestVerifier,
         via: @escaping @Sendable () -> RedirectHistoryTokens,
@@ -174,7 +174,7 @@ public struct EdgeServices: Sendable {
     ) {
         self.own = own
         self.routing = routing
-        self.account = account
+        self.allowance = allowance
         self.files = files
         self.backend = backend
         self.statementVerifier = statementVerifier

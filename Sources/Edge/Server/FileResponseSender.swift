@@ -84,7 +84,7 @@ final class FileResponseSender {
 
     private var loop: any EventLoop { connection.loop }
     private var shared: SharedServerState { connection.shared }
-    private var account: LockedAllowance { connection.services.account }
+    private var allowance: LockedAllowance { connection.services.allowance }
 
     /// Whether the connection is still sending this response.
     private var isCurrent: Bool {
@@ -112,7 +112,7 @@ final class FileResponseSender {
             let bound = NIOLoopBound(self, eventLoop: loop)
             let (loop, paid) = (loop, budget.paid)
             let most = connection.isEncrypted ? min(payloadOfTurn, encryptedSlice) : payloadOfTurn
-            let step = budget.step(account, atMost: most) { loop.execute { bound.value.pump() } }
+            let step = budget.step(allowance, atMost: most) { loop.execute { bound.value.pump() } }
             endTurn(sent: costOnWire(of: step))
             switch step {
             case .send(let slice, let withHead):
@@ -120,9 +120,9 @@ final class FileResponseSender {
                 isWriting = true
                 load(slice, withHead: withHead, context)
             case .wait:
-                if budget.sent == 0, account.cannotLease || account.isSuspended {
+                if budget.sent == 0, allowance.cannotLease || allowance.isSuspended {
                     giveUp(because: .unaffordable)
-                } else if account.isSuspended, budget.traffic == .serving {
+                } else if allowance.isSuspended, budget.traffic == .serving {
                     finish(isComplete: false)
                 }
                 return
@@ -258,7 +258,7 @@ final class FileResponseSender {
         let isQueued = if case .awaited = turn { true } else { false }
         // Allowance for the rest of the response is reserved for this reader. While the allowance is scarce, the reader
         // keeps the reservation only by taking bytes at a normal pace.
-        let isScarce = !isHolding && account.remaining < request.file.length
+        let isScarce = !isHolding && allowance.remaining < request.file.length
         let (pace, silence) = progress.update(
             taken: written - left, leastPace: leastPace, isQueued: isQueued, mustBeBrisk: isScarce)
         connection.expect(within: settings.paceCheckInterval)
@@ -354,7 +354,7 @@ final class FileResponseSender {
     // MARK: The end
 
     /// Called when the server stops: reserves the rest of the response now, because later nothing more can be reserved.
-    func reserveRest() { budget.reserveRest(account) }
+    func reserveRest() { budget.reserveRest(allowance) }
 
     private func finish(isComplete: Bool) {
         end(isComplete: isComplete)
@@ -373,14 +373,14 @@ final class FileResponseSender {
 
     /// Ends a response of which nothing was sent. The client gets a different response instead.
     private func giveUp(because failure: SendFailure) {
-        budget.settle(account)
+        budget.settle(allowance)
         // The first slice may already have been charged to the allowance. If the node counts packet overhead,
         // `settleUsage` sees from the kernel's TCP statistics that the slice was not sent, and refunds it. Otherwise
         // this function refunds it.
         if connection.usage != nil {
             _ = connection.settleUsage()
         } else {
-            account.credit(ByteCount(budget.paid), to: budget.traffic, debitedIn: budget.periodNumber)
+            allowance.credit(ByteCount(budget.paid), to: budget.traffic, debitedIn: budget.periodNumber)
         }
         reservation.giveBack(sent: 0, shared)
         countSent(0)
@@ -392,7 +392,7 @@ final class FileResponseSender {
     /// reserved bytes are given back.
     func end(isComplete: Bool) {
         isOver.set()
-        budget.settle(account)
+        budget.settle(allowance)
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
         countTraffic(atLeast: 1)
         reservation.giveBack(sent: bodyOnWire, shared)

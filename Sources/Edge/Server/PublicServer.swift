@@ -84,7 +84,7 @@ public final class PublicServer: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler(shared: shared))
                     try channel.pipeline.syncOperations.addHandler(
-                        DelayedAcknowledgementHandler(account: shared.services.account))
+                        DelayedAcknowledgementHandler(allowance: shared.services.allowance))
                 }
             }
             .childChannelInitializer { channel in

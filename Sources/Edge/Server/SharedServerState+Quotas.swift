@@ -6,7 +6,7 @@ import Transport
 extension SharedServerState {
     /// The state of the allowance, which determines how much one reader may get.
     var allowanceState: ClientQuotas.AllowanceState {
-        let usage = services.account.usage
+        let usage = services.allowance.usage
         let (limits, used) = (usage.limits, usage.spent + usage.reserved)
         let pause = services.untilAffordable(usage.remaining + ByteCount(1 as Int64))
         let tomorrow = limits.roomTomorrow(for: .serving, beside: used)

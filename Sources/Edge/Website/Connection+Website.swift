@@ -18,7 +18,7 @@ extension Connection {
     /// for answers is kept for redirects and short texts.
     var wantsPage: Bool {
         guard services.website != nil, head.acceptsHTML, !head.isSignedByNode else { return false }
-        let usage = services.account.usage
+        let usage = services.allowance.usage
         return !usage.cannotLease
             && (usage.spareForAnswers > .zero || usage.promise > usage.limits.guaranteed(.answers))
     }
@@ -89,7 +89,7 @@ extension Connection {
     /// redirects. Nil if the response cannot be paid for.
     private func traffic(for response: WebResponse) -> TrafficClass? {
         guard response.contentType != nil else { return .answers }
-        let usage = services.account.usage
+        let usage = services.allowance.usage
         // The head takes less than 2048 bytes.
         let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))
         if usage.promise >= size { return .serving }

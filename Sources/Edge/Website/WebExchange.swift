@@ -46,7 +46,7 @@ final class WebExchange {
 extension Connection {
     func body(of exchange: WebExchange) -> WebRequestBody {
         let (loop, bound) = (loop, NIOLoopBound((connection: self, exchange: exchange), eventLoop: loop))
-        let (account, length) = (services.account, head.contentLength)
+        let (allowance, length) = (services.allowance, head.contentLength)
         let isOver = AtomicFlag()
         if length == 0 { isOver.set() }
         // A receiver acknowledges every second packet. Before a form is read, nothing is paid: like a request's head,
@@ -54,8 +54,8 @@ extension Connection {
         let price = length <= Self.readSize ? 0 : cost.packets(Int64(WebExchange.partSize)) / 2 * cost.frame
         return WebRequestBody { () throws(HTTPError) in
             guard !isOver.isSet else { return nil }
-            let period = account.periodNumber
-            if price > 0, await !account.pay(ByteCount(price), for: .serving) {
+            let period = allowance.periodNumber
+            if price > 0, await !allowance.pay(ByteCount(price), for: .serving) {
                 throw HTTPError(
                     .unavailable, "This node has spent its allowance, and receiving a file needs some too.",
                     pause: .unreachablePause)
@@ -97,12 +97,12 @@ extension Connection {
         _ continuation: CheckedContinuation<WebExchange.Part, Never>
     ) {
         guard case .handling(let current) = phase, current === exchange else {
-            services.account.credit(ByteCount(price), to: .serving, debitedIn: period)
+            services.allowance.credit(ByteCount(price), to: .serving, debitedIn: period)
             return continuation.resume(returning: .failure(WebExchange.brokenOff))
         }
         // The kernel's counts correct the payment later. They do not show a proxy's acknowledgements to its client, so
         // the estimate for those stands.
-        if price > 0, !isFromProxy, period == services.account.periodNumber {
+        if price > 0, !isFromProxy, period == services.allowance.periodNumber {
             _ = settleUsage()
             usage?.pay(price, for: .serving)
         }

@@ -1,6 +1,7 @@
-import Console
+import CoreFoundation
 import Foundation
 import Glibc
+import Operations
 import Primitives
 
 /// A backup that is being read: a tar archive of a data directory, perhaps compressed. Its last entry is the identity,

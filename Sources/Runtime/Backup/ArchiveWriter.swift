@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Foundation
 import Glibc
+import Operations
 import Primitives
 
 /// Writes a tar archive in GNU's format. The program `tar` would read the files itself, so that the bytes in the archive

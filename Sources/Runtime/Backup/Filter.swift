@@ -1,7 +1,7 @@
-import Console
 import Dispatch
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Synchronization
 

@@ -1,8 +1,8 @@
 import Allowance
 import Catalogue
-import Console
 public import Foundation
 import Glibc
+import Operations
 import Overlay
 public import Primitives
 import Storage
@@ -127,7 +127,7 @@ extension LocalNode {
 }
 
 extension Settings {
-    var filesToRead: [String] { [tls?.certificate, tls?.key, tlsAuthority, geo].compactMap(\.self) }
+    var filesToRead: [String] { [tls?.certificate, tls?.key, self.tlsAuthority, self.geo].compactMap(\.self) }
 }
 
 extension RestoredState {

@@ -1,8 +1,8 @@
 import Allowance
 import Catalogue
-import Console
 public import Foundation
 import Glibc
+import Operations
 import Overlay
 public import Primitives
 import Storage
@@ -66,7 +66,7 @@ extension LocalNode {
         let settings = try settings(of: draft, for: directory, environment)
         let database = try Database(at: draft.databasePath)
         var gaps = try database.setDamagedAside().sentence(path: directory.databasePath).map { [$0] } ?? []
-        let ledger = try count(used, in: database, SendingLimits.Values(settings))
+        let ledger = try count(used, in: database, settings)
         let (saved, folder) = (
             PieceFolder(reading: unpacked + "/files"), try PieceFolder(at: directory.filesPath, holding: [], database)
         )
@@ -143,7 +143,7 @@ extension LocalNode {
 
     /// Records how much was sent in the current period.
     private static func count(
-        _ used: ByteCount?, in database: Database, _ limits: SendingLimits.Values
+        _ used: ByteCount?, in database: Database, _ limits: Settings
     ) throws -> LedgerState {
         let now = SystemClock.wallTime
         let period = limits.period(containing: now)

@@ -3,67 +3,15 @@ import Foundation
 import Primitives
 import Synchronization
 
-/// The operator's limits on what this node sends. They can change while the node runs.
+/// The settings of a running node, whose limits on sending can change.
 final class SendingLimits: Sendable {
-    struct Values: Equatable, Sendable {
-        var quota: Settings.Quota
-        var share: ByteCount
-        var keep: ByteCount?
-        /// The limit for a day; nil if there is none.
-        var daily: ByteCount?
-        /// The speed limit for everything sent over HTTP; nil if there is none.
-        var rate: BitRate?
-        /// Days begin at midnight in this time zone.
-        var timeZone: TimeZone
+    private let values: Mutex<Settings>
 
-        init(_ settings: Settings) {
-            quota = settings.quota
-            share = settings.share
-            keep = settings.keep
-            daily = settings.daily
-            rate = settings.rate
-            timeZone = settings.timeZone
-        }
+    init(_ settings: Settings) { values = Mutex(settings) }
 
-        var limits: AllowanceLimits { AllowanceLimits(share: share, daily: daily, keep: keep) }
+    var current: Settings { values.withLock(\.self) }
 
-        /// The period that contains a moment.
-        func period(containing now: WallTime) -> Period { quota.period.period(containing: now) }
-
-        /// The day that contains a moment. In time zones with daylight saving time, it has 23 to 25 hours.
-        func day(containing now: WallTime) -> Period {
-            var calendar = Calendar(identifier: .gregorian)
-            calendar.timeZone = timeZone
-            let date = Date(timeIntervalSince1970: Double(now.milliseconds) / 1000)
-            guard timeZone != .gmt, let day = calendar.dateInterval(of: .day, for: date) else {
-                return PeriodKind.day.period(containing: now)
-            }
-            return Period(starts: WallTime(day.start), ends: WallTime(day.end))
-        }
-
-        /// The allowance that this node announces to others: usually the share that the network gets in each period. If
-        /// the daily limit is smaller than the share, the node announces the daily limit as its share, for a period of
-        /// one or more days. That period is the shortest for which the announced amounts add up to no more than the
-        /// real share. For example, a node with 8 GB a month and 500 MB a day announces 500 MB every two days.
-        var offer: (share: ByteCount, period: Duration) {
-            guard let daily, daily < share else { return (share, quota.period.length) }
-            let length = quota.period.length.wholeMilliseconds / PeriodKind.day.length.wholeMilliseconds
-            // Subtracts 1e-9, so that a floating-point error does not round a whole number up to the next day.
-            let days = (Double(length) * daily.fraction(of: share) - 1e-9).rounded(.up)
-            // Other nodes would mistake a period of exactly seven days for a weekly allowance, so eight days are
-            // announced instead.
-            let isWeek = days == 7 && quota.period != .week
-            return (daily, PeriodKind.day.length * (isWeek ? 8 : Int(max(1, days))))
-        }
-    }
-
-    private let values: Mutex<Values>
-
-    init(_ settings: Settings) { values = Mutex(Values(settings)) }
-
-    var current: Values { values.withLock(\.self) }
-
-    func set(_ new: Values) { values.withLock { $0 = new } }
+    func takeOver(_ new: Settings) { values.withLock { $0.takeOver(new) } }
 
     /// How long clients have to wait until this many bytes may be sent to them. If only the daily limit prevents
     /// sending, they wait until midnight, otherwise until the next allowance period.
@@ -76,10 +24,44 @@ final class SendingLimits: Sendable {
     }
 }
 
+extension Settings {
+    var limits: AllowanceLimits { AllowanceLimits(share: self.share, daily: self.daily, keep: self.keep) }
+
+    /// The period that contains a moment.
+    func period(containing now: WallTime) -> Period { self.allowance.period.period(containing: now) }
+
+    /// The day that contains a moment. In time zones with daylight saving time, it has 23 to 25 hours.
+    func day(containing now: WallTime) -> Period {
+        var calendar = Calendar(identifier: .gregorian)
+        calendar.timeZone = self.timeZone
+        let date = Date(timeIntervalSince1970: Double(now.milliseconds) / 1000)
+        guard self.timeZone != .gmt, let day = calendar.dateInterval(of: .day, for: date) else {
+            return PeriodKind.day.period(containing: now)
+        }
+        return Period(starts: WallTime(day.start), ends: WallTime(day.end))
+    }
+
+    /// The allowance that this node announces to others: usually the share that the network gets in each period. If
+    /// the daily limit is smaller than the share, the node announces the daily limit as its share, for a period of
+    /// one or more days. That period is the shortest for which the announced amounts add up to no more than the
+    /// real share. For example, a node with 8 GB a month and 500 MB a day announces 500 MB every two days.
+    var offer: (share: ByteCount, period: Duration) {
+        let share = self.share
+        guard let daily = self.daily, daily < share else { return (share, self.allowance.period.length) }
+        let length = self.allowance.period.length.wholeMilliseconds / PeriodKind.day.length.wholeMilliseconds
+        // Subtracts 1e-9, so that a floating-point error does not round a whole number up to the next day.
+        let days = (Double(length) * daily.fraction(of: share) - 1e-9).rounded(.up)
+        // Other nodes would mistake a period of exactly seven days for a weekly allowance, so eight days are
+        // announced instead.
+        let isWeek = days == 7 && self.allowance.period != .week
+        return (daily, PeriodKind.day.length * (isWeek ? 8 : Int(max(1, days))))
+    }
+}
+
 extension Ledger {
     /// The allowance record that a node starts with. If the system's clock is not synchronised, the stored period
     /// continues, and a new period or day begins only once `TrustedClock` is certain of the time.
-    init(_ limits: SendingLimits.Values, _ stored: LedgerState?, at now: WallTime) {
+    init(_ limits: Settings, _ stored: LedgerState?, at now: WallTime) {
         let isCertain = SystemClock.isSynchronised
         self.init(
             limits: limits.limits,

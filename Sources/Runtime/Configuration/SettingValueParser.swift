@@ -26,12 +26,12 @@ enum SettingValueParser {
     }
 
     /// This machine's name, cut to the length that fits on a contact card.
-    static func hostName() -> String {
+    static let hostName: String = {
         var buffer = [CChar](repeating: 0, count: 256)
         guard gethostname(&buffer, buffer.count - 1) == 0 else { return "node" }
         let text = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
         return name(String(text.prefix(Settings.nameLimit))) ?? "node"
-    }
+    }()
 
     static func listen(_ text: String) -> Endpoint? {
         Endpoint(text).flatMap { $0.port > 0 ? $0 : nil }

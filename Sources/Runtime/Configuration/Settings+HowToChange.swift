@@ -1,4 +1,4 @@
-import Configuration
+import Primitives
 
 extension Settings {
     /// The path of `node.yaml`. Settings in this file apply at every start. A flag of `node run` applies only until the
@@ -19,7 +19,7 @@ extension Settings {
         return inFile(overrides).filter { name, value in
             guard let key = Key(rawValue: name) else { return false }
             let said = try? SettingsFile(yaml: key.line(value), path: SettingsFile.name)
-            return said?.values != file.values.filter { $0.key == AbsoluteConfigKey([name]) }
+            return said?.values != file.values.filter { $0.key == key }
         }
     }
 
@@ -39,7 +39,7 @@ extension Settings {
 
     /// Says where the operator can change a setting: with a flag, with a variable or in the file. The text continues a
     /// sentence such as "set this node's public URL".
-    func location(of key: Key, joinsAtStart: Bool = false) -> String {
+    func whereToSet(_ key: Key, joinsAtStart: Bool = false) -> String {
         switch source(of: key, joinsAtStart: joinsAtStart) {
         case .flag: "with \(key.flag)"
         case .environment: "with \(key.environmentVariable)"

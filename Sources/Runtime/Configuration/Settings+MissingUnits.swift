@@ -10,25 +10,28 @@ extension Settings {
 
     /// The settings with amounts that are too small, each with a sentence that says so.
     var tinyAmounts: [(key: Key, sentence: String)] {
+        let (share, daily, keep, disk, rate) = (self.share, self.daily, self.keep, self.disk, self.rate)
         var found: [(key: Key, sentence: String)] = []
-        if share < Self.amountMinimum { found.append((.share, Self.sentence(on: share, atMost: quota.limit))) }
+        if share < Self.amountMinimum {
+            found.append((Key.share, Self.sentence(on: share, atMost: self.allowance.limit)))
+        }
         if let daily, daily < Self.amountMinimum {
             // At most a tenth of the share is suggested, since a higher daily limit would hardly limit anything.
-            found.append((.daily, Self.sentence(on: daily, each: " a day", atMost: share / 10)))
+            found.append((Key.daily, Self.sentence(on: daily, each: " a day", atMost: share / 10)))
         }
         if let keep, keep > .zero, keep < Self.amountMinimum {
-            found.append((.keep, Self.sentence(on: keep, atMost: share)))
+            found.append((Key.keep, Self.sentence(on: keep, atMost: share)))
         }
-        if let disk, disk > .zero, disk < Self.amountMinimum { found.append((.disk, Self.sentence(on: disk))) }
+        if let disk, disk > .zero, disk < Self.amountMinimum { found.append((Key.disk, Self.sentence(on: disk))) }
         if let rate, rate < Self.rateMinimum {
             let start = "\(rate) a second is too little for a node to work with; "
             let isUnitMissing = rate.bitsPerSecond < 1000
             let end = isUnitMissing ? "did you mean \(rate.bitsPerSecond)Mbit?" : "give it at least \(Self.rateMinimum)"
-            found.append((.rate, start + end))
+            found.append((Key.rate, start + end))
         }
         if policy.longestFile < ByteCount(1000 as Int64) {
             let size = policy.longestFile
-            found.append((.accept, "\(size) is too little for any useful file; did you mean \(size.bytes)MB?"))
+            found.append((Key.accept, "\(size) is too little for any useful file; did you mean \(size.bytes)MB?"))
         }
         return found
     }

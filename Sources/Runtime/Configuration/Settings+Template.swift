@@ -16,7 +16,7 @@ extension Settings {
             # remove the “#” in front of it and start the node again.
             """
         // `tls` is left out, since it is only another way to write three of the other settings.
-        let sections = Key.allCases.filter { $0 != .tls }.map { key in
+        let sections = Key.allCases.filter { $0 != Key.tlsParts }.map { key in
             let names = key.isInFileOnly ? [] : ["(\(key.flag), \(key.environmentVariable))"]
             let comment = (wrapped(key.explanation, width: 100) + names).map { "# \($0)" }.joined(separator: "\n")
             let line = overrides[key.rawValue].map { key.line($0) } ?? "#" + key.line(key.example)
@@ -25,7 +25,7 @@ extension Settings {
         return ([head] + sections).joined(separator: "\n\n") + "\n"
     }
 
-    private static func wrapped(_ text: String, width: Int) -> [String] {
+    static func wrapped(_ text: String, width: Int) -> [String] {
         text.split(separator: " ").reduce(into: [""]) { lines, word in
             let last = lines[lines.count - 1]
             if last.isEmpty {

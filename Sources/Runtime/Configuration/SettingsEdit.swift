@@ -1,14 +1,9 @@
-import Foundation
-
 /// Changes single settings in a `node.yaml` and leaves everything else as it is, including comments and order.
 struct SettingsEdit {
     /// The whole file, with the changes.
     let text: String
     /// The resulting settings. Unchanged ones may have values from the command line or the environment.
     let settings: Settings
-
-    /// The settings that a command can change while a node runs.
-    static let keys: [Settings.Key] = [.allowance, .share, .keep, .daily, .rate]
 
     /// - Parameter launchOptions: the settings that the node was started with, from the command line and the
     ///   environment.
@@ -36,26 +31,13 @@ struct SettingsEdit {
         self.text = text
     }
 
-    /// Replaces the file as a whole and keeps its permissions. If its path is a symbolic link, the file that the link
-    /// leads to is replaced.
-    func write() throws(SettingsError) {
-        let url = URL(filePath: settings.data + "/" + SettingsFile.name).resolvingSymlinksInPath()
-        let path = url.path(percentEncoded: false)
-        let mode = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] ?? 0o644
-        do {
-            try Data(text.utf8).write(to: url, options: .atomic)
-            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
-        } catch {
-            throw SettingsError(path, "the file cannot be written; check its owner and permissions")
-        }
-    }
+    func write() throws(SettingsError) { try SettingsFile.replace(in: settings.data, with: text) }
 }
 
 extension Settings.LaunchOptions {
     /// Tells the operator how to keep a new value after a restart. Nil if the node was started without a flag or
     /// variable for this setting.
     func advice(on key: Settings.Key) -> String? {
-        let names: [Settings.Key: String] = [.keep: "amount to keep", .daily: "daily limit", .rate: "speed limit"]
         let start: String
         if let value = overrides[key.rawValue] {
             start = "with `\(key.flag) \(value)`"
@@ -64,7 +46,7 @@ extension Settings.LaunchOptions {
         } else {
             return nil
         }
-        let what = names[key] ?? key.rawValue
+        let what = if case .byCommand(_, _, let noun?, _) = key.change { noun } else { key.rawValue }
         return "The new \(what) applies until the node is started \(start) again; to keep it, remove that from the "
             + "command or service that starts the node."
     }
@@ -73,7 +55,7 @@ extension Settings.LaunchOptions {
     /// saves its flags in the file. These flags must not override later changes to the file.
     func without(_ file: SettingsFile?) -> Self {
         var rest = self
-        for key in SettingsEdit.keys where file?.text(of: key) == overrides[key.rawValue] {
+        for key in Settings.Key.allCases where key.hasCommand && file?.text(of: key) == overrides[key.rawValue] {
             rest.overrides[key.rawValue] = nil
         }
         return rest

@@ -1,4 +1,3 @@
-import Configuration
 import Foundation
 
 extension Settings {
@@ -7,29 +6,30 @@ extension Settings {
     /// - Returns: whether the settings were saved. They are not saved if the file cannot be written, or if the value to
     ///   replace spans several lines.
     public static func save(_ overrides: [String: String], in data: String) -> Bool {
-        let manager = FileManager.default
-        // If the path is a symbolic link, the file that the link leads to is replaced.
-        let path = URL(filePath: data + "/" + SettingsFile.name).resolvingSymlinksInPath().path(percentEncoded: false)
-        let isThere = manager.fileExists(atPath: path)
-        guard !isThere || manager.isWritableFile(atPath: path) else { return false }
+        let (manager, path) = (FileManager.default, data + "/" + SettingsFile.name)
+        guard !manager.fileExists(atPath: path) || manager.isWritableFile(atPath: path) else { return false }
         guard let text = SettingsFile.text(atPath: path),
             let changed = SettingsFile.text(text, saying: inFile(overrides))
         else { return false }
-        guard changed != text else { return true }
-        let mode = try? manager.attributesOfItem(atPath: path)[.posixPermissions]
-        do {
-            // The file is replaced as a whole. Otherwise, a full disk could leave half a file, or an editor could read
-            // a file that is half written.
-            try Data(changed.utf8).write(to: URL(filePath: path), options: .atomic)
-        } catch {
-            return false
-        }
-        if let mode { try? manager.setAttributes([.posixPermissions: mode], ofItemAtPath: path) }
-        return true
+        return changed == text || (try? SettingsFile.replace(in: data, with: changed)) != nil
     }
 }
 
 extension SettingsFile {
+    /// Replaces the file as a whole, so that a full disk cannot leave half of it, and keeps its permissions. If its path
+    /// is a symbolic link, the file that the link leads to is replaced.
+    static func replace(in data: String, with text: String) throws(SettingsError) {
+        let url = URL(filePath: data + "/" + name).resolvingSymlinksInPath()
+        let path = url.path(percentEncoded: false)
+        let mode = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] ?? 0o644
+        do {
+            try Data(text.utf8).write(to: url, options: .atomic)
+            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
+        } catch {
+            throw SettingsError(path, "the file cannot be written; check its owner and permissions")
+        }
+    }
+
     /// Returns the text of the file. A missing file counts as empty. Nil if reading or decoding as UTF-8 fails.
     static func text(atPath path: String) -> String? {
         guard FileManager.default.fileExists(atPath: path) else { return "" }
@@ -94,7 +94,7 @@ extension SettingsFile {
     /// The carriage return at the end of a line; empty unless the file was saved on Windows.
     private static func end(of line: String) -> String { line.hasSuffix("\r") ? "\r" : "" }
 
-    private static func values(in text: String) -> [AbsoluteConfigKey: ConfigValue]? {
+    private static func values(in text: String) -> [Settings.Key: [String]]? {
         (try? SettingsFile(yaml: text, path: name))?.values
     }
 }

@@ -1,4 +1,3 @@
-import Configuration
 import Foundation
 import Primitives
 import Yams
@@ -8,13 +7,11 @@ import Yams
 /// a number.
 struct SettingsFile {
     let path: String
-    private var entries: [Settings.Key: Entry] = [:]
-    private(set) var nested = NestedSettings()
-
-    private struct Entry {
-        var content: ConfigContent
-        var line: Int
-    }
+    /// The text of each value, or of each item of a list.
+    private(set) var values: [Settings.Key: [String]] = [:]
+    private var lines: [Settings.Key: Int] = [:]
+    /// The values of the settings with several parts.
+    private(set) var nested: [String: SettingValue] = [:]
 
     /// The size limit of the file in bytes. Settings never need more.
     static let sizeLimit = 256 << 10
@@ -58,20 +55,21 @@ struct SettingsFile {
             guard let word = keyNode.scalar?.string, let key = Settings.Key(rawValue: word.asciiFolded) else {
                 throw SettingsError(place, Self.unknown(keyNode.scalar?.string))
             }
-            guard entries[key] == nil else {
+            guard values[key] == nil else {
                 throw SettingsError(place, "“\(word)” is here twice; keep one of them")
             }
-            if key.nested != nil {
+            if key.isInFileOnly {
                 guard valueNode.null == nil else {
                     throw SettingsError(
                         "\(place): \(word)", "a value is missing; write for example “\(key.line(key.example))”")
                 }
-                try nested.read(valueNode, of: key, line: keyNode.line, in: path)
-                if key == .tls { try readCertificate(valueNode, place) }
-                entries[key] = Entry(content: .string(word), line: keyNode.line)
+                let parts = NestedSettingReader(key: key, node: valueNode, line: keyNode.line, path: path)
+                nested[key.rawValue] = try key.read(SettingSource(key: key, texts: [], place: place, parts: parts))
+                if key == Settings.Key.tlsParts { try readCertificate(valueNode, place) }
+                (values[key], lines[key]) = ([], keyNode.line)
                 continue
             }
-            entries[key] = Entry(content: try Self.content(of: valueNode, key, place), line: keyNode.line)
+            (values[key], lines[key]) = (try Self.content(of: valueNode, key, place), keyNode.line)
         }
     }
 
@@ -80,50 +78,41 @@ struct SettingsFile {
     private mutating func readCertificate(_ node: Yams.Node, _ place: String) throws(SettingsError) {
         for (word, value) in node.mapping.map(Array.init) ?? [] {
             let parts: [String: Settings.Key] = [
-                "certificate": .tlsCertificate, "key": .tlsKey, "authority": .tlsAuthority,
+                "certificate": Settings.Key.tlsCertificate, "key": Settings.Key.tlsKey,
+                "authority": Settings.Key.tlsAuthority,
             ]
             guard let key = word.scalar.flatMap({ parts[$0.string.asciiFolded] }) else { continue }
-            guard entries[key] == nil else {
+            guard values[key] == nil else {
                 throw SettingsError(place, "“\(key.rawValue)” is here twice; keep one of them")
             }
-            entries[key] = Entry(content: try Self.content(of: value, key, place), line: value.line)
+            (values[key], lines[key]) = (try Self.content(of: value, key, place), value.line)
         }
     }
 
-    /// The entries in the form that a configuration provider takes.
-    var values: [AbsoluteConfigKey: ConfigValue] {
-        Dictionary(
-            uniqueKeysWithValues: entries.map { key, entry in
-                (AbsoluteConfigKey([key.rawValue]), ConfigValue(entry.content, isSecret: false))
-            })
-    }
-
     /// The text of a value; nil for a list, and if there is no value.
-    func text(of key: Settings.Key) -> String? {
-        if case .string(let text) = entries[key]?.content { text } else { nil }
-    }
+    func text(of key: Settings.Key) -> String? { key.isList ? nil : values[key]?.first }
 
     /// Says where a key is in the file, such as `"/data/node.yaml:12: share"`.
     func name(of key: Settings.Key) -> String {
-        entries[key].map { "\(path):\($0.line): \(key.rawValue)" } ?? "\(path): \(key.rawValue)"
+        lines[key].map { "\(path):\($0): \(key.rawValue)" } ?? "\(path): \(key.rawValue)"
     }
 
     private static func content(
         of node: Yams.Node, _ key: Settings.Key, _ place: String
-    ) throws(SettingsError) -> ConfigContent {
+    ) throws(SettingsError) -> [String] {
         let place = "\(place): \(key.rawValue)"
         switch node {
         case .scalar(let scalar) where scalar.string.isEmpty || node.null != nil:
             throw SettingsError(place, "a value is missing; write for example “\(key.line(key.example))”")
         case .scalar(let scalar):
-            return key.isList ? .stringArray([scalar.string]) : .string(scalar.string)
+            return [scalar.string]
         case .sequence(let items) where key.isList:
             let texts = items.compactMap(\.scalar?.string)
             guard texts.count == items.count else {
                 throw SettingsError(
                     place, "every item of the list must be a single value; write “\(key.line(key.example))”")
             }
-            return .stringArray(texts)
+            return texts
         case .sequence, .mapping, .alias:
             throw SettingsError(place, "this takes one value; write for example “\(key.line(key.example))”")
         }

@@ -1,8 +1,8 @@
 import Catalogue
-import Console
 import Edge
 import Logging
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Routing
@@ -14,7 +14,7 @@ struct ActionExecutor: Sendable {
     let inbox: Inbox
     let identity: Identity
     let statementVerifier: StatementVerifier
-    let account: LockedAllowance
+    let allowance: LockedAllowance
     let datagrams: DatagramTransport
     let client: PeerClient
     let fileStore: FileStore
@@ -71,13 +71,13 @@ struct ActionExecutor: Sendable {
         case .audit(let request):
             auditor.audit(request, at: statementVerifier.card(of: request.holder))
         case .extend(let durable):
-            account.extend(to: durable)
+            allowance.extend(to: durable)
         case .endPeriod:
-            account.end()
+            allowance.end()
         case .beginPeriod(let limits, let durable):
-            account.begin(limits: limits, durable: durable)
+            allowance.begin(limits: limits, durable: durable)
         case .changeLimits(let limits):
-            account.amend(limits)
+            allowance.amend(limits)
         case .route(let change):
             if case .nodeGone(let member) = change { statementVerifier.noteForgotten(member) }
             routing.apply(change)
@@ -85,6 +85,8 @@ struct ActionExecutor: Sendable {
             peerRequests.resolved(file, outcome)
         case .left:
             leaving.finish()
+        case .commandEnded(let id, let isCarriedOut):
+            inbox.answers.fulfil(id.number, with: isCarriedOut)
         case .notice(let notice):
             logger.log(notice)
         }

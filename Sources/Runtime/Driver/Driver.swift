@@ -26,6 +26,7 @@ struct Driver: Service {
         var alarm = Alarm(inbox: inbox, clock: clock)
         for await _ in inbox.arrivals {
             handle(&overlay, &actions)
+            inbox.checkConditions(of: overlay)
             alarm.set(overlay.nextDeadline)
         }
         alarm.set(nil)

@@ -81,7 +81,7 @@ final class DurableWriteQueue: Sendable {
                 for entry in batch.entries { entry.then?() }
             } catch {
                 alerts.raise(error)
-                let rest = keepAccount(of: batch)
+                let rest = keepLedger(of: batch)
                 state.withLock { state in
                     state.isRefused = true
                     state.waiting.putBack(rest)
@@ -94,7 +94,7 @@ final class DurableWriteQueue: Sendable {
 
     /// Saves the newest lease in the allowance file, since the database has refused this batch.
     /// - Returns: the writes that the database still has to receive.
-    private func keepAccount(of batch: PendingWrites) -> PendingWrites {
+    private func keepLedger(of batch: PendingWrites) -> PendingWrites {
         let states = batch.records.compactMap(\.ledgerState)
         guard let newest = states.last else { return batch }
         do throws(StorageError) {

@@ -1,4 +1,5 @@
 import Overlay
+import Primitives
 import Synchronization
 
 /// The driver's queue: events from all services, and questions about the overlay's state.
@@ -20,6 +21,7 @@ final class Inbox: Sendable {
         var items: [Item] = []
         var isClosed = false
         var dropped: UInt64 = 0
+        var conditions: [UInt64: @Sendable (borrowing OverlayNode) -> Bool] = [:]
     }
 
     private let state = Mutex(State())
@@ -27,6 +29,8 @@ final class Inbox: Sendable {
     /// Signals that items were added. One signal may stand for several items, so the consumer has to drain all items
     /// each time. The stream ends when the inbox is closed.
     let arrivals: AsyncStream<Void>
+    /// The callers of `perform` and `wait`.
+    let answers = PendingReplies<UInt64, Bool>()
 
     init() {
         (arrivals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -54,6 +58,36 @@ final class Inbox: Sendable {
         await withCheckedContinuation { (continuation: CheckedContinuation<Answer?, Never>) in
             let isOpen = put(.question { continuation.resume(returning: question($0)) })
             if !isOpen { continuation.resume(returning: nil) }
+        }
+    }
+
+    /// Returns when the command's changes are durable, even if the task is cancelled.
+    /// - Returns: whether it was carried out; nil if the inbox is closed, or after `limit`.
+    func perform(_ command: OperatorCommand, within limit: Duration) async -> Bool? {
+        guard !state.withLock(\.isClosed) else { return nil }
+        let number = answers.newNumber()
+        return await Task {
+            await answers.value(for: number, within: limit) { post(.command(command, IncomingRequestID(number))) }
+        }.value
+    }
+
+    /// Waits until the overlay has handled all earlier events and meets a condition. Returns whether it did in time.
+    @discardableResult
+    func wait(atMost limit: Duration, until isMet: @escaping @Sendable (borrowing OverlayNode) -> Bool) async -> Bool {
+        let first = await ask(isMet)
+        guard first == false else { return first == true }
+        let number = answers.newNumber()
+        defer { state.withLock { $0.conditions[number] = nil } }
+        return await answers.value(for: number, within: limit) {
+            state.withLock { $0.conditions[number] = isMet }
+            signal.yield()
+        } ?? false
+    }
+
+    /// The driver calls this whenever it has handled the waiting items.
+    func checkConditions(of overlay: borrowing OverlayNode) {
+        for (number, isMet) in state.withLock({ $0.conditions }) where isMet(overlay) {
+            answers.fulfil(number, with: true)
         }
     }
 

@@ -1,7 +1,7 @@
 import Certificates
-import Console
 import Edge
 import Logging
+import Operations
 import Primitives
 import Transport
 
@@ -17,7 +17,7 @@ struct CertificateRequests: Sendable {
 
     func authority() throws(CertificateError) -> ACMEClient {
         ACMEClient(
-            directory: settings.acme.directory, email: settings.acme.email, accountKey: try folder.accountKey(),
+            directory: settings.acme.directory, email: settings.acme.email, acmeAccountKey: try folder.acmeAccountKey(),
             send: send)
     }
 

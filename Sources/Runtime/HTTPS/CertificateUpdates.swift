@@ -1,7 +1,7 @@
 import Certificates
-import Console
 import Foundation
 import Logging
+import Operations
 import Primitives
 import ServiceLifecycle
 import Transport

@@ -1,7 +1,7 @@
 import Certificates
-import Console
 import Edge
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Synchronization

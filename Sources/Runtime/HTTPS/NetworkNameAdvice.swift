@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 /// Says what to change so that links with the network's name survive the loss of a node.

@@ -1,6 +1,6 @@
-import Console
 import Edge
 import Membership
+import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
@@ -19,7 +19,7 @@ struct NetworkNameService: Service {
     let mark: OwnRequestToken
     let alerts: ActiveAlerts
     let timer: CheckTimer
-    let account: LockedAllowance
+    let allowance: LockedAllowance
 
     private static let firstPause = Duration.seconds(5)
     /// The pause between checks while everything is in order. It is long, since a check costs about 2 kB for each
@@ -54,7 +54,7 @@ struct NetworkNameService: Service {
             let current = AdvertisedAddresses.interfaceAddresses()
             if addresses != Set(current) {
                 await server?.close()
-                server = await NameServer.open(at: current, for: name.host, account) { [name, card] in
+                server = await NameServer.open(at: current, for: name.host, allowance) { [name, card] in
                     // A node that has just started knows no addresses of other nodes yet, so it returns its own
                     // addresses.
                     name.live.isEmpty && name.url != nil ? card.endpoints.map(\.address) : name.live

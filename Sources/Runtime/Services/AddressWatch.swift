@@ -1,7 +1,7 @@
-import Console
 import Geography
 import Logging
 import Membership
+import Operations
 import Primitives
 import ServiceLifecycle
 import Transport

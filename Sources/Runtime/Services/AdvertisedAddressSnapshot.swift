@@ -39,7 +39,7 @@ struct AdvertisedAddressSnapshot: Sendable {
         else { return nil }
         let url = "http://\(Endpoint(address: seen, port: settings.listen.port))"
         return "Others see this node at \(seen), but it tells them to use \(named); if that is wrong, "
-            + settings.change(of: .url, to: url) + "."
+            + settings.change(of: Settings.Key.url, to: url) + "."
     }
 }
 

@@ -64,3 +64,10 @@ final class CheckTimer: Sendable {
         }
     }
 }
+
+/// The timers of the checks that an operator can have repeated.
+struct CheckTimers {
+    let reachability = CheckTimer(shortest: DialBackService.pause)
+    let proxy = CheckTimer(shortest: .seconds(1))
+    let networkName = CheckTimer(shortest: DialBackService.pause)
+}

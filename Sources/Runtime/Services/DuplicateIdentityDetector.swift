@@ -1,6 +1,6 @@
-import Console
 import Glibc
 import Membership
+import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
@@ -20,7 +20,7 @@ struct DuplicateIdentityDetector: Service {
     let statementVerifier: StatementVerifier
     let cardUpdater: ContactCardUpdater
     let node: NodeID
-    let account: LockedAllowance
+    let allowance: LockedAllowance
     let alerts: ActiveAlerts
     let clock: SystemClock
     let pulse: Duration
@@ -54,7 +54,7 @@ struct DuplicateIdentityDetector: Service {
     }
 
     private func tell(_ evidence: DuplicateIdentityEvidence) {
-        account.suspend(.twin, evidence.twin != nil)
+        allowance.suspend(.twin, evidence.twin != nil)
         guard let twin = evidence.twin else { return alerts.clear(.twin) }
         let outlook =
             evidence.remaining(at: clock.now).map {

@@ -1,8 +1,8 @@
 import Allowance
 import Catalogue
-import Console
 import Edge
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Routing

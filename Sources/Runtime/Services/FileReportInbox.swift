@@ -1,5 +1,5 @@
-import Console
 import Foundation
+import Operations
 import Primitives
 import Synchronization
 import Transport

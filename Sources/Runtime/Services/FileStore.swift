@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Dispatch
 import Logging
+import Operations
 import Overlay
 import Primitives
 import Storage
@@ -54,7 +54,7 @@ final class FileStore: Sendable {
         manifests.withLock { $0[manifest.file] = manifest }
     }
 
-    /// Moves a posted file to its final path and tells the overlay. An earlier `discard` of the same file finishes
+    /// Moves a posted file to its final path. An earlier `discard` of the same file finishes
     /// first, since the queue is serial. A later `discard` deletes nothing until `release` is called.
     func store(_ file: IngestedFile, as manifest: Verified<Manifest>) async throws {
         claims.withLock { $0[manifest.value.file, default: Claim()].posts += 1 }
@@ -62,13 +62,11 @@ final class FileStore: Sendable {
             try file.commit(as: manifest.value.file)
             self.keep(manifest.value)
             self.damages.settle(manifest.value.file)
-            self.inbox.post(.file(.posted(manifest, sha256: file.sha256)))
         }
     }
 
     /// Call this after each `store`, when the file's record is on disk or the caller no longer waits for it.
-    /// - Parameter isHeld: whether the overlay holds the file. The overlay learns of the file from `store`, so ask the
-    ///   overlay only after `store` has returned.
+    /// - Parameter isHeld: whether the overlay holds the file.
     func release(_ file: FileID, isHeld: Bool) {
         let wasDiscarded = claims.withLock { claims -> Bool in
             guard var claim = claims[file] else { return false }

@@ -1,6 +1,6 @@
-import Console
 import Dispatch
 import Geography
+import Operations
 import ServiceLifecycle
 import Storage
 

@@ -1,8 +1,8 @@
 import CLinux
-import Console
 import Edge
 import Glibc
 import Membership
+import Operations
 import Primitives
 import ServiceLifecycle
 import Storage

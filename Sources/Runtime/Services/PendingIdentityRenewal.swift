@@ -1,7 +1,5 @@
-import Console
 import Logging
-import Membership
-import Overlay
+import Operations
 import Primitives
 import Storage
 import Synchronization
@@ -51,20 +49,5 @@ final class PendingIdentityRenewal: Sendable {
             logger.error("Renewing the identity failed: \(error)")
         }
         return true
-    }
-}
-
-extension OperatorCommands {
-    func renewIdentity() async throws -> IdentityRenewalView {
-        let renewal = IdentityRenewal(old: identity)
-        let view = try await writeQueue.perform { try renewal.preview(in: $0) }
-        guard await snapshot().membership.hasRoom(toRevoke: identity.nodeID) else {
-            throw AdminError(
-                .conflict,
-                "The members have no room for another revoked key; ask the founder's operator to ban this node, and "
-                    + "join with a new data directory.")
-        }
-        try pendingRenewal.request(renewal)
-        return view
     }
 }

@@ -1,8 +1,8 @@
 import Allowance
 import Catalogue
-import Console
 import Edge
 import Membership
+import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
@@ -14,7 +14,7 @@ struct PeriodicTasks: Service {
     let inbox: Inbox
     let folder: PieceFolder
     let server: PublicServer
-    let account: LockedAllowance
+    let allowance: LockedAllowance
     let settings: Settings
     let limits: SendingLimits
     let alerts: ActiveAlerts
@@ -48,10 +48,10 @@ struct PeriodicTasks: Service {
         let reading = TrustedClock.Reading(time: SystemClock.wallTime, isConfirmed: false)
         inbox.post(.start(reading.time, isConfirmed: reading.isConfirmed))
         let status = status(of: overlay.ledger.state, at: reading)
-        account.suspend(.clock, status == .uncertain)
+        allowance.suspend(.clock, status == .uncertain)
         if status == .uncertain { alerts.raise(.clock, reading.sentenceOfWaiting) }
-        account.end(by: status)
-        account.renew()
+        allowance.end(by: status)
+        allowance.renew()
     }
 
     func run() async throws {
@@ -60,23 +60,23 @@ struct PeriodicTasks: Service {
             var next = reviewed + TrustedClock.troubledInterval
             var trusted = TrustedClock(wall: SystemClock.wallTime, at: clock.now)
             var bytesInBoth = BytesAtPeriodChange()
-            if account.isSuspended(for: .clock) { account.settle(&bytesInBoth, .uncertain) }
+            if allowance.isSuspended(for: .clock) { allowance.settle(&bytesInBoth, .uncertain) }
             var dropped: UInt64 = 0
-            var usage = account.usage
+            var usage = allowance.usage
             while (try? await Task.sleep(for: min(Self.reviewInterval, next - .now))) != nil {
                 let moment = ContinuousClock.now
-                account.review(after: moment - reviewed)
+                allowance.review(after: moment - reviewed)
                 let busy = routing.takeBusy(at: clock.now)
                 if !busy.isEmpty { inbox.post(.redirected(busy)) }
                 let traffic = routing.traffic.take()
-                if !traffic.isEmpty { inbox.post(.sent(traffic, remaining: account.remaining)) }
+                if !traffic.isEmpty { inbox.post(.sent(traffic, remaining: allowance.remaining)) }
                 let borrowed = routing.takeBorrowed()
                 if !borrowed.isEmpty { inbox.post(.borrowed(borrowed)) }
                 reviewed = moment
                 // When a new day begins, the overlay is told how much was sent before. Without a daily limit, this need
                 // not be exact, so the usage of a second ago is good enough.
                 let earlier = usage
-                usage = account.usage
+                usage = allowance.usage
                 guard moment >= next else { continue }
                 next = moment + pause(trusted)
                 let heard = await inbox.ask { [clock, isStarting = trusted.isStarting] overlay in
@@ -92,10 +92,10 @@ struct PeriodicTasks: Service {
                 checkDisk()
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)
-                Self.check(account, limits.current, alerts, at: SystemClock.wallTime)
-                inbox.post(.remaining(account.remaining))
+                Self.check(allowance, limits.current, alerts, at: SystemClock.wallTime)
+                inbox.post(.remaining(allowance.remaining))
                 Self.check(refused: await inbox.ask { $0.refusedFiles } ?? [], alerts)
-                inbox.post(.canAnswer(account.canAnswerRequests))
+                inbox.post(.canAnswer(allowance.canAnswerRequests))
                 measure(held: held)
             }
         }
@@ -123,15 +123,15 @@ struct PeriodicTasks: Service {
     ) {
         let status = status(of: state, at: reading)
         warn(of: reading, state, status)
-        account.suspend(.clock, status == .uncertain)
+        allowance.suspend(.clock, status == .uncertain)
         inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead))
-        account.end(by: status)
-        account.settle(&bytesInBoth, status)
-        account.setPartOfPeriodLeft(state.period.partLeft(at: reading.time))
+        allowance.end(by: status)
+        allowance.settle(&bytesInBoth, status)
+        allowance.setPartOfPeriodLeft(state.period.partLeft(at: reading.time))
         guard status != .uncertain, let certain = reading.certain else { return }
         let limits = limits.current
         inbox.post(.period(limits.period(containing: certain)))
-        inbox.post(.day(limits.day(containing: certain), limits.daily == nil ? earlier : account.usage))
+        inbox.post(.day(limits.day(containing: certain), limits.daily == nil ? earlier : allowance.usage))
     }
 
     private func warn(of reading: TrustedClock.Reading, _ state: LedgerState, _ status: PeriodState) {
@@ -184,9 +184,9 @@ struct PeriodicTasks: Service {
     /// Raises an alert while strangers (senders that are not members) get no answers. They get answers again when the
     /// next day or period begins.
     static func check(
-        _ account: LockedAllowance, _ limits: SendingLimits.Values, _ alerts: ActiveAlerts, at now: WallTime
+        _ allowance: LockedAllowance, _ limits: Settings, _ alerts: ActiveAlerts, at now: WallTime
     ) {
-        guard let shortage = account.strangerShortage else { return alerts.clear(.strangers) }
+        guard let shortage = allowance.strangerShortage else { return alerts.clear(.strangers) }
         let end = (shortage.endsWithDay ? limits.day(containing: now) : limits.period(containing: now)).ends
         alerts.raise(
             .strangers,

@@ -1,5 +1,5 @@
-import Console
 import Edge
+import Operations
 import Primitives
 import ServiceLifecycle
 import Transport

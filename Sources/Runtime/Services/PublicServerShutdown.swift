@@ -9,7 +9,7 @@ import Transport
 /// used.
 struct PublicServerShutdown: Service {
     let server: PublicServer
-    let account: LockedAllowance
+    let allowance: LockedAllowance
     let inbox: Inbox
     let writeQueue: DurableWriteQueue
     let shutdownDeadline: ShutdownDeadline
@@ -21,11 +21,11 @@ struct PublicServerShutdown: Service {
         await announceStop()
         if replacement.isWanted {
             replacement.remaining = await server.letResponsesEnd()
-            inbox.post(.stop(account.handOver()))
+            inbox.post(.stop(allowance.handOver()))
         } else {
             let report = await server.shutDown(grace: shutdownDeadline.rest)
             if report.cut > 0 { logger.notice("\(report.cut) downloads were cut off.") }
-            inbox.post(.stop(account.close()))
+            inbox.post(.stop(allowance.close()))
         }
         // The overlay handles its inbox in order, so it has the final usage when this empty query returns. Once the
         // write queue is flushed, the usage is durable.
@@ -37,12 +37,6 @@ struct PublicServerShutdown: Service {
     /// has to be signed, and the membership protocol leaves 50 ms between urgent messages.
     private func announceStop() async {
         inbox.post(.stopping)
-        for _ in 0..<Self.announcementTries {
-            guard await inbox.ask({ $0.membership.hasToldUrgentNews }) == false else { return }
-            try? await Task.sleep(for: Self.announcementPause)
-        }
+        await inbox.wait(atMost: .milliseconds(250)) { $0.membership.hasToldUrgentNews }
     }
-
-    private static let announcementTries = 20
-    private static let announcementPause = Duration.milliseconds(10)
 }

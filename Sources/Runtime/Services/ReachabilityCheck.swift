@@ -1,6 +1,6 @@
 import Catalogue
-import Console
 import Membership
+import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle

@@ -38,7 +38,7 @@ extension ReachabilityReport {
         let authority = NodeURL(own.url)?.authority
         let (port, inside) = (authority?.port ?? own.settings.listen.port, own.settings.listen.port)
         let hint = Self.hint(authority.map { $0.address == nil ? nil : own.elsewhere(seenAs) } ?? nil)
-        let place = own.settings.location(of: .url)
+        let place = own.settings.whereToSet(Settings.Key.url)
         // A member that does not trust this node's certificate reports that the URL does not answer. So with HTTPS, the
         // explanation also names the certificate as a possible cause.
         let isSecure = own.url.hasPrefix("https:")
@@ -60,7 +60,7 @@ extension ReachabilityReport {
         guard let closed else { return nil }
         return "UDP port \(closed.port) cannot be reached from outside (nobody answers at "
             + "\(closed)\(Self.hint(own.elsewhere(seenAs)))); \(Self.remedy(closed.port, own.settings.listen.port)), "
-            + "or set this node's public address for datagrams \(own.settings.location(of: .advertise))."
+            + "or set this node's public address for datagrams \(own.settings.whereToSet(Settings.Key.advertise))."
     }
 
     private static func hint(_ seen: IPAddress?) -> String { seen.map { ", and this node was seen at \($0)" } ?? "" }

@@ -1,7 +1,7 @@
-import Console
 import Edge
 import Geography
 import Membership
+import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
@@ -14,17 +14,19 @@ struct WebsiteService: Service {
     static let usualInterval = Duration.seconds(10)
 
     let website: Website
-    let node: OperatorCommands
+    let node: NodeOperations
+    let inbox: Inbox
+    let client: PeerClient
     let interval: Duration
 
     func run() async throws {
         await website.attach(node)
         await cancelWhenGracefulShutdown {
             await website.maintain(every: interval) { report, publisher in
-                guard let card = await node.inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
+                guard let card = await inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
                     return false
                 }
-                return (try? await node.client.deliver(counts: report, to: card).get()) != nil
+                return (try? await client.deliver(counts: report, to: card).get()) != nil
             }
         }
         await website.detach()

@@ -39,7 +39,7 @@ extension VirtualNetwork {
             checkOffer(of: file.id, at: run)
             judge(.restrictedFiles, at: run.node, checkers.audiences.check(knowing: file.id, nodes[run.node].id))
         case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .fetch, .complete, .endPeriod,
-            .proveBlock, .audit, .changeLimits, .resolved, .left, .notice:
+            .proveBlock, .audit, .changeLimits, .resolved, .left, .commandEnded, .notice:
             break
         }
     }

@@ -14,27 +14,27 @@ struct NearestHolderBaseline: Sendable {
         let size: ByteCount
     }
 
-    private struct Account {
+    private struct Tally {
         var period: Period
         var served = ByteCount.zero
     }
 
-    private var accounts: [Int: Account] = [:]
+    private var tallies: [Int: Tally] = [:]
 
     /// The bytes that a node would have sent to clients in this allowance period.
     func served(by node: Int, in period: Period) -> ByteCount {
-        guard let account = accounts[node], account.period == period else { return .zero }
-        return account.served
+        guard let tally = tallies[node], tally.period == period else { return .zero }
+        return tally.served
     }
 
     mutating func pay(_ payment: Payment) {
         let served = served(by: payment.node, in: payment.period)
-        accounts[payment.node] = Account(period: payment.period, served: served + payment.size)
+        tallies[payment.node] = Tally(period: payment.period, served: served + payment.size)
     }
 
     /// Undoes the payment for a request that failed because the file is not offered.
     mutating func refund(_ payment: Payment) {
-        guard accounts[payment.node]?.period == payment.period else { return }
-        accounts[payment.node]?.served -= payment.size
+        guard tallies[payment.node]?.period == payment.period else { return }
+        tallies[payment.node]?.served -= payment.size
     }
 }

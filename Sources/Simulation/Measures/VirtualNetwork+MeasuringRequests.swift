@@ -6,7 +6,7 @@ internal import Primitives
 /// Measurements of clients' requests.
 extension VirtualNetwork {
     /// For comparison, calculates which node would serve this request by a simple rule: the nearest holder with enough
-    /// allowance serves each request. Charges the file's length to the chosen holder, in a separate account for that
+    /// allowance serves each request. Charges the file's length to the chosen holder, in a separate tally for that
     /// rule.
     mutating func observeRequest(of id: ClientID) {
         guard let client = clients[id], let length = measures.copying.files[client.file]?.length else { return }

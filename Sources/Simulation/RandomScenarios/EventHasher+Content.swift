@@ -59,6 +59,7 @@ extension WireWriter {
             write(file)
             write(told: outcome)
         case .left: tag(19)
+        case .commandEnded(_, let isCarriedOut): tag(43, isCarriedOut ? 1 : 0)
         case .notice(let notice):
             tag(20)
             write(told: notice)
@@ -241,6 +242,7 @@ extension WireWriter {
             write(card.value)
             write(list: news.map(\.value))
             for certificate in certificates { write(certificate.value) }
+        case .command(_, let id): tag(44, id.number)
         case .rules(let statements): tag(37) { $0.write(list: statements.map(\.value)) }
         case .told(let card): tag(17) { $0.write(card.value) }
         case .renewed(let card): tag(18) { $0.write(card.value) }

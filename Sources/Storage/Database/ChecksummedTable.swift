@@ -42,8 +42,8 @@ struct ChecksummedTable {
     static let ownVersion = ChecksummedTable("own_version", key: ["id"], ["version"])
     static let network = ChecksummedTable(
         "network", key: ["id"], ["founder", "key", "certificate", "card_version"])
-    static let account = ChecksummedTable("account", key: ["id"], LedgerState.columns + ["number"])
-    static let accountDay = ChecksummedTable("account_day", key: ["id"], LedgerState.columns)
+    static let ledger = ChecksummedTable("account", key: ["id"], LedgerState.columns + ["number"])
+    static let ledgerDay = ChecksummedTable("account_day", key: ["id"], LedgerState.columns)
 }
 
 extension GRDB::Database {

@@ -39,7 +39,7 @@ extension Database {
     public func load() throws(StorageError) -> RestoredState {
         let aside = try ledgerBackup.newest()
         return try read { database in
-            let entry = try database.account()
+            let entry = try database.ledger()
             let news: [MemberNews] = try database.values("SELECT statement FROM news ORDER BY subject, kind, issuer")
             return RestoredState(
                 news: news.map { Verified(checked: $0) }, statements: try database.networkStatements(),
@@ -172,24 +172,24 @@ extension GRDB::Database {
     }
 
     fileprivate func write(_ entry: LedgerBackup.Entry) throws {
-        try upsert(.account, StatementArguments([1] + entry.state.accountNumbers + [entry.number]))
+        try upsert(.ledger, StatementArguments([1] + entry.state.ledgerNumbers + [entry.number]))
         if let day = entry.state.dayNumbers {
-            try upsert(.accountDay, StatementArguments([1] + day))
+            try upsert(.ledgerDay, StatementArguments([1] + day))
         } else {
             try run("DELETE FROM account_day")
         }
     }
 
-    func account() throws -> LedgerBackup.Entry? {
+    func ledger() throws -> LedgerBackup.Entry? {
         let name = "the allowance record"
-        guard let account = try onlyRow(of: .account, name) else { return nil }
-        let day = try onlyRow(of: .accountDay, name)
+        guard let ledger = try onlyRow(of: .ledger, name) else { return nil }
+        let day = try onlyRow(of: .ledgerDay, name)
         // The first column is the ID.
         func numbers(_ row: Row) -> [Int64] { (1...LedgerState.columns.count).map { row[$0] } }
-        guard let state = LedgerState(account: numbers(account), day: day.map(numbers)) else {
+        guard let state = LedgerState(ledger: numbers(ledger), day: day.map(numbers)) else {
             throw UnrecoverableRecord(name: name)
         }
-        return LedgerBackup.Entry(number: account["number"], state: state)
+        return LedgerBackup.Entry(number: ledger["number"], state: state)
     }
 
     fileprivate func withdrawals() throws -> [RememberedWithdrawal] {

@@ -37,7 +37,7 @@ public struct Database: Sendable {
             queue = try DatabaseQueue(path: path, configuration: configuration)
             try Schema.migrator.migrate(queue)
             ledgerBackup = try LedgerBackup(at: path + "-account")
-            let number = try queue.read { try $0.account()?.number ?? 0 }
+            let number = try queue.read { try $0.ledger()?.number ?? 0 }
             isBehind = try number < ledgerBackup.newest()?.number ?? 0
             try ledgerBackup.count(from: number)
             try? OpenFile(path + "-wal", O_RDWR).reserveAhead(Self.logLength)

@@ -100,7 +100,7 @@ final class LedgerBackup: Sendable {
     private static func bytes(of entry: Entry) -> [UInt8] {
         var writer = WireWriter()
         writer.write(raw: entry.state.day == nil ? title : titleWithDay)
-        for number in [entry.number] + entry.state.accountNumbers + (entry.state.dayNumbers ?? []) {
+        for number in [entry.number] + entry.state.ledgerNumbers + (entry.state.dayNumbers ?? []) {
             writer.write(UInt64(bitPattern: number))
         }
         return writer.bytes + checksum(of: writer.bytes)
@@ -117,9 +117,9 @@ final class LedgerBackup: Sendable {
         var reader = WireReader(content.dropFirst(title.count))
         var numbers: [Int64] = []
         while let number = try? reader.uint64() { numbers.append(Int64(bitPattern: number)) }
-        let accountEnd = 1 + LedgerState.columns.count
+        let ledgerEnd = 1 + LedgerState.columns.count
         return LedgerState(
-            account: Array(numbers[1..<accountEnd]), day: hasDay ? Array(numbers[accountEnd...]) : nil
+            ledger: Array(numbers[1..<ledgerEnd]), day: hasDay ? Array(numbers[ledgerEnd...]) : nil
         ).map { Entry(number: numbers[0], state: $0) }
     }
 

@@ -8,13 +8,13 @@ import Primitives
 extension LedgerState {
     static let columns = ["starts", "ends", "serving", "replication", "overlay", "answers"]
 
-    var accountNumbers: [Int64] { Self.numbers(of: period, leased) }
+    var ledgerNumbers: [Int64] { Self.numbers(of: period, leased) }
     var dayNumbers: [Int64]? { day.map { Self.numbers(of: $0.period, $0.before) } }
 
     /// Returns nil if the numbers are invalid: the period or the day does not end after it starts, or a number of
     /// leased bytes is negative.
-    init?(account: [Int64], day: [Int64]?) {
-        guard account[2...].allSatisfy({ $0 >= 0 }), let (period, leased) = Self.totals(from: account) else {
+    init?(ledger: [Int64], day: [Int64]?) {
+        guard ledger[2...].allSatisfy({ $0 >= 0 }), let (period, leased) = Self.totals(from: ledger) else {
             return nil
         }
         self.init(period: period, leased: leased)

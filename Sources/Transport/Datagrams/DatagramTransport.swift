@@ -46,13 +46,13 @@ public final class DatagramTransport: Sendable {
     public static func bind(
         to addresses: [Endpoint], on group: any EventLoopGroup, identity: Identity,
         statementVerifier: StatementVerifier,
-        networkKey: Bytes32, account: LockedAllowance, refusesPrivate: Bool = false,
+        networkKey: Bytes32, allowance: LockedAllowance, refusesPrivate: Bool = false,
         received: @escaping @Sendable (Verified<Envelope>, NodeID) -> Void,
         onOutage: @escaping @Sendable (DatagramOutage?) -> Void = { _ in }
     ) async throws -> DatagramTransport {
         let datagrams = DatagramTransport(
             DatagramSealer(identity: identity, statementVerifier: statementVerifier, networkKey: networkKey),
-            statementVerifier, account,
+            statementVerifier, allowance,
             refusesPrivate: refusesPrivate, received: received, onOutage: onOutage)
         // If there is an IPv4 socket, the IPv6 sockets must not receive IPv4 too. If there is no IPv4 socket, an IPv6
         // wildcard socket serves both families.

@@ -20,10 +20,10 @@ public final class NameServer: Sendable {
     /// Opens port 53 at these addresses of this machine. Nil if none can be opened.
     /// - Parameter current: returns the name's present addresses. Called for each question.
     public static func open(
-        at addresses: [IPAddress], port: UInt16 = 53, for name: String, _ account: LockedAllowance,
+        at addresses: [IPAddress], port: UInt16 = 53, for name: String, _ allowance: LockedAllowance,
         current: @escaping @Sendable () -> [IPAddress]
     ) async -> NameServer? {
-        let zone = NameServerZone(name: name, account: account, current: current)
+        let zone = NameServerZone(name: name, allowance: allowance, current: current)
         var channels: [any Channel] = []
         for address in addresses {
             let datagrams = DatagramBootstrap(group: EventLoops.shared).channelInitializer { channel in
@@ -63,15 +63,15 @@ private final class NameServerZone: Sendable {
     private static let bytesPerToken: Int64 = 16
 
     private let name: String
-    private let account: LockedAllowance
+    private let allowance: LockedAllowance
     private let current: @Sendable () -> [IPAddress]
     private let bucket = Mutex(TokenBucket())
     private let budget = Mutex(TokenBucket())
     private let connectionCount = Atomic<Int>(0)
 
-    init(name: String, account: LockedAllowance, current: @escaping @Sendable () -> [IPAddress]) {
+    init(name: String, allowance: LockedAllowance, current: @escaping @Sendable () -> [IPAddress]) {
         self.name = name
-        self.account = account
+        self.allowance = allowance
         self.current = current
     }
 
@@ -97,11 +97,11 @@ private final class NameServerZone: Sendable {
     /// Answers are paid like redirects. Anybody can ask for them, so they have a budget of their own, which is refilled
     /// evenly over the month.
     private func pay(_ size: ByteCount, at now: Instant) -> Bool {
-        let limits = account.usage.limits
+        let limits = allowance.usage.limits
         var rate = TokenRate(monthly: min(limits.share.percent(Self.sharePercent).bytes / Self.bytesPerToken, 1 << 32))
         rate.burst = min(rate.burst, Int(limits.most.percent(Self.sharePercent).bytes / Self.bytesPerToken))
         let tokens = Int((size.bytes + Self.bytesPerToken - 1) / Self.bytesPerToken)
-        return budget.withLock { $0.spend(rate, count: tokens, at: now) } && account.spend(size, for: .answers)
+        return budget.withLock { $0.spend(rate, count: tokens, at: now) } && allowance.spend(size, for: .answers)
     }
 }
 

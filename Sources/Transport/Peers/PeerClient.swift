@@ -36,14 +36,14 @@ public struct PeerClient: Sendable {
 
     /// - Parameter refusesPrivate: whether to send nothing to private addresses.
     public init(
-        httpClient: HTTPClient, identity: Identity, statementVerifier: StatementVerifier, account: LockedAllowance,
+        httpClient: HTTPClient, identity: Identity, statementVerifier: StatementVerifier, allowance: LockedAllowance,
         refusesPrivate: Bool = false, authority: String? = nil,
         now: @escaping @Sendable () -> WallTime
     ) {
         self.httpClient = httpClient
         self.identity = identity
         self.statementVerifier = statementVerifier
-        self.allowance = account
+        self.allowance = allowance
         self.refusesPrivate = refusesPrivate
         self.authority = authority
         self.now = now

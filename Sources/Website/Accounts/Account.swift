@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 /// Somebody who may publish at this node.

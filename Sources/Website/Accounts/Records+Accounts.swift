@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 // The rules for accounts, their links and their sessions.

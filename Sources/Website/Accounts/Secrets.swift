@@ -1,9 +1,9 @@
-import Console
 import Crypto
 import CryptoExtras
 import Dispatch
 import Edge
 import Foundation
+import Operations
 import Primitives
 import Storage
 import Synchronization

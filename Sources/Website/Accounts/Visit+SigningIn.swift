@@ -1,6 +1,6 @@
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 
 // Signing in and out, new accounts, and passwords.

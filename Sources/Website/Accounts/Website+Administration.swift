@@ -1,5 +1,5 @@
 import Catalogue
-public import Console
+public import Operations
 public import Primitives
 
 extension Website: AccountAdministration {

@@ -1,5 +1,5 @@
-import Console
 import Drawing
+import Operations
 import Primitives
 
 /// The plots of what this node has sent in the current period.

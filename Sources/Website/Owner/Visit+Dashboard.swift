@@ -1,6 +1,6 @@
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 import Storage
 
@@ -38,9 +38,7 @@ extension Visit {
     private func dashboardSections() async throws -> [LiveSection] {
         let snapshot = try await site.node.recent()
         let (status, allowance) = (snapshot.status(), snapshot.allowance())
-        let exchange = try await site.store.database.perform {
-            try $0.exchangedBytes(since: allowance.periodStarts.day)
-        }
+        let exchange = try await site.exchangedBytes(since: allowance.periodStarts.day)
         let copies = NumberFormat.count(status.files.held, "copy", "copies")
         let figures = [
             (allowance.remaining.shown, "left for readers until \(allowance.periodEnds.shownDate)"),

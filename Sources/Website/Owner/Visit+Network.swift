@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 
 // The owner's page for invites, for all files at this node, and for denials.
@@ -21,7 +21,7 @@ extension Visit {
             Page(
                 title: "Network",
                 content: """
-                    \(markup: notice)\(markup: invites(try await site.node.administration.invites()))
+                    \(markup: notice)\(markup: invites(try await site.node.operations.members.invites()))
                     \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
                     """, hasScript: true))
     }
@@ -100,20 +100,19 @@ extension Visit {
     }
 
     func changeNetwork() async throws -> WebResponse {
-        let (node, what) = (try site.node.administration, try form.line("what", limit: 2000))
+        let (node, what) = (try site.node.operations, try form.line("what", limit: 2000))
         defer { site.node.forgetSnapshot() }
         switch form["action"] {
-        case "invite": return try await networkPage(invite: node.invite(uses: 1, lifetime: AccessLink.lifetime))
-        case "revoke": _ = try await node.revoke([what])
-        case "deny":
-            let reason: DenialReason = form["legal"].isEmpty ? .unwanted : .legal
-            try await node.deny(site.node.current().denial(of: what, for: reason), for: reason)
-        case "allow": try await node.allow(site.node.current().denial(undoing: what))
+        case "invite": return try await networkPage(invite: node.members.invite(uses: 1, lifetime: AccessLink.lifetime))
+        case "revoke": _ = try await node.members.revoke([what])
+        case "deny", "allow":
+            _ = try await node.deny(
+                DenialRequest(what: what, isUndone: form["action"] == "allow", forLegalReasons: !form["legal"].isEmpty))
         case "adopt": return .redirect(to: "/-/files/\(try await adopt(FileID(what)).id)", .saved)
         case "withdraw":
             guard let file = FileID(what) else { throw HTTPError.notFound }
             for publication in records.index.byFile[file] ?? [] { try await site.withdraw(publication: publication.id) }
-            if try await site.node.current().posting(here: file) != nil { try await node.withdraw(file) }
+            if try await site.node.current().posting(here: file) != nil { try await node.publishing.withdraw(file) }
             return .redirect(to: Self.networkPath, .withdrawn)
         default: throw HTTPError.unknownAction
         }

@@ -1,5 +1,5 @@
-import Console
 import Drawing
+import Operations
 import Primitives
 
 // The parts that several pages are made of.

@@ -1,6 +1,6 @@
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 
 // A publisher's pages for feeds and collections. In their paths, a hyphen stands for the account's own feed.

@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 import Storage
 
@@ -12,7 +12,7 @@ extension Visit {
         let all = records.offered(by: account.name, snapshot).filter { $0.role != .image }
         let (publications, pages) = paginate(all)
         let files = publications.map(\.statisticsID)
-        let totals = try await site.store.database.perform { try $0.downloadTotals(of: files) }
+        let totals = try await site.downloadTotals(of: files)
         let items = publications.map { item(for: $0, totals[$0.statisticsID] ?? .zero, snapshot) }
         let list = Markup.section(
             English().files(all.count), nil, "\(markup: .list(items))\(markup: pages)")

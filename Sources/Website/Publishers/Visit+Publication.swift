@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 import Storage
 
@@ -93,7 +93,7 @@ extension Visit {
     }
 
     private func statistics(of publication: Publication) async throws -> FileStatistics {
-        let counts = try await site.store.database.perform { try $0.downloads(of: publication.statisticsID) }
+        let counts = try await site.downloads(of: publication)
         return FileStatistics(counts, today: site.now().day)
     }
 

@@ -1,6 +1,6 @@
-import Console
 import Crypto
 import Foundation
+import Operations
 import Primitives
 
 /// A page for readers with its feed: of all files of an account, or of one of its collections.

@@ -1,5 +1,5 @@
 import Catalogue
-import Console
+import Operations
 import Primitives
 
 /// A file as an account has published it. The node has one posting for each content, so several publications can share

@@ -1,5 +1,5 @@
 import Catalogue
-import Console
+import Operations
 import Primitives
 
 // The rules for publications.

@@ -1,5 +1,5 @@
 import Catalogue
-import Console
+import Operations
 import Primitives
 
 /// A file that a browser is sending. Its bytes are in the `UploadFolder`, under its ID.

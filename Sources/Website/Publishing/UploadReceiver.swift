@@ -1,6 +1,6 @@
-import Console
 import Dispatch
 import Edge
+import Operations
 import Primitives
 import Storage
 import Synchronization

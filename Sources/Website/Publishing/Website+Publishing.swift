@@ -1,6 +1,6 @@
 import Catalogue
-import Console
 import Edge
+import Operations
 import Primitives
 import Synchronization
 
@@ -38,7 +38,7 @@ extension Website {
                 .tooLarge, "Too little of your allowance is left to make copies of this file; ask for more.")
         }
         defer { allowances.giveBack(unused, to: upload.account) }
-        let posting = try await node.administration.post(request, body: body).value.posting
+        let posting = try await node.operations.publishing.post(request, body: body).value.posting
         node.forgetSnapshot()
         let earlier = before.posting(here: posting.file)
         if posting.replicas > 0, earlier?.replicas ?? 0 == 0 {
@@ -60,7 +60,7 @@ extension Website {
             try? await uploads.removeBytes(of: upload.id)
             return publication
         } catch {
-            if origin == .new { try? await node.administration.withdraw(posting.file) }
+            if origin == .new { try? await node.operations.publishing.withdraw(posting.file) }
             throw error
         }
     }
@@ -96,7 +96,7 @@ extension Website {
             guard let publication = records.publications[id], !publication.isWithdrawn else { return false }
             let isPosted = try await self.node.current().posting(here: publication.file) != nil
             let isShared = records.isShared(publication)
-            if isPosted, !isShared { try await self.node.administration.withdraw(publication.file) }
+            if isPosted, !isShared { try await self.node.operations.publishing.withdraw(publication.file) }
             self.node.forgetSnapshot()
             try await self.store.change { $0.publications[id]?.isWithdrawn = true }
             return isPosted && isShared

@@ -1,5 +1,5 @@
-import Console
 import Drawing
+import Operations
 import Primitives
 
 /// A channel as RSS 2.0, with the elements of the Podcast Standards Project's specification PSP-1.

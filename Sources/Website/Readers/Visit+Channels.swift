@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 
 // The public pages, feeds and stable names of accounts.

@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Drawing
 import Edge
+import Operations
 import Primitives
 import Routing
 

@@ -1,6 +1,6 @@
-import Console
 import Edge
 import Foundation
+import Operations
 import Primitives
 
 /// The fields of a form or of a query. A missing field is empty.

@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Edge
 import Foundation
+import Operations
 import Primitives
 
 // Resumable uploads (draft-ietf-httpbis-resumable-upload), and forms with files for browsers without JavaScript.

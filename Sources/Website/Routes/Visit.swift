@@ -1,6 +1,6 @@
-import Console
 import Drawing
 import Edge
+import Operations
 
 /// A request that may use its route. The handlers of the routes are its methods.
 struct Visit {

@@ -1,6 +1,6 @@
 import Catalogue
-import Console
 import Edge
+import Operations
 import Primitives
 import Routing
 

@@ -1,6 +1,6 @@
-import Console
 import Drawing
 import Foundation
+import Operations
 import Primitives
 import Storage
 

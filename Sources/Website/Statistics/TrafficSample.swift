@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 /// How much this node had sent in a period at the end of a day, or when it last looked on that day.

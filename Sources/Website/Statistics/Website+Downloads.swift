@@ -1,5 +1,5 @@
-import Console
 public import Edge
+import Operations
 public import Primitives
 public import Routing
 import Storage
@@ -76,6 +76,18 @@ extension Website: DownloadObserver {
         } catch {
             throw HTTPError(.unavailable, "This node cannot save the counts now.")
         }
+    }
+
+    func downloads(of publication: Publication) async throws -> [DownloadCount] {
+        try await store.database.perform { try $0.downloads(of: publication.statisticsID) }
+    }
+
+    func downloadTotals(of files: [FileID]) async throws -> [FileID: DownloadTotals] {
+        try await store.database.perform { try $0.downloadTotals(of: files) }
+    }
+
+    func exchangedBytes(since day: Int) async throws -> (given: ByteCount, received: ByteCount) {
+        try await store.database.perform { try $0.exchangedBytes(since: day) }
     }
 
     /// The code of a country in capitals; empty for anything else.

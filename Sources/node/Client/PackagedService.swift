@@ -1,7 +1,8 @@
-import Console
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
+import Operations
 import Runtime
 
 /// The system service of the Debian package. It runs the node in `Settings.packagedData` once that node is created.

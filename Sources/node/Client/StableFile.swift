@@ -1,6 +1,6 @@
-import Console
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Synchronization
 

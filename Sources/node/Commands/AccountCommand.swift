@@ -1,5 +1,5 @@
 import ArgumentParser
-import Console
+import Operations
 import Primitives
 
 struct AccountCommand: AsyncParsableCommand {

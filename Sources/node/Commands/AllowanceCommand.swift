@@ -1,6 +1,6 @@
 import ArgumentParser
-import Console
 import Foundation
+import Operations
 import Primitives
 import Runtime
 
@@ -38,19 +38,21 @@ struct AllowanceCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A new speed limit, such as 100Mbit, or unlimited.", valueName: "bits"))
     var rate: String?
 
-    private var isChange: Bool { [allowance, share, keep, daily, rate].contains { $0 != nil } }
+    private var changes: [String: String] {
+        ["allowance": allowance, "share": share, "keep": keep, "daily": daily, "rate": rate].compactMapValues(\.self)
+    }
 
     func run() async throws {
-        guard isChange else { return try show(try await commonOptions.data.daemon().ask(AdminAPI.Path.allowance)) }
+        guard !changes.isEmpty else {
+            return try show(try await commonOptions.data.daemon().ask(AdminAPI.Path.allowance))
+        }
         let (data, option) = (try commonOptions.data.directory(), try commonOptions.data.option())
         guard LocalNode.exists(in: data), !LocalNode.isRunning(in: data) else {
             let daemon = try commonOptions.data.daemon()
             let before: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
-            var question = LimitsRequest(allowance: allowance, share: share, daily: daily, rate: rate)
-            question.keep = keep
-            var account: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, question)
-            account.notes = (account.notes ?? []) + [remark(before.limits, account.limits, option)].compactMap(\.self)
-            return try show(account)
+            var view: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, changes)
+            view.notes = (view.notes ?? []) + [remark(before.limits, view.limits, option)].compactMap(\.self)
+            return try show(view)
         }
         let notes = try changeStopped(in: data, option, environment: ProcessInfo.processInfo.environment)
         Terminal.remark("Saved in node.yaml; the new limits apply when the node starts.")
@@ -61,13 +63,10 @@ struct AllowanceCommand: AsyncParsableCommand {
     /// - Returns: the same notes for the operator that a running node would give.
     func changeStopped(in data: String, _ option: String, environment: [String: String]) throws -> [String] {
         let before = try? Settings(environment: environment, data: data)
-        let notes = try LocalNode.setLimits(
-            ["allowance": allowance, "share": share, "keep": keep, "daily": daily, "rate": rate].compactMapValues(
-                \.self),
-            in: data, environment: environment)
+        let notes = try LocalNode.setLimits(changes, in: data, environment: environment)
         guard let after = try? Settings(environment: environment, data: data) else { return notes }
         let note = before.flatMap {
-            remark(($0.quota.limit, $0.share), (after.quota.limit, after.share), option)
+            remark(($0.allowance.limit, $0.share), (after.allowance.limit, after.share), option)
         }
         let advice = (try? LocalNode.allowance(after)).flatMap { Self.advice($0, option: option) }
         return notes + [note, advice].compactMap(\.self)
@@ -85,55 +84,55 @@ struct AllowanceCommand: AsyncParsableCommand {
             + "\(verb) it, use `\(program) allowance\(option) --share …`."
     }
 
-    private func show(_ account: AllowanceView) throws {
-        for note in account.notes ?? [] { Terminal.remark(note) }
+    private func show(_ view: AllowanceView) throws {
+        for note in view.notes ?? [] { Terminal.remark(note) }
         let option = try commonOptions.data.option()
-        try commonOptions.show(account) { account in
-            Terminal.print(Self.summary(account, option: option))
+        try commonOptions.show(view) { view in
+            Terminal.print(Self.summary(view, option: option))
             Terminal.print("")
-            for line in Self.sheet(account).lines { Terminal.print(line) }
+            for line in Self.sheet(view).lines { Terminal.print(line) }
             Terminal.print("")
-            Terminal.print(Self.table(account))
+            Terminal.print(Self.table(view))
         }
     }
 
     /// Advice if the allowance will not last until its period ends.
-    static func advice(_ account: AllowanceView, option: String = "") -> String? {
-        account.outlook.flatMap { outlook in
+    static func advice(_ view: AllowanceView, option: String = "") -> String? {
+        view.outlook.flatMap { outlook in
             AllowanceWarning(
-                share: account.share, remaining: account.remaining, periodEnds: account.periodEnds, outlook: outlook,
-                option: option, today: account.today
+                share: view.share, remaining: view.remaining, periodEnds: view.periodEnds, outlook: outlook,
+                option: option, today: view.today
             ).sentence
         }
     }
 
     /// Returns `advice` if there is any. Otherwise says how much of the allowance is left for readers.
-    static func summary(_ account: AllowanceView, option: String = "") -> String {
-        let end = account.today.flatMap { $0.isBinding ? $0.ends : nil } ?? account.periodEnds
-        return advice(account, option: option)
-            ?? "\(account.remaining) is left for readers until \(HumanReadable.time(end))."
+    static func summary(_ view: AllowanceView, option: String = "") -> String {
+        let end = view.today.flatMap { $0.isBinding ? $0.ends : nil } ?? view.periodEnds
+        return advice(view, option: option)
+            ?? "\(view.remaining) is left for readers until \(HumanReadable.time(end))."
     }
 
-    static func sheet(_ account: AllowanceView) -> FactSheet {
+    static func sheet(_ view: AllowanceView) -> FactSheet {
         var sheet = FactSheet()
         sheet.append(
             "Share",
-            "\(account.share) of \(account.allowance) allowed (\(HumanReadable.percent(account.share, of: account.allowance)))"
+            "\(view.share) of \(view.allowance) allowed (\(HumanReadable.percent(view.share, of: view.allowance)))"
         )
-        sheet.append("Spent", "\(account.spent) (\(HumanReadable.percent(account.spent, of: account.share)))")
-        sheet.append("Reserved", "\(account.reserved) for responses under way")
+        sheet.append("Spent", "\(view.spent) (\(HumanReadable.percent(view.spent, of: view.share)))")
+        sheet.append("Reserved", "\(view.reserved) for responses under way")
         sheet.append(
             "Left",
             Self.left(
-                account.remaining, of: account.share, used: account.spent + account.reserved, today: account.today))
-        if let kept = account.kept, let lendable = account.lendable {
+                view.remaining, of: view.share, used: view.spent + view.reserved, today: view.today))
+        if let kept = view.kept, let lendable = view.lendable {
             sheet.append("Kept", "\(kept) for readers of the files posted here; \(lendable) can be lent")
         }
-        limits(account.today, account.rateBitsPerSecond, in: &sheet)
+        limits(view.today, view.rateBitsPerSecond, in: &sheet)
         sheet.append(
             "Period",
-            "\(HumanReadable.time(account.periodStarts)) to \(HumanReadable.time(account.periodEnds)), "
-                + "\(HumanReadable.span(account.periodEnds - account.now)) to go")
+            "\(HumanReadable.time(view.periodStarts)) to \(HumanReadable.time(view.periodEnds)), "
+                + "\(HumanReadable.span(view.periodEnds - view.now)) to go")
         return sheet
     }
 
@@ -164,13 +163,13 @@ struct AllowanceCommand: AsyncParsableCommand {
         return "\(remaining) for \(readers), \(others) for copies and messages to other nodes"
     }
 
-    static func table(_ account: AllowanceView) -> Table {
+    static func table(_ view: AllowanceView) -> Table {
         Table(
             [
                 "TRAFFIC", .right("SPENT"), .right("RESERVED"), .right("LEASED"), .right("GUARANTEED"),
                 .right("AT MOST"),
             ],
-            rows: account.classes.map { traffic in
+            rows: view.classes.map { traffic in
                 let sizes = [traffic.spent, traffic.reserved, traffic.leased, traffic.guaranteed, traffic.ceiling]
                 return [traffic.name] + sizes.map(\.description)
             })

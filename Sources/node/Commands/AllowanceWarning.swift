@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 /// The advice of `node status` and `node allowance`, if the allowance does not last until the end of its period.

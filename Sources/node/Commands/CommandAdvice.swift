@@ -1,5 +1,5 @@
 import ArgumentParser
-import Console
+import Operations
 import Primitives
 
 /// Advice for commands and options that do not exist here, such as those of other programs.

@@ -1,9 +1,10 @@
 import ArgumentParser
+import CDispatch
 import Catalogue
-import Console
 import CoreFoundation
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Transport
 

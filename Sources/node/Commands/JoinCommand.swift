@@ -1,6 +1,6 @@
 import ArgumentParser
-import Console
 import Foundation
+import Operations
 import Primitives
 import Runtime
 import Transport

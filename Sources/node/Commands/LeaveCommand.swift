@@ -1,7 +1,7 @@
 import ArgumentParser
 import Catalogue
-import Console
 import Glibc
+import Operations
 import Primitives
 import Runtime
 

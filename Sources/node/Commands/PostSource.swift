@@ -1,7 +1,8 @@
-import Console
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
+import Operations
 import Primitives
 
 /// A file on this machine that can be posted: it exists, is readable, and has a name that a link can contain.

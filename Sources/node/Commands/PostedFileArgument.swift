@@ -1,5 +1,5 @@
 import ArgumentParser
-import Console
+import Operations
 import Primitives
 
 /// The file that a command is about, given by its link, or by a name or identifier that the running node knows.

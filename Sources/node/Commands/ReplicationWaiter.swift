@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 
 /// Waits until a posted file has its copies, and shows their progress.
@@ -24,8 +24,8 @@ struct ReplicationWaiter {
 
     /// Bytes that this node has sent for copies in this period.
     static func bytesSent(_ daemon: DaemonClient) async throws -> ByteCount {
-        let account: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
-        return account.classes.first { $0.name == "replication" }?.spent ?? .zero
+        let view: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
+        return view.classes.first { $0.name == "replication" }?.spent ?? .zero
     }
 
     func wait() async throws {

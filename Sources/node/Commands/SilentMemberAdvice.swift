@@ -1,5 +1,5 @@
-import Console
 import Foundation
+import Operations
 import Primitives
 
 /// The advice of `node status` on members that do not answer.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Console
+import Operations
 import Primitives
 
 /// The files to withdraw, each given by its link, its name or the first letters of its ID.

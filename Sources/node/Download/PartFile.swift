@@ -1,7 +1,8 @@
+import CDispatch
 import Catalogue
-import Console
 import CoreFoundation
 import Foundation
+import Operations
 import Primitives
 
 /// The file of an unfinished download: `<name>.part`, in the directory of the final file. A name that is too long is

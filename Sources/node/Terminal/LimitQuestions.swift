@@ -8,7 +8,7 @@ enum LimitQuestions {
     /// - Parameter given: the settings from the command line.
     static func ask(_ given: [String: String], in data: String) -> [String: String] {
         let environment = ProcessInfo.processInfo.environment
-        let limits = [Settings.Key.allowance, .share]
+        let limits = [Settings.Key.allowance, Settings.Key.share]
         let isGiven = limits.contains { given[$0.rawValue] != nil || environment[$0.environmentVariable] != nil }
         guard !isGiven, !LocalNode.exists(in: data), Terminal.canAsk else { return [:] }
         return ask(ask: Terminal.ask) { answers in
@@ -31,7 +31,8 @@ enum LimitQuestions {
         func settle(_ key: Settings.Key, _ question: String) -> Settings? {
             while let answer = ask(question)?.trimmingCharacters(in: .whitespaces) {
                 let value =
-                    answer.isEmpty ? nil : key == .allowance && !answer.contains("/") ? answer + "/month" : answer
+                    answer.isEmpty
+                    ? nil : key == Settings.Key.allowance && !answer.contains("/") ? answer + "/month" : answer
                 answers[key.rawValue] = value
                 switch check(answers) {
                 case .success(let settings): return settings
@@ -41,9 +42,10 @@ enum LimitQuestions {
             answers[key.rawValue] = nil
             return nil
         }
-        let monthly = settle(.allowance, "How much may this machine send in a month? Ask your provider. [10GB]")
+        let monthly = settle(
+            Settings.Key.allowance, "How much may this machine send in a month? Ask your provider. [10GB]")
         guard let monthly else { return answers }
-        _ = settle(.share, "How much of that may Potluck send? The rest stays yours. [\(monthly.share)]")
+        _ = settle(Settings.Key.share, "How much of that may Potluck send? The rest stays yours. [\(monthly.share)]")
         return answers
     }
 }

@@ -68,7 +68,7 @@ struct Pebble {
     /// whatever its settings say, so a test of the checks needs a new account for each certificate.
     func client() -> ACMEClient {
         var client = ACMEClient(
-            directory: directory, email: "operator@example.org", accountKey: AccountKey(), send: send)
+            directory: directory, email: "operator@example.org", acmeAccountKey: ACMEAccountKey(), send: send)
         // This authority is faster than real ones.
         client.sleep = { try await Task.sleep(for: $0 / 5) }
         return client

@@ -16,7 +16,7 @@ final class MockAuthority: Sendable {
     private struct State {
         var requests: [String] = []
         var nonces: Set<String> = []
-        var accountKey: P256.Signing.PublicKey?
+        var acmeAccountKey: P256.Signing.PublicKey?
         /// The content of the request for the order.
         var order = ""
         var subjects: [[String: String]] = []
@@ -162,11 +162,11 @@ final class MockAuthority: Sendable {
             request.contentType == "application/jose+json"
         else { return nil }
         if let key = body.header["jwk"] as? [String: String] {
-            state.accountKey = try? P256.Signing.PublicKey(jwk: key)
+            state.acmeAccountKey = try? P256.Signing.PublicKey(jwk: key)
         } else if body.header["kid"] as? String != Self.address + "/account/1" {
             return nil
         }
-        guard let key = state.accountKey, body.isSigned(by: key) else { return nil }
+        guard let key = state.acmeAccountKey, body.isSigned(by: key) else { return nil }
         return (body.header["nonce"] as? String ?? "", body.payload)
     }
 }

@@ -53,7 +53,7 @@ extension MockAuthority {
     /// A client of this authority that does not wait.
     func client(_ pauses: Pauses = Pauses()) -> ACMEClient {
         var client = ACMEClient(
-            directory: Self.address + "/directory", email: "operator@example.org", accountKey: AccountKey()
+            directory: Self.address + "/directory", email: "operator@example.org", acmeAccountKey: ACMEAccountKey()
         ) { [self] request in answer(request) }
         client.sleep = { pauses.add($0) }
         return client

@@ -1,5 +1,5 @@
-import Console
 import Foundation
+import Operations
 
 extension Subject {
     /// Data that commands read from unknown nodes.

@@ -90,7 +90,7 @@ extension Subject {
             try claimPrintable(text, "a text for readers")
             try claim(text.utf8.count <= Settings.readerTextLimit, "a text too long for errors")
         }
-        try claim(settings.share > .zero && settings.share <= settings.quota.limit, "a share of \(settings.share)")
+        try claim(settings.share > .zero && settings.share <= settings.allowance.limit, "a share of \(settings.share)")
         try claim(settings.disk.map { $0 >= .zero } ?? true, "a negative disk")
         try claim((settings.url ?? "").utf8.count <= Settings.urlLimit, "a URL too long for a card")
         try claimRules(settings)
@@ -107,7 +107,7 @@ extension Subject {
         for count in [policy.publishers.count, policy.denied.count, policy.mediaTypes.count] {
             try claim(count <= Settings.listLimit, "a list of \(count)")
         }
-        try claim(settings.lists.count <= NestedSettings.listsLimit, "\(settings.lists.count) lists")
+        try claim(settings.lists.count <= NestedSettingReader.listsLimit, "\(settings.lists.count) lists")
         for nodes in settings.lists.values {
             try claim((1...PermittedHolders.namedLimit).contains(nodes.count), "a list of \(nodes.count) nodes")
         }

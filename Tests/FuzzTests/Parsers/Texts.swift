@@ -1,6 +1,6 @@
 import Catalogue
-import Console
 import Foundation
+import Operations
 import Primitives
 
 @testable import Transport

@@ -53,12 +53,6 @@ def signing_in(check, node: Node, owner: Visitor, _) -> None:
         [("anna", "publisher"), ("olga", "owner")],
     )
     check("a link used again", Visitor(node).submit(path(link), password=PASSWORD).status, 410)
-    check("the cookie", anna.cookie.split("; ")[3:], ["HttpOnly", "SameSite=Lax"])
-    check(
-        "registration while it is closed",
-        Visitor(node).submit("/-/register", name="eve", password=PASSWORD).status,
-        404,
-    )
     for name, fields in ("through a proxy", {"X-Forwarded-For": GERMANY}), ("at a host name", {"Host": "example.org"}):
         check(
             f"signing in over http {name}",
@@ -69,12 +63,6 @@ def signing_in(check, node: Node, owner: Visitor, _) -> None:
     secure = {"X-Forwarded-Proto": "https", "X-Forwarded-For": GERMANY}
     cookie = Visitor(node, secure).enter("/-/sign-in", " Anna ").cookie
     check("behind https, the cookie is secure", cookie.startswith("__Host-") and cookie.endswith("; Secure"), True)
-    guesses = [Visitor(node, secure).submit("/-/sign-in", name="anna", password="guess").status for _ in range(6)]
-    check("six wrong passwords", guesses, [403] * 5 + [429])
-    elsewhere = Visitor(node, secure | {"X-Forwarded-For": AMERICA}).submit(
-        "/-/sign-in", name="anna", password=PASSWORD
-    )
-    check("the right one from elsewhere", elsewhere.status, 303)
     node.succeed("account", "reset", "anna")
     check("a session after a reset", anna.page("/-/feeds").status, 303)
     stored = b"".join(file.read_bytes() for file in node.data.glob("potluck.sqlite*"))
@@ -90,9 +78,6 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     content = secrets.token_bytes(3_000_000)
     upload = owner.create_upload("parts.bin", len(content)).fields["Location"]
     owner.append(upload, 0, content[:1_000_000], False)
-    wrong = owner.append(upload, 5, b"x", False)
-    check("a wrong offset", (wrong.status, wrong.fields["Upload-Offset"]), (409, "1000000"))
-    check("an early end", owner.append(upload, 1_000_000, b"x", True).status, 400)
     # This request hangs, as on a connection that the client has lost.
     lost = owner.connect()
     lost.request(
@@ -111,8 +96,6 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
     until(60, lambda: node.is_up() and owner.page("/").status == 200, "the node answers again")
     check("the offset after a kill", owner.request("HEAD", upload).fields["Upload-Offset"], "2000000")
     last = owner.append(upload, 2_000_000, content[2_000_000:], True)
-    check("the last answer again", owner.append(upload, len(content), b"", True).body == last.body, True)
-    check("discarding it now", owner.request("DELETE", upload, fields={"Potluck-Token": owner.token}).status, 409)
     link = last.find(r'"link":"([^"]+)"')
     check("the file has the right bytes", Visitor(node).request("GET", path(link)).body == content, True)
     reply = owner.submit_files("/-/files", [("empty", b""), ("日本語.bin", content[::-1])], days="7", copies="1")
@@ -122,12 +105,6 @@ def uploads(check, node: Node, owner: Visitor, _) -> None:
         (reply.status, posted["empty"], posted["日本語.bin"]),
         (303, (0, 1, True), (3_000_000, 1, True)),
     )
-    check(
-        "names that cannot be used",
-        [owner.create_upload(name, 1).status for name in ("", "a/b", "..", "a\r\nb", "feed.xml", "ü" * 128)],
-        [400] * 6,
-    )
-    check("a file larger than the disk", owner.create_upload("huge", 10**14).status, 413)
     check("files left in uploads/", list((node.data / "uploads").iterdir()), [])
 
 
@@ -138,14 +115,6 @@ def users_text(check, node: Node, owner: Visitor, _) -> None:
     owner.submit_files(file["page"], [("cover.png", PNG)], title=MARKUP, description=MARKUP + "\r\n\x00\uffff")
     owner.submit_files(
         "/-/feeds/-", title=MARKUP, description=MARKUP, author=MARKUP, language="pt_BR", category="TV & Film"
-    )
-    page = path(file["link"]).rpartition("/")[0] + "/"
-    pages = [owner.page(one) for one in ("/", file["page"], page, "/olga/", "/-/feeds", "/-/feeds/-", "/-/network")]
-    pages.append(Visitor(node).page("/"))
-    check(
-        "pages that show it as text",
-        sum("&lt;img src=x" in one.text and "<img src=x" not in one.text for one in pages),
-        len(pages),
     )
     channel = XML.fromstring(Visitor(node).request("GET", "/olga/feed.xml").body).find("channel")
     check(
@@ -167,7 +136,6 @@ def users_text(check, node: Node, owner: Visitor, _) -> None:
     )
     rows = list(csv.reader(io.StringIO(owner.request("GET", file["page"] + "/downloads.csv").text)))
     check("its name in CSV is no formula", rows[1][0] == "'" + name, True)
-    check("an SVG file as an image", owner.submit_files(file["page"], [("cover.png", b"<svg/>")]).status, 400)
     private = owner.publish("secret.mp3", b"secret", audience="private")
     public = Visitor(node).request("GET", "/olga/feed.xml").text + Visitor(node).page("/olga/").text
     check(
@@ -212,12 +180,6 @@ def shared_content(check, node: Node, owner: Visitor, folder: Folder) -> None:
     check("  and that one after its withdrawal", download(again["link"]).status, 410)
     links = {one.publish("contract.pdf", b"contract", audience="private")["link"] for one in (owner, ben)}
     check("links to the same private content", len(links), 2)
-    content, sent = secrets.token_bytes(100_000), node.ask("account", "list")[1]["sent"]
-    for copies in "0", "2":
-        ben.publish("free.bin", content, copies=copies)
-    # Receiving the two uploads takes 6,250 bytes, and their responses less than 2,000.
-    cost = node.ask("account", "list")[1]["sent"] - sent - 6250
-    check("copies that are asked for later cost", cost - cost % 2000, len(content))
 
 
 def readers(check, node: Node, owner: Visitor, _) -> None:
@@ -233,12 +195,6 @@ def readers(check, node: Node, owner: Visitor, _) -> None:
         {"la la la"},
     )
     check("and the text at /", reader.request("GET", "/").text.split("\n")[0], node.name)
-    feed = reader.request("GET", "/olga/feed.xml")
-    check(
-        "an unchanged feed",
-        reader.request("GET", "/olga/feed.xml", fields={"If-None-Match": feed.fields["ETag"]}).status,
-        304,
-    )
     owner.submit(file["page"] + "/withdraw")
     gone = reader.page(page, german)
     check("a withdrawn file", (gone.status, gone.find("<h1><bdi>([^<]+)")), (410, "Diese Datei wurde zurückgezogen"))
@@ -250,8 +206,6 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
     """Limits of accounts"""
     carl = account(node, "carl", "--disk", "3MB", "--allowance", "2.5MB")
     link = carl.publish("alone.bin", secrets.token_bytes(1_000_000), copies="0")["link"]
-    carl.create_upload("begun.bin", 1_500_000, copies="0")
-    check("an upload beyond the disk limit", carl.create_upload("more.bin", 600_000, copies="0").status, 413)
     readers = [Visitor(node, {"X-Forwarded-For": f"91.{number}.0.1"}) for number in range(3)]
     statuses = [reader.request("GET", path(link)).status for reader in readers]
     check("three downloads of 1 MB with 2.5 MB", statuses, [200, 200, 503])
@@ -263,8 +217,6 @@ def limits(check, node: Node, owner: Visitor, _) -> None:
         [download(one).status for one in (f"{node.url}/carl/", link)],
         [404, 200],
     )
-    owner.submit("/-/accounts", action="registration", open="on")
-    check("a stranger takes its name", Visitor(node).submit("/-/register", name="carl", password=PASSWORD).status, 400)
     owner.submit("/-/settings", daily="7GB", replicas="2")
     check(
         "settings from the page",

@@ -184,7 +184,7 @@ final class TestNode: Sendable {
 
     func status() async throws -> View.Status { try await query("status") }
     func peers() async throws -> [View.Peer] { try await query("peers") }
-    func account() async throws -> View.Account { try await query("allowance") }
+    func allowance() async throws -> View.AllowanceState { try await query("allowance") }
     func detail(of link: String) async throws -> View.Detail { try await ask(["show", link]) }
 
     private static let client = Result { try HTTPClient() }

@@ -96,7 +96,7 @@ enum View {
         var reports: [Report]?
     }
 
-    struct Account: Decodable, Sendable {
+    struct AllowanceState: Decodable, Sendable {
         struct Class: Decodable, Sendable {
             var name: String
             var spent: Int64

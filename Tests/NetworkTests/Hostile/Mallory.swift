@@ -49,11 +49,11 @@ final class Mallory: Sendable {
         identity = Identity.generate()
         port = try FreePorts.take(1)[0]
         httpClient = try HTTPClient()
-        let account = Self.endlessAccount()
+        let allowance = Self.endlessAllowance()
         let invite = try Invite(invite)
         statementVerifier = Transport.StatementVerifier(founder: invite.network)
         client = PeerClient(
-            httpClient: httpClient, identity: identity, statementVerifier: statementVerifier, account: account,
+            httpClient: httpClient, identity: identity, statementVerifier: statementVerifier, allowance: allowance,
             now: { Self.now })
         joined = try await client.join(.invite(invite))
         statementVerifier.learn(joined.certificates.map(\.value) + [joined.certificate])
@@ -77,20 +77,20 @@ final class Mallory: Sendable {
     }
 
     private final class Holder: Sendable {
-        let account = Mutex<LockedAllowance?>(nil)
+        let allowance = Mutex<LockedAllowance?>(nil)
     }
 
     /// An allowance that never runs out: leases are renewed at once.
-    private static func endlessAccount() -> LockedAllowance {
+    private static func endlessAllowance() -> LockedAllowance {
         let limits = AllowanceLimits(share: .gigabytes(1_000_000))
         var all = ClassTotals.zero
         for kind in TrafficClass.allCases { all[kind] = limits.ceiling(kind) }
         let (holder, durable) = (Holder(), all)
-        let account = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: all)) { _ in
-            holder.account.withLock(\.self)?.extend(to: durable)
+        let allowance = LockedAllowance(AllowanceMeter(limits: limits, spent: .zero, durable: all)) { _ in
+            holder.allowance.withLock(\.self)?.extend(to: durable)
         }
-        holder.account.withLock { $0 = account }
-        return account
+        holder.allowance.withLock { $0 = allowance }
+        return allowance
     }
 
     // MARK: Its card and status

@@ -1,7 +1,7 @@
 import Catalogue
-import Console
 import Foundation
 import Logging
+import Operations
 import Overlay
 @_spi(Verification) import Primitives
 import Storage

@@ -1,8 +1,8 @@
 import Catalogue
-import Console
 import Foundation
 import Logging
 import Membership
+import Operations
 import Overlay
 @_spi(Verification) import Primitives
 import Storage

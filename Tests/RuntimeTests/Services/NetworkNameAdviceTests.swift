@@ -1,4 +1,4 @@
-import Console
+import Operations
 import Primitives
 import Testing
 

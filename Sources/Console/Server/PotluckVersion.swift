@@ -1,4 +1,0 @@
-/// The version of Potluck.
-public enum PotluckVersion {
-    public static let version = "0.1.0"
-}

@@ -1,0 +1,27 @@
+/// What an operator can do with a running node, by subject. `Runtime` implements the parts; `Console` and `Website` offer
+/// them. Failures are thrown as an `AdminError`, whose sentence is shown unchanged.
+public struct NodeOperations: Sendable {
+    public let status: any StatusOperations
+    public let publishing: any PublishingOperations
+    public let members: any MemberOperations
+    public let moderation: any ModerationOperations
+    public let limits: any LimitOperations
+    public let routes: any RouteOperations
+    public let lifecycle: any LifecycleOperations
+
+    public init(
+        status: any StatusOperations, publishing: any PublishingOperations, members: any MemberOperations,
+        moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
+        lifecycle: any LifecycleOperations
+    ) {
+        self.status = status
+        self.publishing = publishing
+        self.members = members
+        self.moderation = moderation
+        self.limits = limits
+        self.routes = routes
+        self.lifecycle = lifecycle
+    }
+
+    public func reading() async -> NodeSnapshot { await status.reading() }
+}

@@ -1,0 +1,58 @@
+public import Catalogue
+public import Primitives
+
+/// Posts files, and withdraws them.
+public protocol PublishingOperations: Sendable {
+    /// Posts a file while its bytes arrive. The sender can send only as fast as the body is read.
+    func post(
+        _ request: PostRequest, body: any AsyncSequence<[UInt8], any Error> & Sendable
+    ) async throws -> Verified<Manifest>
+    /// Withdraws a file that was posted here. Returns once the withdrawal is on disk.
+    func withdraw(_ file: FileID) async throws
+}
+
+extension NodeOperations {
+    /// Posts a file of the operator.
+    /// - Parameter reading: the node's state just before.
+    public func post(
+        _ question: PostRequest, body: any AsyncSequence<[UInt8], any Error> & Sendable, after reading: NodeSnapshot,
+        accounts: (any AccountAdministration)?
+    ) async throws -> PostedView {
+        let (name, facts) = (question.name, reading.facts)
+        if let expires = question.expires, expires <= facts.wallClock {
+            throw AdminError(.unusable, "“\(name)” would have expired already; give a future time with --expires.")
+        }
+        guard question.length <= facts.freeDisk else {
+            throw AdminError(
+                .noRoom,
+                "“\(name)” takes \(question.length), and only \(facts.freeDisk) may still be stored here; "
+                    + "make room on the disk first.")
+        }
+        let posting = try await publishing.post(question, body: body).value.posting
+        try await accounts?.operatorPosted(posting.file, wasPosted: reading.posting(here: posting.file) != nil)
+        // A private file gets its link only when it is posted.
+        let after = await self.reading()
+        var view = PostedView(
+            id: posting.file, link: after.link(to: posting.file, name: name, for: posting.audience), name: name,
+            length: posting.length,
+            sha256: posting.sha256.hexadecimal, replicasWanted: Int(posting.replicas), expires: posting.expires,
+            kept: KeptPropertiesView(posting, beside: question), earlier: reading.earlierPost(followedBy: posting))
+        view.budget = after.facts.budgets[posting.file]
+        guard question.isPrivate else { return view }
+        view.isPrivate = true
+        let others = after.otherPosts(ofContentOf: posting.file)
+        if question.isReplacing {
+            for other in others { try await publishing.withdraw(other.file) }
+            view.endedLinks = others.isEmpty ? nil : others.map { after.link(to: $0) }
+        } else {
+            view.openLink = others.first { !$0.file.isPrivate }.map { after.link(to: $0) }
+        }
+        return view
+    }
+
+    public func withdraw(_ question: WithdrawalRequest) async throws -> WithdrawnView {
+        let view = try await reading().withdrawal(of: FileID(typed: question.file))
+        try await publishing.withdraw(view.id)
+        return view
+    }
+}

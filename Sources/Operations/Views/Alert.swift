@@ -1,0 +1,146 @@
+public import Primitives
+
+/// A current problem of this node that its operator should know about. `node status` and the log show the problem until
+/// it is over.
+public struct Alert: Codable, Hashable, Sendable {
+    /// The kind of problem. A node reports each kind only once, even if several of its parts notice the problem.
+    public enum Kind: String, Codable, CaseIterable, Sendable {
+        /// The disk has no space for the data that the node must write.
+        case diskFull
+        /// The data directory cannot be written, because the file system is read-only or a permission is missing.
+        case diskReadOnly
+        /// Reading or writing fails because of a fault of the disk.
+        case diskFailing
+        /// The disk with the stored files is not mounted.
+        case diskNotMounted
+        /// The database is damaged or has lost data.
+        case database
+        /// The allowance record cannot be written, so little or nothing is sent.
+        case ledger = "account"
+        /// No file descriptors are left for files and connections.
+        case descriptors
+        /// The wall clock is not reliable.
+        case clock
+        /// Others cannot reach this node over HTTP.
+        case portBlocked
+        /// Datagrams do not reach this node.
+        case datagramsBlocked
+        /// Another process runs with this node's identity.
+        case twin
+        /// The allowance for answers to non-members is used up, so they get no more answers.
+        case strangers
+        /// This machine cannot handle its load.
+        case overloaded
+        /// This node cannot reach others.
+        case network
+        /// The address at which others reach this node is not known yet.
+        case address
+        /// The public server is closed: its socket cannot be opened again.
+        case door
+        /// Files that were posted here, or parts of them, are missing on disk or cannot be read.
+        case lostFiles
+        /// Parts of files were corrupted on disk. They are fetched again.
+        case damagedFiles
+        /// Files without a record in the database were found and set aside.
+        case strayFiles
+        /// A proxy passes on the addresses of its clients, but the operator has not listed it as a trusted proxy.
+        case proxyUnconfirmed
+        /// A proxy does not pass on the addresses of its clients.
+        case proxySilent
+        /// A proxy changes the paths of requests.
+        case proxyPaths
+        /// A proxy stores whole files before its clients have read them.
+        case proxyBuffering
+        /// The location data for IP addresses cannot be read.
+        case locations
+        /// A setting is so small that its unit is probably missing.
+        case settings
+        /// There is no valid certificate, or it cannot be renewed.
+        case certificate
+        /// There is no valid certificate for the network's name, or it cannot be renewed.
+        case networkNameCertificate
+        /// Links with the network's name fail for some readers, or depend on a single node.
+        case networkName
+        /// Lines are missing in the access log.
+        case accessLog
+        /// No holder can afford to send a file that was posted here, and readers ask for it.
+        case readersRefused
+        /// A file that was posted here has used up its budget.
+        case budget
+        /// The system refuses calls that the node needs in order to work well.
+        case systemCalls
+        /// A setting has no effect, because of the machine or another setting.
+        case ignoredSettings
+        /// Readers are turned away because of a limit of this machine, or a limit for their address.
+        case readersLimited
+        /// Requests pass a further proxy, so that many readers count as one.
+        case proxyChain
+        /// The disk is much smaller than the setting `disk`.
+        case diskSetting
+        /// Settings were read again that apply only after a restart.
+        case restartNeeded
+        /// The port for metrics cannot be opened.
+        case metrics
+    }
+
+    public var kind: Kind
+    /// One sentence that says what is wrong and what to do.
+    public var sentence: String
+    /// When the node noticed the problem. This is never earlier than the node's last start.
+    public var since: WallTime
+
+    public init(kind: Kind, sentence: String, since: WallTime) {
+        self.kind = kind
+        self.sentence = sentence
+        self.since = since
+    }
+}
+
+extension Alert.Kind {
+    /// Whether links to this node fail for others as long as this problem lasts.
+    public var breaksLinks: Bool { [.portBlocked, .door, .twin].contains(self) }
+
+    /// The log message when the problem is over.
+    public var resolvedMessage: String {
+        switch self {
+        case .diskFull: "There is room on the disk again."
+        case .diskReadOnly: "The data directory can be written again."
+        case .diskFailing: "The disk works again."
+        case .database: "The database is in order again."
+        case .ledger: "The allowance record can be written again."
+        case .descriptors: "Files and connections can be opened again."
+        case .clock: "The wall clock is reliable again."
+        case .portBlocked: "Others reach this node again."
+        case .datagramsBlocked: "Datagrams reach this node again."
+        case .twin: "No other process runs with this node's identity any more."
+        case .strangers: "Nodes that are not members get answers again."
+        case .overloaded: "This machine can handle its load again."
+        case .network: "This node can reach others again."
+        case .address: "The address of this node is known now."
+        case .door: "The public server is open again."
+        case .lostFiles: "The files posted here can be read again, or were withdrawn."
+        case .damagedFiles: "The damaged files were repaired or withdrawn."
+        case .strayFiles: "No files are set aside any more."
+        case .proxyUnconfirmed: "The proxy is confirmed."
+        case .proxySilent: "The proxy sends the addresses of its readers now."
+        case .proxyPaths: "The proxy no longer changes paths."
+        case .proxyBuffering: "The proxy no longer buffers whole files."
+        case .settings: "No setting is too small any more."
+        case .locations: "The location data for IP addresses can be read again."
+        case .certificate: "There is a valid certificate for https."
+        case .networkNameCertificate: "There is a valid certificate for the network's name."
+        case .networkName: "Several nodes answer to the network's name."
+        case .readersRefused: "Readers of the files posted here are no longer turned away."
+        case .budget: "No file is at the end of its budget any more."
+        case .diskNotMounted: "The disk with the stored files is there."
+        case .systemCalls: "The system refuses no calls any more."
+        case .ignoredSettings: "All settings apply."
+        case .readersLimited: "No readers were turned away by limits lately."
+        case .proxyChain: "No requests passed an unknown proxy lately."
+        case .diskSetting: "The disk has room for copies."
+        case .restartNeeded: "No setting waits for a restart any more."
+        case .metrics: "Metrics are available."
+        case .accessLog: "The access log can be written again."
+        }
+    }
+}

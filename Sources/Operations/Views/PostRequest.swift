@@ -1,0 +1,59 @@
+public import Catalogue
+public import Primitives
+
+/// The properties of a file to be posted.
+public struct PostRequest: Equatable, Sendable {
+    /// Safe as the last part of a link: not empty, no slash, no control characters, at most 255 bytes.
+    public var name: String
+    public var mediaType: String
+    /// The length of the file. A body of another length is refused.
+    public var length: ByteCount
+    /// The number of copies on other nodes; nil for the number in the settings.
+    public var replicas: Int?
+    /// The nodes that may hold copies; nil if the operator named no list.
+    public var audience: PermittedHolders?
+    /// When the file expires; nil if it is offered until it is withdrawn.
+    public var expires: WallTime?
+    /// Whether the name, type and expiry replace those of an earlier post of the same content. If not, `keeping`
+    /// combines the two posts, so that existing links stay valid.
+    public var isReplacing: Bool
+    /// Whether only people who have the link can open the file. With `isReplacing`, the file also gets a new link.
+    public var isPrivate: Bool
+    /// Whether an earlier post of the same content keeps its number of copies if that is higher. The earlier post may
+    /// be another person's.
+    public var keepsCopies = false
+    /// What all nodes together may send to the file's readers in a period; `ByteCount.max` lifts an earlier budget.
+    public var budget: ByteCount?
+
+    /// The most copies that can be asked for.
+    public static let replicasLimit = 255
+
+    public init(
+        name: String, mediaType: String, length: ByteCount, replicas: Int? = nil, audience: PermittedHolders? = nil,
+        expires: WallTime? = nil, isReplacing: Bool = false, isPrivate: Bool = false
+    ) {
+        self.name = name
+        self.mediaType = mediaType
+        self.length = length
+        self.replicas = replicas
+        self.audience = audience
+        self.expires = expires
+        self.isReplacing = isReplacing
+        self.isPrivate = isPrivate
+    }
+
+    /// Combines this request with this node's existing posting of the same content. A node has only one posting for
+    /// each content, and all links to the content lead to this posting. So the name and type of the first post stay.
+    /// The file expires at the later of the two times, or never if one post has no expiry. The number of copies and the
+    /// permitted holders do not affect links, so the latest values apply.
+    public func keeping(_ posting: Posting) -> PostRequest {
+        guard !isReplacing else { return self }
+        var request = self
+        request.name = posting.name
+        request.mediaType = posting.mediaType
+        request.replicas = max(replicas ?? Int(posting.replicas), keepsCopies ? Int(posting.replicas) : 0)
+        request.audience = audience ?? posting.audience
+        request.expires = expires.flatMap { expires in posting.expires.map { max(expires, $0) } }
+        return request
+    }
+}

@@ -1,0 +1,80 @@
+import Catalogue
+import Edge
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Transport
+
+/// Denies files here, and reports them to other members.
+struct FileModerator: ModerationOperations {
+    let inbox: Inbox
+    let commands: DurableCommands
+    let routing: Edge.RoutingTable
+    let peers: PeerRequestService
+    let client: PeerClient
+
+    func deny(_ denial: DenyRule, for reason: DenialReason) async throws {
+        try await commands.perform(.deny(denial, reason))
+    }
+
+    func allow(_ denial: DenyRule) async throws { try await commands.perform(.deny(denial, nil)) }
+
+    func lookUp(_ file: FileID) async throws {
+        guard !isKnown(file) else { return }
+        let outcome = await peers.resolve(file)
+        guard !isKnown(file) else { return }
+        switch outcome {
+        case .settled:
+            throw AdminError(
+                .unknown,
+                "No member that this node can ask knows this file; check the link, or write to the operator of the node "
+                    + "that it leads to.")
+        case .postponed:
+            throw AdminError(
+                .failed, "The members that should know who has this file do not answer now; try again in a minute.")
+        }
+    }
+
+    /// Whether this node knows the file's holders, or the reason why the file is no longer offered.
+    private func isKnown(_ file: FileID) -> Bool { routing.file(file) != nil || routing.absence(of: file) != nil }
+
+    func report(
+        _ file: FileID, because reason: String, to members: [NodeReference]
+    ) async throws -> [ReportRecipientView] {
+        guard let report = FileReport(of: file, reason: reason) else {
+            throw AdminError(
+                .unusable,
+                "A report needs a reason of at most \(FileReport.reasonLimit) bytes; say in short what is wrong.")
+        }
+        let membership = await inbox.ask { $0.membership }
+        let cards = members.compactMap { membership?[$0.id]?.card.value }
+        let outcomes = await withTaskGroup(
+            of: (NodeID, ReportRecipientView.Outcome).self, returning: [NodeID: ReportRecipientView.Outcome].self
+        ) { [client] group in
+            for card in cards {
+                group.addTask { (card.nodeID, ReportRecipientView.Outcome(await client.deliver(report, to: card))) }
+            }
+            var outcomes: [NodeID: ReportRecipientView.Outcome] = [:]
+            for await (node, outcome) in group { outcomes[node] = outcome }
+            return outcomes
+        }
+        // A member has no card only if this node has forgotten it. Such a member counts as unreached.
+        return members.map { ReportRecipientView(node: $0, outcome: outcomes[$0.id] ?? .unreached) }
+    }
+}
+
+extension ReportRecipientView.Outcome {
+    init(_ result: Result<Void, CallFailure>) {
+        self =
+            switch result {
+            case .success: .told
+            // Older nodes do not know this kind of request.
+            case .failure(.refused(status: 400)): .outdated
+            case .failure(.refused(status: 429)): .refused
+            case .failure(.refused), .failure(.untried), .failure(.unreachable), .failure(.timedOut),
+                .failure(.malformed):
+                .unreached
+            }
+    }
+}

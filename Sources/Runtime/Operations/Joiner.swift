@@ -1,0 +1,234 @@
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Transport
+
+/// Moves this node into another network.
+struct Joiner: Sendable {
+    let inbox: Inbox
+    let client: PeerClient
+    let statementVerifier: StatementVerifier
+    let datagrams: DatagramTransport
+    let currentNetwork: CurrentNetwork
+    let writeQueue: DurableWriteQueue
+    let card: OwnContactCard
+    let leaving: LeavingGate
+    let advertised: @Sendable () -> AdvertisedAddressSnapshot
+
+    /// How long to wait until a host name resolves, and the pause between two look-ups.
+    private static let patience = Duration.seconds(120)
+    private static let pause = Duration.seconds(2)
+    /// How long a starting node waits to hear from a member.
+    private static let contactPatience = Duration.seconds(5)
+
+    /// Joins a network. `peer` is an invite, or the address of a member of an open network.
+    /// - Parameter waiting: called once, with a sentence, if the peer's host name does not resolve yet. Without this
+    ///   closure, joining does not wait for the name.
+    func join(_ peer: String, waiting: ((String) -> Void)? = nil) async throws -> JoinResult {
+        try leaving.enterJoining()
+        defer { leaving.exitJoining() }
+        let before = currentNetwork.membership
+        let door = try door(of: peer)
+        // These checks come first, so that the invite is not used up if one of them fails.
+        if case .invite(let invite) = door {
+            if let result = await existingMembership(in: invite, isStarting: waiting != nil) { return result }
+            try await checkFree(for: invite.network)
+        }
+        try checkUsable(door, isRunning: waiting == nil)
+        if let waiting { try await waitForName(in: door, waiting) }
+        let joined = try await requestAdmission(at: door)
+        // The founder's ID is not enough to compare networks: the same node may later create another network, with a
+        // new network key.
+        let wasMember = joined.founder == before.founder && joined.networkKey == before.networkKey
+        try await checkFree(for: joined.founder)
+        let membership =
+            wasMember
+            ? before
+            : NetworkMembership(
+                founder: joined.founder, networkKey: joined.networkKey,
+                certificate: joined.founder == card.identity.nodeID ? nil : joined.certificate,
+                cardVersion: before.cardVersion)
+        let joinedOpenNetwork = if case .open = door { true } else { false }
+        try await enter(membership, joined, isOpen: wasMember ? currentNetwork.isOpen : joinedOpenNetwork)
+        return await result(joined.founder, through: joined.issuer, wasMember: wasMember, seenAs: joined.seenAs)
+    }
+
+    private func result(
+        _ network: NodeID, through peer: NodeID, wasMember: Bool, seenAs: IPAddress? = nil
+    ) async -> JoinResult {
+        let membershipProtocol = await inbox.ask { $0.membership }
+        return JoinResult(
+            network: network, peer: peer, peerName: membershipProtocol?[peer]?.card.value.name ?? "",
+            memberCount: 1 + (membershipProtocol?.members.count(where: \.isPresent) ?? 0), wasMember: wasMember,
+            advice: advertised().advice(on: seenAs))
+    }
+
+    /// Returns a result if this node is already in the invite's network and need not join again; otherwise nil. A node
+    /// that has just started and hears from no member does join again, to learn the members' current addresses.
+    private func existingMembership(in invite: Invite, isStarting: Bool) async -> JoinResult? {
+        guard invite.network == currentNetwork.membership.founder else { return nil }
+        if isStarting, await !isInTouch() { return nil }
+        let result = await result(invite.network, through: invite.inviter, wasMember: true)
+        return result.memberCount > 1 ? result : nil
+    }
+
+    /// Whether any member answers within `contactPatience`. Usually, one answers at once.
+    private func isInTouch() async -> Bool {
+        guard await inbox.ask({ $0.membership.memberCount > 0 }) == true else { return false }
+        return await inbox.wait(atMost: Self.contactPatience) { $0.membership.members.contains { $0.heard != nil } }
+    }
+
+    /// Waits until a name server answers, but no longer than `patience`. "No such name" is an answer too.
+    private func waitForName(in door: PeerClient.JoinTarget, _ waiting: (String) -> Void) async throws {
+        guard let host = NodeURL(door.url)?.authority.host else { return }
+        let end = ContinuousClock.now + Self.patience
+        var isTold = false
+        while await AdvertisedAddresses.isUnanswered(host), ContinuousClock.now < end {
+            if !isTold {
+                waiting(
+                    "The host name \(host) does not resolve yet. This node keeps trying for "
+                        + "\(Self.patience.components.seconds) seconds; check that this machine has a network.")
+            }
+            isTold = true
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    /// Throws if this node and the peer both have private addresses, but this node's settings forbid such addresses.
+    /// This node could then reach no member.
+    private func checkUsable(_ door: PeerClient.JoinTarget, isRunning: Bool) throws(AdminError) {
+        let url = door.url
+        guard let address = advertised().unusable, NodeURL(url)?.authority.address?.isPrivate == true else { return }
+        throw AdminError(
+            .unusable,
+            "This node could not join: both its address \(address) and \(url) are private; "
+                + (isRunning
+                    ? "write “private: true” into its node.yaml, start it again, and join then."
+                    : "add --private, which allows such addresses."))
+    }
+
+    private func requestAdmission(at door: PeerClient.JoinTarget) async throws -> AcceptedJoin {
+        do {
+            return try await client.join(door, reachedAt: advertised().addresses)
+        } catch {
+            guard error.isAboutAddress, let usual = door.atUsualPort, usual.url != card.url else {
+                throw AdminError(.failed, "This node could not join: \(error).")
+            }
+            do {
+                return try await client.join(usual, reachedAt: advertised().addresses)
+            } catch {
+                let reason =
+                    error.isAboutAddress
+                    ? "no node answers at \(door.url) or \(usual.url); ask its operator for the address with its port, "
+                        + "or for an invite" : "\(error)"
+                throw AdminError(.failed, "This node could not join: \(reason).")
+            }
+        }
+    }
+
+    private func door(of peer: String) throws -> PeerClient.JoinTarget {
+        if peer.lowercased().hasPrefix("potluck") {
+            let invite: Invite
+            do {
+                invite = try Invite(peer)
+            } catch {
+                throw AdminError(.unusable, "This node could not join: \(error).")
+            }
+            guard invite.inviter != card.identity.nodeID else {
+                throw AdminError(.conflict, "This node made the invite itself; give it to another node's operator.")
+            }
+            return .invite(invite)
+        }
+        guard let url = NodeURL(peer.contains("://") ? peer : "http://" + peer) else {
+            throw AdminError(
+                .unusable,
+                "“\(peer.excerpt)” is neither an invite nor the address of a node; give one such as "
+                    + "192.0.2.1:8080.")
+        }
+        guard url.description != card.url else {
+            throw AdminError(.conflict, "\(url) is the address of this node itself; give that of another one.")
+        }
+        return .open(url: url.description)
+    }
+
+    /// Throws if this node must leave its network before it joins another. Leaving is necessary because other members
+    /// rely on this node's copies. A node may join at once only if it founded its network and never had another member.
+    /// Any other founder must leave first, even if all members are dead or forgotten, because the old network still
+    /// uses the founder's ID. Leaving gives the founder a new identity.
+    private func checkFree(for network: NodeID) async throws {
+        let membership = currentNetwork.membership
+        guard network != membership.founder else { return }
+        let membershipProtocol = await inbox.ask { $0.membership }
+        let others = membershipProtocol?.members.count(where: \.isPresent) ?? 0
+        guard others > 0 || membership.certificate != nil || !statementVerifier.certificates.isEmpty else { return }
+        let founder = membershipProtocol?[membership.founder]?.card.value.name
+        let name = founder.map { "“\(FileNameCheck.printable($0))” (\(membership.founder.short))" }
+        throw AdminError(
+            .conflict,
+            "This node belongs to the network of \(name ?? "\(membership.founder.short)"), and cannot also join the "
+                + "network of \(network.short); leave with `\(program) leave` first, or run a second node "
+                + "with its own --data.")
+    }
+
+    /// Makes this node a member of the network. The steps that can fail are done first.
+    private func enter(_ membership: NetworkMembership, _ joined: AcceptedJoin, isOpen: Bool) async throws {
+        var membership = membership
+        let own = try card.signed(for: membership, at: SystemClock.wallTime)
+        membership.cardVersion = own.value.version
+        // If the node was still leaving a network, joining cancels that.
+        let settings = [
+            Self.joinedOpenNetwork: isOpen ? "yes" : nil, Self.seenAs: joined.seenAs?.description,
+            LeavingGate.key: nil,
+        ]
+        try await writeQueue.perform { [membership] database in
+            try database.enter(
+                membership, certificates: joined.certificates, table: joined.table, settings: settings)
+        }
+        statementVerifier.enter(network: membership.founder)
+        statementVerifier.learn(joined.certificates.map(\.value) + [membership.certificate].compactMap(\.self))
+        for news in joined.table {
+            if case .card(let card) = news.value { statementVerifier.learn(news.part { _ in card }) }
+        }
+        statementVerifier.learn(own)
+        datagrams.enter(networkKey: membership.networkKey)
+        currentNetwork.enter(membership, isOpen: isOpen, seenAs: joined.seenAs)
+        inbox.post(.admitted(own, joined.table, certificates: joined.certificates))
+    }
+
+    /// The key of a setting that is stored if this node joined an open network, which needs no invite.
+    static let joinedOpenNetwork = "network.isOpen"
+    /// The key of the setting that stores the source address of this node's join request, as the admitting member saw
+    /// it.
+    static let seenAs = "network.seenAs"
+}
+
+extension PeerClient.JoinTarget {
+    /// The URL of the node that is asked.
+    var url: String {
+        switch self {
+        case .invite(let invite): invite.url
+        case .open(let url): url
+        }
+    }
+
+    /// The same host with Potluck's default port. The operator may have omitted the port, so this target is tried if no
+    /// node answers at port 80. Nil for an invite, for HTTPS, and for any port other than 80.
+    var atUsualPort: PeerClient.JoinTarget? {
+        guard case .open(let url) = self, url.hasPrefix("http://"), let authority = NodeURL(url)?.authority,
+            authority.port == 80
+        else { return nil }
+        return .open(url: "http://\(HostAndPort(host: authority.host, port: Settings.listenDefault.port))")
+    }
+}
+
+extension JoinFailure {
+    /// Whether a wrong address is a likely cause of the failure.
+    var isAboutAddress: Bool {
+        switch self {
+        case .unreachable, .refused(_, nil), .malformed: true
+        case .expired, .unaffordable, .refused(_, _?), .untrusted: false
+        }
+    }
+}

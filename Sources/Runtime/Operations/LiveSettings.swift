@@ -1,0 +1,145 @@
+import Allowance
+import Edge
+import Logging
+import Operations
+import Overlay
+import Primitives
+import Synchronization
+import Transport
+
+/// Applies changed settings while the node runs. The operator can set limits with a command, or edit `node.yaml` and
+/// send SIGHUP. Bytes that were sent before a change still count.
+final class LiveSettings: LimitOperations {
+    private let limits: SendingLimits
+    private let inbox: Inbox
+    private let allowance: LockedAllowance
+    private let server: PublicServer
+    private let cardUpdater: ContactCardUpdater
+    private let alerts: ActiveAlerts
+    private let logger: Logger
+    /// The flags and environment variables from the node's start, except those that a command has since overridden.
+    private let launchOptions: Mutex<Settings.LaunchOptions>
+    private let unsaved = Mutex(UnsavedSettings())
+
+    init(
+        _ settings: Settings, limits: SendingLimits, inbox: Inbox, allowance: LockedAllowance, server: PublicServer,
+        cardUpdater: ContactCardUpdater, alerts: ActiveAlerts, logger: Logger
+    ) {
+        self.limits = limits
+        self.inbox = inbox
+        self.allowance = allowance
+        self.server = server
+        self.cardUpdater = cardUpdater
+        self.alerts = alerts
+        self.logger = logger
+        launchOptions = Mutex(settings.launchOptions.without(try? SettingsFile(directory: settings.data)))
+    }
+
+    /// The settings with all changes so far.
+    var current: Settings { limits.current }
+    private var data: String { current.data }
+
+    /// Throws a sentence for the operator if the node could not start again with the present settings.
+    func check() throws(AdminError) {
+        let options = launchOptions.withLock(\.self)
+        do {
+            _ = try Settings(overrides: options.overrides, environment: options.environment, data: data)
+        } catch {
+            throw AdminError(.conflict, "The node goes on running, since it could not start again: \(error)")
+        }
+    }
+
+    /// Reads `node.yaml` again, and applies the settings that can change while the node runs.
+    func reload() async {
+        var options = launchOptions.withLock(\.self)
+        for (key, value) in unsavedValues { options.overrides[key.rawValue] = value }
+        let new: Settings
+        do {
+            new = try Settings(overrides: options.overrides, environment: options.environment, data: data)
+        } catch {
+            return alerts.warn(["The settings were not read again, and stay as they were: \(error)"])
+        }
+        let changed = current.changes(to: new)
+        let changes = (reloadable: changed.filter { !$0.needsRestart }, others: changed.filter(\.needsRestart))
+        for note in await apply(new) { logger.warning("\(note)") }
+        logger.notice("The settings were read again.", metadata: ["changed": "\(changes.reloadable.map(\.rawValue))"])
+        let waiting = changes.others.map { "“\($0.rawValue)”" }
+        alerts.update(
+            .restartNeeded,
+            waiting.isEmpty ? nil : "The change of \(waiting.inSentence) needs a restart; use `\(program) restart`.")
+        guard !changes.others.isEmpty else { return }
+        logger.warning(
+            "Some settings apply only after a restart.",
+            metadata: ["settings": "\(changes.others.map(\.rawValue))"])
+    }
+
+    var fields: [(key: String, label: String, hint: String, value: String)] {
+        Settings.Key.allCases.compactMap { key in
+            guard case .byCommand(let label, let hint, _, let shown) = key.change else { return nil }
+            return (key.rawValue, label, hint, shown(current))
+        }
+    }
+
+    func change(_ values: [String: String]) async throws(AdminError) -> [String] {
+        var given = unsavedValues
+        for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] ?? given[key] }
+        let before = launchOptions.withLock(\.self)
+        let edit: SettingsEdit
+        do {
+            edit = try SettingsEdit(given, in: data, before)
+        } catch {
+            throw AdminError(.unusable, "\(error)")
+        }
+        var notes = given.keys.compactMap(before.advice).sorted()
+        do {
+            try edit.write()
+            unsaved.withLock { $0 = UnsavedSettings() }
+        } catch {
+            let file = try? SettingsFile(directory: data)
+            unsaved.withLock { $0.add(given, missingFrom: file) }
+            notes.append("The change lasts only until the node stops: \(error)")
+        }
+        launchOptions.withLock { $0.forget(given.keys) }
+        return await notes + apply(edit.settings)
+    }
+
+    private var unsavedValues: [Settings.Key: String] {
+        let file = try? SettingsFile(directory: data)
+        return unsaved.withLock { $0.values(beside: file) }
+    }
+
+    /// Applies new limits, and returns when they are in force.
+    /// - Returns: a sentence for each new limit that is exceeded already.
+    private func apply(_ new: Settings) async -> [String] {
+        let old = current
+        limits.takeOver(new)
+        alerts.warn(new.warnings)
+        guard !old.isAlike(current) else { return [] }
+        server.setRate(new.rate)
+        inbox.post(.limitsChanged(new.limits))
+        // The driver passes them to the meter before it answers.
+        guard await inbox.ask({ _ in true }) != nil else { return [] }
+        inbox.post(.remaining(allowance.remaining))
+        _ = await cardUpdater.renew()
+        return new.exceeded(by: allowance.usage, since: old)
+    }
+}
+
+extension Settings {
+    /// Returns a sentence for each changed limit that the node has already exceeded.
+    func exceeded(by usage: AllowanceSnapshot, since old: Self) -> [String] {
+        var notes: [String] = []
+        let (sent, share, daily) = (usage.spent.sum, self.share, self.daily)
+        if share != old.share, sent > share {
+            notes.append(
+                "This node has already sent \(sent) in this period, more than the new share of \(share). Current "
+                    + "downloads are cut off.")
+        }
+        if let daily, daily != old.daily, let today = usage.today?.sum, today > daily {
+            notes.append(
+                "This node has already sent \(today) today, more than the new limit of \(daily). Current downloads are "
+                    + "cut off.")
+        }
+        return notes
+    }
+}

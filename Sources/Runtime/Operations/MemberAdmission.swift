@@ -1,0 +1,84 @@
+import Catalogue
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Transport
+
+/// Invites and bans members, and lets this node join and leave.
+struct MemberAdmission: MemberOperations {
+    let inbox: Inbox
+    let commands: DurableCommands
+    let identity: Identity
+    let currentNetwork: CurrentNetwork
+    let writeQueue: DurableWriteQueue
+    let card: OwnContactCard
+    let joiner: Joiner
+    let leaver: Leaver
+    let admitsNewcomers: Bool
+
+    func invite(uses: Int, lifetime: Duration) async throws -> String {
+        guard admitsNewcomers else {
+            throw AdminError(
+                .conflict,
+                "This node admits no newcomers; remove “admitNewcomers” from its settings and use `\(program) restart`, or ask "
+                    + "another member for an invite.")
+        }
+        let now = SystemClock.wallTime
+        let invite = Invite(
+            inviter: identity.nodeID, network: currentNetwork.membership.founder, url: card.url, expires: now + lifetime
+        )
+        do {
+            let record = InviteRecord(secretHash: invite.id, expires: invite.expires, usesLeft: uses)
+            try await writeQueue.perform { try $0.write(record, at: now) }
+        } catch {
+            throw AdminError(.failed, "The invite could not be saved: \(error)")
+        }
+        return invite.description
+    }
+
+    func invites() async throws -> [InviteUsageView] {
+        let now = SystemClock.wallTime
+        do {
+            let invites = try await writeQueue.perform { try $0.invites(at: now) }
+            return await views(of: invites)
+        } catch {
+            throw AdminError(.failed, "The invites could not be read: \(error)")
+        }
+    }
+
+    func revoke(_ words: [String]) async throws -> [InviteUsageView] {
+        let (own, now) = (identity.nodeID, SystemClock.wallTime)
+        do {
+            // The look-up and the revocation are one job on the queue, so that no node can use an invite in between.
+            let revoked = try await writeQueue.perform { database in
+                let meant = try InviteLookup(own: own, usable: database.invites(at: now)).invites(meantBy: words)
+                try database.revoke(meant.map(\.secretHash))
+                return meant
+            }
+            return await views(of: revoked)
+        } catch let error as StorageError {
+            throw AdminError(.failed, "The invites were not revoked: \(error)")
+        }
+    }
+
+    private func views(of invites: [InviteRecord]) async -> [InviteUsageView] {
+        let membership = await inbox.ask { $0.membership }
+        return invites.map { invite in InviteUsageView(invite) { membership?[$0]?.card.value.name } }
+    }
+
+    func join(_ peer: String) async throws -> JoinResult { try await joiner.join(peer) }
+
+    func leave(within limit: Duration) async throws -> HandoverProgress { try await leaver.leave(within: limit) }
+
+    func publish(_ draft: NetworkStatement) async throws {
+        let statement =
+            switch draft {
+            case .ban(let ban): identity.sign(ban).part(NetworkStatement.ban)
+            case .charter(let charter): identity.sign(charter).part(NetworkStatement.charter)
+            case .revocation(let revocation): identity.sign(revocation).part(NetworkStatement.revocation)
+            }
+        try await commands.perform(.publish(statement))
+    }
+}

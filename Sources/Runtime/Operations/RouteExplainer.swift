@@ -1,0 +1,34 @@
+import Edge
+import Geography
+import Operations
+import Primitives
+import Routing
+import Transport
+
+/// Asks the public server's router what it would do for a reader.
+struct RouteExplainer: RouteOperations {
+    let routing: Edge.RoutingTable
+    let peers: PeerRequestService
+    let server: PublicServer
+    let locator: AddressLocator
+    let secureAddress: OwnHTTPSURL
+    let allowance: LockedAllowance
+    let clock: SystemClock
+
+    func why(_ file: FileID, from address: IPAddress) async throws -> Decision {
+        if routing.file(file) == nil { _ = await peers.resolve(file) }
+        // If this node has a certificate, the links that it prints begin with https. So the decision is explained for a
+        // reader who uses HTTPS.
+        let query = RoutingQuery(
+            file: file, client: locator.place(of: address), family: AddressFamilies(address),
+            isSecure: secureAddress.url != nil, ownRemaining: allowance.remaining)
+        return routing.explain(query, at: clock.now)
+    }
+
+    func refusal(of file: FileID, to address: IPAddress) async -> WallTime? {
+        guard let length = routing.file(file)?.length else { return nil }
+        return server.refusal(of: file, length, to: address).map { SystemClock.wallTime + $0 }
+    }
+
+    func place(of address: IPAddress) async -> Place? { locator.place(of: address) }
+}

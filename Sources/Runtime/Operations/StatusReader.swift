@@ -1,0 +1,115 @@
+import Allowance
+import Edge
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Transport
+
+/// Collects what the services of a running node know about it.
+struct StatusReader: StatusOperations {
+    let inbox: Inbox
+    let statementVerifier: StatementVerifier
+    let currentNetwork: CurrentNetwork
+    let folder: PieceFolder
+    let allowance: LockedAllowance
+    let card: OwnContactCard
+    let liveSettings: LiveSettings
+    let clock: SystemClock
+    let alerts: ActiveAlerts
+    let serverCounts: @Sendable () -> EdgeCounts
+    let datagrams: DatagramTransport
+    let reports: FileReportInbox
+    let secureAddress: OwnHTTPSURL
+    let networkName: NetworkName?
+    let withdrawnNames: FileNameHistory
+    let postedFileNames: FileNameHistory
+    let privateLinks: PrivateLinks
+    let leftNetworks: [LeftNetwork]
+    let budgets: FileBudgetService
+    let checks: CheckTimers
+    /// The overlay's state when the node started. It is shown once the driver has stopped.
+    let initial: OverlayNode
+    private let startedAt = SystemClock.wallTime
+
+    /// How long `node status` waits for the checks that it repeats.
+    private static let checkPatience = Duration.seconds(3)
+
+    func reading() async -> NodeSnapshot {
+        let (overlay, settings) = (await inbox.ask { $0 } ?? initial, liveSettings.current)
+        var facts = NodeFacts(
+            id: card.identity.nodeID, name: settings.name, url: card.url, listen: settings.listen.description,
+            dataDirectory: settings.data, software: PotluckVersion.version, place: card.place,
+            network: currentNetwork.membership.founder,
+            isOpen: overlay.membership.rules.isOpen ?? currentNetwork.isOpen, replicas: Int(settings.replicas),
+            lists: settings.lists,
+            freeDisk: (try? folder.freeDisk()) ?? overlay.freeDisk, allowance: settings.allowance.limit,
+            share: settings.share,
+            period: overlay.ledger.state.period, startedAt: startedAt, wallClock: SystemClock.wallTime,
+            now: clock.now, troubles: alerts.current)
+        facts.door = PublicServerView(serverCounts())
+        facts.datagrams = DatagramsView(
+            datagrams.counts, inboxFull: inbox.dropped, disbelieved: statementVerifier.rejections)
+        facts.withdrawnNames = withdrawnNames.all.compactMapValues(\.last)
+        (facts.rate, facts.dayEnds) = (settings.rate, overlay.ledger.state.day?.period.ends)
+        facts.history = NodeHistory(
+            hadMembers: !statementVerifier.certificates.isEmpty, leftNetworks: leftNetworks,
+            postedFileNames: postedFileNames.all, ends: withdrawnNames.ends)
+        facts.secureURL = secureAddress.url
+        facts.networkURL = networkName?.url
+        facts.networkName = networkName?.report
+        facts.reports = receivedReports(naming: overlay.membership)
+        facts.privateLinks = privateLinks.all
+        facts.budgets = budgets.views
+        return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
+    }
+
+    func usage() -> AllowanceSnapshot { allowance.usage }
+
+    /// Repeats checks for an operator who looks at the node's status. The checks of the proxy and of this node's
+    /// reachability are repeated only if they have raised an alert. The network's name is always checked again.
+    func repeatFailedChecks() async {
+        async let nameCheck: Void = recheckNetworkName()
+        if alerts.current.contains(where: { [.proxyPaths, .proxySilent, .proxyBuffering].contains($0.kind) }) {
+            await checks.proxy.hasten(within: Self.checkPatience)
+        }
+        if alerts.current.contains(where: { [.portBlocked, .datagramsBlocked].contains($0.kind) }) {
+            await checks.reachability.hasten(within: Self.checkPatience)
+        }
+        await nameCheck
+    }
+
+    private func recheckNetworkName() async {
+        guard networkName != nil else { return }
+        await checks.networkName.hasten(within: Self.checkPatience)
+    }
+
+    /// The reports that this node has received, in the form that `NodeFacts` needs.
+    private func receivedReports(naming membership: MembershipProtocol) -> [FileID: [ReceivedReportView]] {
+        Dictionary(grouping: reports.all(at: SystemClock.wallTime), by: \.file).mapValues { reports in
+            reports.map { report in
+                let name = membership[report.reporter]?.card.value.name
+                return ReceivedReportView(
+                    reporter: NodeReference(id: report.reporter, name: name), at: report.at, reason: report.reason)
+            }
+        }
+    }
+}
+
+extension DatagramsView {
+    /// - Parameter inboxFull: datagrams that were dropped because the driver was too busy.
+    init(_ counts: DatagramCounts, inboxFull: UInt64, disbelieved: Int) {
+        var dropped = Dictionary(uniqueKeysWithValues: counts.dropped.map { ($0.key.rawValue, $0.value) })
+        dropped["inboxFull"] = Int(clamping: inboxFull)
+        self.init(sent: counts.sent, received: counts.received, dropped: dropped, disbelieved: disbelieved)
+    }
+}
+
+extension PublicServerView {
+    init(_ counts: EdgeCounts) {
+        self.init(
+            connections: counts.connections, memberConnections: counts.memberConnections, responses: counts.responses,
+            refused: Dictionary(uniqueKeysWithValues: EdgeCounts.Reason.allCases.map { ($0.rawValue, counts[$0]) }))
+    }
+}

@@ -1,0 +1,73 @@
+import Catalogue
+import Certificates
+import Edge
+import Operations
+import Overlay
+import Primitives
+import Routing
+import ServiceLifecycle
+import Storage
+import Transport
+
+/// Builds the services that work in the background.
+extension NodeRunner {
+    func machineChecks(_ network: Network) -> [any Service] {
+        [
+            ProxySetupCheck(
+                httpClient: network.httpClient, advertised: advertised, mark: ownRequestToken, alerts: alerts,
+                timer: checkTimers.proxy),
+            AddressWatch(
+                settings: settings, locator: locator, card: card, statementVerifier: statementVerifier,
+                cardUpdater: cardUpdater, alerts: alerts, logger: logger),
+            LocationDatabaseReloader(locator: locator, alerts: alerts),
+            FileIntegrityScan(
+                fileStore: fileStore, folder: folder, writeQueue: writeQueue, own: identity.nodeID
+            ) { [inbox] file in await inbox.ask { $0.catalogue.pieces(of: file)?.isFull ?? false } ?? false },
+            MachineCheck(
+                settings: network.liveSettings, card: card, secureAddress: secureAddress,
+                currentNetwork: currentNetwork, server: network.server, alerts: alerts),
+        ]
+    }
+
+    func memberChecks(_ network: Network) throws -> [any Service] {
+        [
+            ReachabilityCheck(
+                inbox: inbox, client: network.client, statementVerifier: statementVerifier, node: identity.nodeID,
+                currentNetwork: currentNetwork, advertised: advertised, alerts: alerts, timer: checkTimers.reachability,
+                selfRequest: LocalProxyCheck(
+                    httpClient: network.httpClient, node: identity.nodeID, advertised: advertised, mark: ownRequestToken
+                ), clock: clock),
+            DuplicateIdentityDetector(
+                inbox: inbox, client: network.client, statementVerifier: statementVerifier, cardUpdater: cardUpdater,
+                node: identity.nodeID, allowance: allowance, alerts: alerts, clock: clock,
+                pulse: settings.pulse ?? DuplicateIdentityDetector.usualPulse),
+            ExpiredMemberBans(
+                inbox: inbox, identity: identity, currentNetwork: currentNetwork, writeQueue: writeQueue,
+                saved: CertificateTerms(try database.setting(CertificateTerms.key)),
+                interval: settings.pulse ?? ExpiredMemberBans.usualInterval, logger: logger),
+            network.budgets,
+        ]
+    }
+
+    func httpsServices(_ network: Network) -> [any Service] {
+        let ports = ExtraPorts(
+            network.server, beside: settings.listen.port, keeping: settings.networkName == nil ? [] : [80, 443])
+        let updates = CertificateUpdates(
+            settings: settings, card: card, certificates: certificates, secureAddress: secureAddress,
+            networkName: network.networkName,
+            requests: CertificateRequests(
+                settings: settings,
+                folder: CertificateFolder(path: data.certificatesPath) { [alerts] in
+                    alerts.raise(.certificate, "\($0)")
+                }, client: network.client, ports: ports, certificates: serverCertificates,
+                networkName: network.networkName, logger: logger), alerts: alerts, logger: logger,
+            publish: { [identity, routing] url in routing.apply(.secureURL(identity.nodeID, url)) },
+            checkNetworkName: { [checkTimers] in await checkTimers.networkName.hasten(within: .zero) })
+        let nameCheck = network.networkName.map {
+            NetworkNameService(
+                name: $0, client: network.client, inbox: inbox, card: card, settings: settings, ports: ports,
+                mark: ownRequestToken, alerts: alerts, timer: checkTimers.networkName, allowance: allowance)
+        }
+        return [updates] + (nameCheck.map { [$0] } ?? [])
+    }
+}

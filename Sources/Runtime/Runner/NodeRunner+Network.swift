@@ -1,0 +1,90 @@
+import Edge
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Transport
+
+extension NodeRunner {
+    /// The open sockets, and the parts that need them and that several services share.
+    struct Network {
+        let httpClient: HTTPClient
+        let client: PeerClient
+        let peerRequests: PeerRequestService
+        let server: PublicServer
+        let datagrams: DatagramTransport
+        let networkName: NetworkName?
+        let budgets: FileBudgetService
+        let liveSettings: LiveSettings
+    }
+
+    var cardUpdater: ContactCardUpdater {
+        ContactCardUpdater(inbox: inbox, writeQueue: writeQueue, currentNetwork: currentNetwork, card: card)
+    }
+
+    var advertised: @Sendable () -> AdvertisedAddressSnapshot {
+        { [card, settings] in AdvertisedAddressSnapshot(url: card.url, endpoints: card.endpoints, settings: settings) }
+    }
+
+    func openNetwork() async throws -> Network {
+        let httpClient = try HTTPClient()
+        let client = PeerClient(
+            httpClient: httpClient, identity: identity, statementVerifier: statementVerifier, allowance: allowance,
+            refusesPrivate: !settings.isPrivate, authority: settings.tlsAuthority, now: { SystemClock.wallTime })
+        let dialBack = DialBackService(client: client)
+        let peerRequests = PeerRequestService(
+            inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
+            fileStore: fileStore, writeQueue: writeQueue, dialBack: dialBack,
+            reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
+            admitsNewcomers: settings.admitsNewcomers)
+        let server = try await server(peerRequests)
+        let datagrams = try await listening {
+            try await DatagramTransport.bind(
+                to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
+                statementVerifier: statementVerifier, networkKey: currentNetwork.membership.networkKey,
+                allowance: allowance,
+                refusesPrivate: !settings.isPrivate,
+                received: { [inbox] in inbox.offer(.datagram($0, from: $1)) },
+                onOutage: { [alerts, settings] outage in
+                    alerts.update(.network, outage.map(SocketErrorAdvice(settings: settings).silent))
+                })
+        }
+        dialBack.attach(datagrams)
+        // The card's version is saved before members can see the card. Otherwise, after a restart, the node could
+        // mistake its own card for the card of another process with the same identity.
+        try database.write(currentNetwork.membership)
+        return Network(
+            httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, datagrams: datagrams,
+            networkName: settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) },
+            budgets: FileBudgetService(
+                budgets: budgets, inbox: inbox, routing: routing, client: client, writeQueue: writeQueue,
+                alerts: alerts, clock: clock),
+            liveSettings: LiveSettings(
+                settings, limits: limits, inbox: inbox, allowance: allowance, server: server, cardUpdater: cardUpdater,
+                alerts: alerts, logger: logger))
+    }
+
+    func executor(_ network: Network) -> ActionExecutor {
+        let client = network.client
+        return ActionExecutor(
+            inbox: inbox, identity: identity, statementVerifier: statementVerifier, allowance: allowance,
+            datagrams: network.datagrams, client: client, fileStore: fileStore,
+            fetcher: Fetcher(
+                inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
+            auditor: Auditor(
+                inbox: inbox, client: client, folder: folder, fileStore: fileStore, currentNetwork: currentNetwork,
+                own: identity.nodeID), routing: routing, peerRequests: network.peerRequests, writeQueue: writeQueue,
+            leaving: leaving, secureURLs: MemberSecureURLs(client: client), logger: logger)
+    }
+
+    /// The endpoint at which this node receives datagrams. A node behind a proxy on the same machine usually listens
+    /// for HTTP on loopback. Datagrams do not come through the proxy, so such a node receives them on every address.
+    private func datagramEndpoint(beside server: Endpoint) -> Endpoint {
+        // If the card has only loopback addresses, datagrams come only from this machine. But while the host name in
+        // --url does not resolve, the loopback address on the card may be just a placeholder.
+        guard server.address.isLoopback,
+            card.isProvisional || card.endpoints.contains(where: { !$0.address.isLoopback })
+        else { return server }
+        return Endpoint(address: server.address.isIPv4 ? .v4(0) : .v6(high: 0, low: 0), port: server.port)
+    }
+}

@@ -1,0 +1,81 @@
+import Console
+import Edge
+import Operations
+import ServiceLifecycle
+
+/// Builds the operations, one part for each subject.
+extension NodeRunner {
+    var leaver: Leaver {
+        Leaver(inbox: inbox, currentNetwork: currentNetwork, writeQueue: writeQueue, leaving: leaving, clock: clock)
+    }
+
+    func joiner(_ network: Network) -> Joiner {
+        Joiner(
+            inbox: inbox, client: network.client, statementVerifier: statementVerifier, datagrams: network.datagrams,
+            currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, leaving: leaving, advertised: advertised
+        )
+    }
+
+    func operations(_ network: Network) throws -> NodeOperations {
+        try NodeOperations(
+            status: status(network), publishing: publishing(network), members: members(network),
+            moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
+            lifecycle: lifecycle(network))
+    }
+
+    /// The website and the metrics. The console starts earlier, and stops later.
+    func adapters(_ operations: NodeOperations, _ network: Network) -> [any Service] {
+        let metrics = settings.metrics.map {
+            MetricsServer(of: operations, on: $0, logger: logger) { [alerts] in alerts.raise(.metrics, $0) }
+        }
+        let website = WebsiteService(
+            website: website, node: operations, inbox: inbox, client: network.client,
+            interval: settings.pulse ?? WebsiteService.usualInterval)
+        return [website] + (metrics.map { [$0] } ?? [])
+    }
+
+    private var commands: DurableCommands { DurableCommands(inbox: inbox, alerts: alerts) }
+
+    private func status(_ network: Network) throws -> StatusReader {
+        StatusReader(
+            inbox: inbox, statementVerifier: statementVerifier, currentNetwork: currentNetwork, folder: folder,
+            allowance: allowance, card: card, liveSettings: network.liveSettings, clock: clock, alerts: alerts,
+            serverCounts: { network.server.counts }, datagrams: network.datagrams,
+            reports: network.peerRequests.reports, secureAddress: secureAddress, networkName: network.networkName,
+            withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, privateLinks: privateLinks,
+            leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
+            initial: overlay)
+    }
+
+    private func publishing(_ network: Network) -> FilePublisher {
+        FilePublisher(
+            inbox: inbox, commands: commands, identity: identity, statementVerifier: statementVerifier, folder: folder,
+            fileStore: fileStore, writeQueue: writeQueue, alerts: alerts, leaving: leaving,
+            withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, privateLinks: privateLinks,
+            budgets: network.budgets, replicas: { Int(network.liveSettings.current.replicas) })
+    }
+
+    private func members(_ network: Network) -> MemberAdmission {
+        MemberAdmission(
+            inbox: inbox, commands: commands, identity: identity, currentNetwork: currentNetwork,
+            writeQueue: writeQueue, card: card, joiner: joiner(network), leaver: leaver,
+            admitsNewcomers: settings.admitsNewcomers)
+    }
+
+    private func moderation(_ network: Network) -> FileModerator {
+        FileModerator(
+            inbox: inbox, commands: commands, routing: routing, peers: network.peerRequests, client: network.client)
+    }
+
+    private func routes(_ network: Network) -> RouteExplainer {
+        RouteExplainer(
+            routing: routing, peers: network.peerRequests, server: network.server, locator: locator,
+            secureAddress: secureAddress, allowance: allowance, clock: clock)
+    }
+
+    private func lifecycle(_ network: Network) -> NodeRestarter {
+        NodeRestarter(
+            inbox: inbox, identity: identity, writeQueue: writeQueue, liveSettings: network.liveSettings,
+            replacement: replacement, pendingRenewal: pendingRenewal)
+    }
+}

@@ -1,0 +1,108 @@
+import Allowance
+import Catalogue
+import Edge
+import Foundation
+import Geography
+import Logging
+import Operations
+import Overlay
+import Primitives
+import Routing
+import Storage
+import Transport
+import Website
+
+/// Starts the server that readers and other nodes reach.
+extension NodeRunner {
+    func server(_ peerRequests: PeerRequestService) async throws -> PublicServer {
+        var limits = EdgeSettings()
+        limits.trustedProxies =
+            settings.trustedProxies.isEmpty
+            ? TrustedProxies(assumedBeside: AdvertisedAddresses.interfaceAddresses())
+            : TrustedProxies(settings.trustedProxies)
+        limits.countsPacketOverhead = true
+        limits.rate = settings.rate
+        limits.idleLimit = TestTimeout.idleConnection.value ?? limits.idleLimit
+        limits.fit(descriptors: Int(getdtablesize()))
+        var services = EdgeServices(
+            own: identity.nodeID, routing: routing, allowance: allowance, files: folder, backend: peerRequests,
+            statementVerifier: statementVerifier,
+            verifier: RequestVerifier(
+                own: identity.nodeID, statementVerifier: statementVerifier, run: RunID(startedAt: SystemClock.wallTime)
+            ),
+            via: { [currentNetwork] in currentNetwork.via },
+            place: { [locator] in locator.place(of: $0) }, now: { [clock] in clock.now },
+            wallTime: { SystemClock.wallTime },
+            untilPeriodEnds: { [owner = self.limits] in
+                let now = SystemClock.wallTime
+                return owner.current.period(containing: now).retryAdvice(at: now)
+            },
+            url: { [card] in card.url },
+            frontPage: { [settings, identity, currentNetwork] in
+                FrontPage(
+                    name: settings.name, node: identity.nodeID, network: currentNetwork.membership.founder,
+                    version: PotluckVersion.version)
+            },
+            shortage: { [alerts] number in
+                // Nil means that connections are accepted again. The same alert is raised when files cannot be opened,
+                // so it is cleared only if it was not raised recently.
+                guard let number else { return alerts.clear(.descriptors, after: PeriodicTasks.quiet) }
+                alerts.raise(.descriptors, SocketErrorAdvice.shortage(number))
+            },
+            listenerFailed: { [alerts, settings] error in
+                guard let error else { return alerts.clear(.door) }
+                alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
+            },
+            unreadable: { [fileStore, routing, identity] file, error in
+                fileStore.unreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
+            },
+            reportProxies: { [alerts] in alerts.raise($0) },
+            untilAffordable: { [owner = self.limits, allowance] size in
+                owner.pause(until: size, allowance.usage, at: SystemClock.wallTime)
+            },
+            verification: CachingPieceVerifier { [fileStore] in fileStore.manifest(of: $0) })
+        services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
+        services.website = website
+        services.downloads = website
+        services.budgets = budgets
+        services.otherNames = { [postedFileNames] in postedFileNames.all[$0] ?? [] }
+        services.isWebServer = LocalConnections.isWebServer
+        if let path = settings.accessLog {
+            let accessLog = AccessLog(at: path, alerts: alerts)
+            services.accessLog = { accessLog.write($0) }
+        }
+        services.ownRequestToken = ownRequestToken
+        services.certificates = serverCertificates
+        services.networkNameAnswers = settings.networkName.map { [identity] in
+            NetworkNameAnswers(name: $0, own: identity.nodeID)
+        }
+        services.isBehindHTTPS = { [card] in card.url.hasPrefix("https:") }
+        services.secureURL = { [secureAddress] in secureAddress.url }
+        return try await listening {
+            try await PublicServer.start(
+                on: settings.listen, group: EventLoops.shared, services: services, settings: limits)
+        }
+    }
+
+    /// Opens a socket. Retries as long as the machine lacks the address to listen on, since some addresses appear only
+    /// after the node has started. A node that is started to join a network fails at once, since its operator is
+    /// waiting.
+    func listening<Socket>(_ open: () async throws -> Socket) async throws -> Socket {
+        let alert = SocketErrorAdvice(settings: settings, joinsAtStart: goal != nil, holder: PortOccupant.find)
+        var isTold = false
+        while true {
+            do {
+                return try await open()
+            } catch {
+                guard goal == nil, SocketErrorAdvice.isTemporary(error) else {
+                    throw SettingsError(sentence: alert.closed(settings.listen, error))
+                }
+            }
+            if !isTold { logger.warning("\(alert.absent)") }
+            isTold = true
+            try await Task.sleep(for: Self.listenRetryPause)
+        }
+    }
+
+    private static let listenRetryPause = Duration.seconds(1)
+}

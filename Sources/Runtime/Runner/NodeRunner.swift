@@ -1,0 +1,256 @@
+import Allowance
+import Catalogue
+import Console
+import Edge
+import Foundation
+import Geography
+import Logging
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Routing
+import ServiceLifecycle
+import Storage
+import Transport
+import Website
+
+/// Builds and runs one node. It creates the parts in this order: storage, identity, state machine (the overlay),
+/// allowance, servers.
+struct NodeRunner {
+    let settings: Settings
+    let data: DataDirectory
+    let logger: Logger
+    let clock = SystemClock()
+    let database: Database
+    let folder: PieceFolder
+    let identity: Identity
+    let currentNetwork: CurrentNetwork
+    let card: OwnContactCard
+    let locator: AddressLocator
+    let overlay: OverlayNode
+    let limits: SendingLimits
+    let statementVerifier: Transport.StatementVerifier
+    let inbox = Inbox()
+    let fileStore: FileStore
+    let allowance: LockedAllowance
+    let writeQueue: DurableWriteQueue
+    let alerts: ActiveAlerts
+    let leaving = LeavingGate()
+    let goal: JoinAtStart?
+    let replacement: ProcessReplacement
+    let pendingRenewal = PendingIdentityRenewal()
+    let ownRequestToken = OwnRequestToken()
+    let serverCertificates = ServerCertificates()
+    let certificates: CertificatesInUse
+    let secureAddress: OwnHTTPSURL
+    let website: Website
+    let budgets: FileBudgets
+    let postedFileNames: FileNameHistory
+    let withdrawnNames: FileNameHistory
+    let privateLinks: PrivateLinks
+    let routing: Edge.RoutingTable
+    let checkTimers = CheckTimers()
+
+    init(
+        _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
+    ) throws {
+        self.settings = settings
+        self.data = data
+        self.goal = goal
+        self.replacement = replacement
+        var logger = Logger(label: "potluck") { StreamLogHandler(label: $0, stream: LogOutput.standardError) }
+        logger.logLevel = settings.log
+        self.logger = logger
+        logger.info("Starting.", metadata: ["version": "\(PotluckVersion.version)", "data": "\(settings.data)"])
+
+        alerts = ActiveAlerts(logger: logger)
+        alerts.warn(settings.warnings)
+        database = try Database(at: data.databasePath)
+        let damage = try database.setDamagedAside()
+        if let sentence = damage.sentence(path: data.databasePath) { alerts.raise(.database, sentence) }
+        if database.isBehind {
+            alerts.raise(
+                .database,
+                "\(data.databasePath) lacks the latest records, but the allowance record is complete; check the disk, "
+                    + "and post again the files that '\(program) list' does not show.")
+        }
+        identity = try Identity(in: data, database)
+        var restored = try database.load()
+        let stored = restored.holdings.filter { $0.isOwn || !$0.pieces.isEmpty }
+        folder = try PieceFolder(at: data.filesPath, holding: stored.map(\.file), database)
+        do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
+        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: logger)
+        try reconciliation.refuseFilesWithoutRecords(at: data)
+        var membership = try NetworkMembership(of: identity, in: database)
+        try reconciliation.reconcile(&restored.holdings)
+
+        locator = try AddressLocator(settings.geo.map { .path($0) } ?? .auto(dataDirectory: settings.data))
+        let addresses = try AdvertisedAddresses(
+            settings, joinsAtStart: goal != nil, last: restored.card(of: identity.nodeID))
+        if let sentence = addresses.waitingReason { alerts.raise(.address, sentence) }
+        limits = SendingLimits(settings)
+        card = OwnContactCard(
+            identity: identity, name: settings.name, limits: limits, at: addresses,
+            in: settings.location ?? locator.place(of: addresses))
+        certificates = CertificatesInUse(serverCertificates)
+        secureAddress = OwnHTTPSURL(card, listeningOn: settings.listen, certificates)
+        let own = try card.signed(for: membership, at: SystemClock.wallTime)
+        membership.cardVersion = own.value.version
+        // Nodes need no invite to join an open network. The founder's settings decide whether the network is open.
+        // Other members learn this from the charter. A member that joined without an invite assumes an open network
+        // until it has the charter.
+        let isOpen =
+            try membership.certificate == nil ? settings.isOpen : database.setting(Joiner.joinedOpenNetwork) != nil
+        currentNetwork = CurrentNetwork(
+            membership, isOpen: isOpen, seenAs: try database.setting(Joiner.seenAs).flatMap { IPAddress($0) })
+
+        statementVerifier = Transport.StatementVerifier(founder: membership.founder)
+        let memberCertificates = try database.certificates()
+        statementVerifier.learn(memberCertificates.map(\.value))
+        statementVerifier.learn(own)
+
+        let now = SystemClock.wallTime
+        let ledger = Ledger(limits.current, restored.ledger, at: now)
+        if let sentence = ledger.state.period.warning(at: now) { alerts.raise(.clock, sentence) }
+        var random = SystemRandomNumberGenerator()
+        var generator = SeededGenerator(seed: random.next())
+        overlay = OverlayNode(
+            membership: MembershipProtocol(
+                own: own, known: restored.news, statements: restored.statements, certificates: memberCertificates,
+                lastVersion: restored.lastVersion,
+                settings: MembershipProtocol.Settings(pulse: settings.pulse, followsBans: settings.followsBans),
+                generator: generator.split()),
+            catalogue: FileCatalogue(
+                own: identity.nodeID, holdings: restored.holdings, withdrawals: restored.withdrawals,
+                owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
+                policy: settings.policy, generator: generator.split()),
+            ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, exchange: generator.split())
+        let inbox = inbox
+        allowance = LockedAllowance(
+            AllowanceMeter(limits: ledger.limits, spent: ledger.state.leased, durable: ledger.state.leased),
+            onLow: { inbox.post(.leaseLow($0)) })
+        writeQueue = DurableWriteQueue(database: database, alerts: alerts) { [allowance, alerts] cannotLease in
+            allowance.setCannotLease(cannotLease)
+            guard cannotLease else { return alerts.clear(.ledger) }
+            alerts.raise(
+                .ledger,
+                "The allowance record cannot be written to disk, so the node sends only the few bytes that are "
+                    + "recorded already, and then tells clients to come back later; check the disk.")
+        }
+        fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
+        postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
+        withdrawnNames = FileNameHistory(try database.setting(FileNameHistory.withdrawn))
+        privateLinks = PrivateLinks(try database.keptPrivateLinks())
+        routing = Edge.RoutingTable(Router(own: identity.nodeID, generator: generator.split()))
+        budgets = FileBudgets(
+            own: identity.nodeID,
+            stored: try database.setting(FileBudgetService.key).flatMap { Base32.decode($0) } ?? [])
+        website = Website(
+            Website.Settings(settings, node: identity.nodeID, locator), stored: try database.websiteRecords(),
+            database: writeQueue, uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime })
+    }
+
+    /// - Returns: the settings with which this process has to run the node again, because the operator has asked for a
+    ///   new identity; nil if the node has stopped for good.
+    func run(_ signals: SignalHandler) async throws -> Settings? {
+        for sentence in locator.skipped { logger.warning("\(sentence)") }
+        let network = try await openNetwork()
+        let operations = try operations(network)
+        let checks = try machineChecks(network) + memberChecks(network) + httpsServices(network)
+        try await serve(operations, network, checks + adapters(operations, network), signals)
+        await network.datagrams.close()
+        network.httpClient.stop()
+        return try await finish(with: network.liveSettings.current)
+    }
+
+    /// Does what has to wait until all services have stopped. Returns what `run` returns.
+    private func finish(with settings: Settings) async throws -> Settings? {
+        let downloads = replacement.remaining.map(\.count) ?? 0
+        if downloads > 0 { logger.notice("Starting again; \(downloads) downloads go on in process \(getpid()).") }
+        guard leaving.isOver else {
+            let startsAgain = try await pendingRenewal.perform(in: data, writeQueue, logger: logger)
+            if startsAgain { return settings }
+            logger.info("Stopped.")
+            return nil
+        }
+        // Nothing new is queued any more. This waits for the writes that are queued already.
+        await writeQueue.flush()
+        try currentNetwork.membership.leave(identity, data, database, folder)
+        logger.notice("Left the network; this node is now alone in a network of its own.")
+        return nil
+    }
+
+    /// Runs the services until the process is told to stop. They stop in the reverse order of their start: the public
+    /// server before the driver.
+    private func serve(
+        _ operations: NodeOperations, _ network: Network,
+        _ checks: [any Service], _ signals: SignalHandler
+    ) async throws {
+        let server = network.server
+        let driver = Driver(overlay: overlay, inbox: inbox, executor: executor(network), clock: clock)
+        let shutdownDeadline = ShutdownDeadline()
+        let publicService = PublicServerShutdown(
+            server: server, allowance: allowance, inbox: inbox, writeQueue: writeQueue,
+            shutdownDeadline: shutdownDeadline,
+            replacement: replacement, logger: logger)
+        let tasks = PeriodicTasks(
+            inbox: inbox, folder: folder, server: server, allowance: allowance, settings: settings, limits: limits,
+            alerts: alerts, writeQueue: writeQueue, routing: routing, clock: clock)
+        let (opening, opened) = AsyncStream.makeStream(of: Void.self)
+        let console = try AdminServer(
+            operator: operations, accounts: website, dataDirectory: settings.data, logger: logger
+        ) {
+            opened.finish()
+        }
+        let startupTask = JoinAndLeaveTask(
+            opening: opening, joiner: joiner(network), leaver: leaver, goal: goal, card: card, data: settings.data,
+            unfinished: LeavingGate.deadline(try database.setting(LeavingGate.key)), logger: logger)
+        let group = ServiceGroup(
+            configuration: ServiceGroupConfiguration(
+                // Each service has a name. The default name would be the service's description, which contains all its
+                // properties.
+                services: [
+                    .init(service: driver, serviceName: "driver"),
+                    .init(
+                        service: TimeLimitedService(service: console, shutdownDeadline: shutdownDeadline),
+                        serviceName: "console"),
+                    .init(service: tasks, serviceName: "periodic tasks"),
+                ] + checks.map { .init(service: $0, serviceName: "check") } + [
+                    .init(service: publicService, serviceName: "public server"),
+                    .init(
+                        service: startupTask, successTerminationBehavior: .gracefullyShutdownGroup,
+                        failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "startup"),
+                ],
+                logger: Logger(label: "quiet") { _ in SwiftLogNoOpLogHandler() }))
+        tasks.begin(overlay)
+        signCharter()
+        replacement.begin { Task { await group.triggerGracefulShutdown() } }
+        pendingRenewal.begin { Task { await group.triggerGracefulShutdown() } }
+        signals.begin(
+            stop: { Task { await group.triggerGracefulShutdown() } },
+            reload: { Task { await network.liveSettings.reload() } })
+        try await group.run()
+    }
+
+    /// Signs a charter if this node is the founder and a new charter is needed. One is needed if there is none yet, or
+    /// if the setting `open` has changed since the last charter. So if a deputy opens or closes the network, a mere
+    /// restart of the founder does not undo that.
+    private func signCharter() {
+        let (rules, setting) = (overlay.membership.rules, settings.isOpen ? "yes" : "no")
+        let last = try? database.setting(Self.signedSetting)
+        guard rules.founder == identity.nodeID, rules.foundersCharter == nil || last != setting,
+            let charter = rules.draftCharter(
+                isOpen: settings.isOpen, deputies: rules.foundersCharter?.deputies ?? [], at: SystemClock.wallTime)
+        else { return }
+        let signed = identity.sign(charter).part(NetworkStatement.charter)
+        // The charter is stored first. If a write fails or the node crashes, the next start signs another charter.
+        if (try? database.write([.member(.statement(signed))])) != nil {
+            try? database.set(setting, for: Self.signedSetting)
+        }
+        inbox.post(.rules([signed]))
+    }
+
+    /// The database key for the value of `open` in the last signed charter.
+    private static let signedSetting = "network.signedOpen"
+}
