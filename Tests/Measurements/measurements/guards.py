@@ -11,7 +11,16 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from harness.figures import Broken, Figures
-from harness.network import ENVIRONMENT, WORLD, Folder, Network, Node, Plan, free_ports, until
+from harness.network import (
+    ENVIRONMENT,
+    WORLD,
+    Folder,
+    Network,
+    Node,
+    Plan,
+    free_ports,
+    until,
+)
 from harness.visitors import PASSWORD, Visitor, account
 
 
@@ -214,7 +223,7 @@ def settings(check, node: Node, *_) -> None:
 def copies(check, node: Node, first: Node, second: Node) -> None:
     """Copies of an account's file"""
     second.stop()
-    link = account(node, "carl", "--allowance", "10MB").publish("c.bin", secrets.token_bytes(1_000_000))["link"]
+    account(node, "carl", "--allowance", "10MB").publish("c.bin", secrets.token_bytes(1_000_000))
 
     def megabytes_with(count: int) -> int:
         until(120, lambda: node.spent("replication") > count * 1_000_000, "the copy is sent")
