@@ -31,6 +31,12 @@ class Figures:
         """A figure that is worked towards, and depends on the machine: nothing fails when it is not reached."""
         self.row(name, value, f"aim: {aimed}", "reached" if is_reached else "not reached")
 
+    def aim_at_least(self, name: str, ratio: float, least: float) -> None:
+        self.aim(name, f"{ratio:.2f}", f"at least {least}", ratio >= least)
+
+    def aim_at_most(self, name: str, value: float, most: float, unit: str = "", digits: int = 2) -> None:
+        self.aim(name, f"{value:.{digits}f} {unit}", f"at most {most} {unit}", value <= most)
+
     def row(self, name: str, value: str, wanted: str, verdict: str) -> None:
         print(f"  {name:<54} {value:<28} {wanted:<22} {verdict}", flush=True)
 

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import re
+import resource
 import secrets
 import shutil
 import socket
@@ -22,6 +23,8 @@ from .figures import Broken, mebibytes
 
 ROOT = Path(__file__).resolve().parents[3]
 COUNTRY_TABLES = "/usr/share/tor"
+# So many nodes may ask a founder to join at the same time.
+JOINING = 16
 
 # What children get: no setting that this shell happens to have, and no proxy between processes of one machine.
 ENVIRONMENT = {
@@ -92,6 +95,9 @@ class Memory:
 
 
 class Node:
+    pulse = "1s"
+    geo = COUNTRY_TABLES
+
     def __init__(self, program: str, plan: Plan, folder: Path, port: int) -> None:
         self.program = program
         self.plan = plan
@@ -106,8 +112,8 @@ class Node:
     @property
     def settings(self) -> list[str]:
         return [
-            "--name", self.name, "--listen", f"{self.host}:{self.port}", "--location", self.plan.country,
-            "--allowance", self.plan.allowance, "--disk", "20GB", "--pulse", "1s", "--geo", COUNTRY_TABLES,
+            "--name", self.name, "--listen", f"{self.host}:{self.port}", f"--location={self.plan.country}",
+            "--allowance", self.plan.allowance, "--disk", "20GB", "--pulse", self.pulse, "--geo", self.geo,
             "--trusted-proxies", "127.0.0.1/32",
         ]  # fmt: skip
 
@@ -155,9 +161,7 @@ class Node:
         self.process = None
 
     def processor(self) -> float:
-        """Seconds that all its threads have run."""
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return processor_time(self.process.pid)
 
     def memory(self) -> "Memory":
         status = Path(f"/proc/{self.process.pid}/status").read_text()
@@ -254,10 +258,12 @@ class Network(AbstractContextManager):
         until(self.patience, founder.is_up, "the founder answers")
         if others:
             invite = founder.succeed("invite", "--uses", str(len(others)))
-            for node in others:
+        for start in range(0, len(others), JOINING):
+            group = others[start : start + JOINING]
+            for node in group:
                 node.start("join", *node.settings, invite=invite)
-        for node in others:
-            until(self.patience, node.is_up, f"{node.name} answers")
+            for node in group:
+                until(self.patience, node.is_up, f"{node.name} answers")
         until(self.patience, self.all_know_all, "all know all")
         self.ids = {node.ask("status")["id"]: node for node in self.nodes}
 
@@ -301,6 +307,19 @@ def until(limit: float, condition: Callable[[], bool], what: str) -> float:
             raise Broken(f"not so in {limit:.0f} s: {what}")
         time.sleep(0.1)
     return time.monotonic() - started
+
+
+def processor_time(pid: int) -> float:
+    """Seconds that all threads of a process have run."""
+    return time.clock_gettime(~pid << 3 | 2)  # The clock that clock_getcpuclockid(3) returns.
+
+
+def allow_descriptors(count: int) -> None:
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if hard != resource.RLIM_INFINITY and hard < count:
+        raise Broken(f"this takes {count:,} open files, and {hard:,} are allowed: ulimit -n {count}")
+    if soft < count:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (count, hard))
 
 
 def candidate_ports() -> Iterator[int]:

@@ -1,11 +1,18 @@
 """Programs that measurements start and wait for."""
 
+import shutil
 import subprocess
 import time
 from pathlib import Path
 
 from .figures import Broken
 from .network import ENVIRONMENT
+
+
+def require(*programs: str) -> None:
+    for program in programs:
+        if shutil.which(program) is None:
+            raise Broken(f"{program} is missing; install it with apt-get")
 
 
 def output(*command: str | Path, **variables: str) -> str:

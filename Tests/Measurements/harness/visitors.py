@@ -128,11 +128,13 @@ def account(node: Node, name: str, *options: str, authority: Path | None = None)
     return Visitor(node, authority=authority).enter(node.succeed("account", "add", name, *options))
 
 
-def secure_nodes(authority: Authority) -> type[Node]:
+def secure_nodes(authority: Authority, kind: type[Node] = Node) -> type[Node]:
     """A kind of node with a certificate for 127.0.0.1."""
     certificate, key = authority.certify("127.0.0.1")
 
-    class SecureNode(Node):
+    class SecureNode(kind):
+        credentials = certificate, key
+
         @property
         def settings(self) -> list[str]:
             return [

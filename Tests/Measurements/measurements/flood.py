@@ -4,7 +4,6 @@ import base64
 import http.client
 import multiprocessing
 import random
-import resource
 import secrets
 import selectors
 import socket
@@ -16,9 +15,9 @@ from typing import Self
 from urllib.parse import urlsplit
 
 from harness.clients import download
-from harness.figures import Broken, Figures, mebibytes
+from harness.figures import Figures, mebibytes
 from harness.geography import CountryTable
-from harness.network import Folder, Network, Node, Plan, sha256
+from harness.network import Folder, Network, Node, Plan, allow_descriptors, sha256
 
 PLANS = [Plan("durban", "ZA"), Plan("berlin", "DE"), Plan("tokyo", "JP")]
 LENGTH = 8 << 20
@@ -63,14 +62,6 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         # The machine has other things to do, too, now more and now less of them.
         later = Watch(network, flooded, link, digest, BEFORE)
         report((calm, storm, later), flood, door, network, flooded, figures)
-
-
-def allow_descriptors(count: int) -> None:
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if hard != resource.RLIM_INFINITY and hard < count:
-        raise Broken(f"this takes {count:,} open files, and {hard:,} are allowed: ulimit -n {count}")
-    if soft < count:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (count, hard))
 
 
 def report(

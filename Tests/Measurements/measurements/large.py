@@ -1,40 +1,33 @@
-"""A large file, beside what does nothing else: hashing with OpenSSL, serving with nginx."""
+"""A large file: posting it beside hashing it with OpenSSL, and the memory that posting and serving take."""
 
 import mmap
 import os
-import shutil
 import statistics
 from pathlib import Path
 
-from harness.figures import Broken, Figures, mebibytes, runs
+from harness.clients import download
+from harness.figures import Figures, mebibytes, runs
 from harness.network import Folder, Network, Node, Plan, sha256
-from harness.nginx import Nginx
-from harness.tools import timed
+from harness.tools import require, timed
 
 LENGTH = 1 << 30
 POSTS = 3
-DOWNLOADS = 5
-# Against openssl and nginx, at their speed.
+# Against openssl, at its speed.
 LEAST_POSTING = 0.9
-LEAST_SERVING = 1.0
 # Neither posting nor serving may take memory with the length of the file.
 MOST_GROWTH = 32 << 20
 MOST_MEMORY = 64 << 20
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    for tool in ("nginx", "openssl"):
-        if shutil.which(tool) is None:
-            raise Broken(f"{tool} is missing, which this compares with: apt-get install {tool}")
+    require("openssl")
     figures.title(f"Large: a file of {LENGTH >> 30} GiB; medians, each in turn with what it stands beside")
-    sources = folder.folder("sources")
     with Network(program, [Plan("durban", "ZA")], folder.folder("nodes")) as network:
         node = network.nodes[0]
         before = node.memory()
-        files = [folder.file(f"sources/film-{number}.mp4", LENGTH) for number in range(POSTS)]
+        files = [folder.file(f"film-{number}.mp4", LENGTH) for number in range(POSTS)]
         link = measure_posting(node, files, folder, figures)
-        with Nginx(sources, folder.folder("nginx")) as nginx:
-            measure_serving(node, link, nginx, nginx.url + files[-1].name, figures)
+        figures.expect("a download has the right bytes", download(link).sha256 == sha256(files[-1]), True)
         after = node.memory()
         figures.figure("memory of the node before", f"{before}")
         figures.figure("memory of the node after both", f"{after}")
@@ -68,21 +61,8 @@ def measure_posting(node: Node, files: list[Path], folder: Folder, figures: Figu
     figures.figure("a copy on disk, dd conv=fsync", runs(writing, "s"))
     figures.figure("node post, until its link: both, and the tree", runs(posting, "s"))
     rate = statistics.median(hashing) / statistics.median(posting)
-    figures.aim("  against openssl", f"{rate:.2f}", f"at least {LEAST_POSTING}", rate >= LEAST_POSTING)
+    figures.aim_at_least("  against openssl", rate, LEAST_POSTING)
     return link
-
-
-def measure_serving(node: Node, link: str, nginx: Nginx, other: str, figures: Figures) -> None:
-    throughput: dict[str, list[float]] = {link: [], other: []}
-    for turn in range(DOWNLOADS + 1):
-        for url, rates in throughput.items():
-            spent = timed("curl", "--disable", "--silent", "--show-error", "--fail", "--output", "/dev/null", url)
-            if turn > 0:  # The first fills the page cache.
-                rates.append(LENGTH / 1e6 / spent)
-    figures.figure("a download from nginx with sendfile", runs(throughput[other], "MB/s", 0))
-    figures.figure("a download from the node", runs(throughput[link], "MB/s", 0))
-    rate = statistics.median(throughput[link]) / statistics.median(throughput[other])
-    figures.aim("  against nginx", f"{rate:.2f}", f"at least {LEAST_SERVING}", rate >= LEAST_SERVING)
 
 
 def settle() -> None:

@@ -1,21 +1,18 @@
 """Uploads on an ordinary bad day: behind each web server, over a slow line, and across power cuts."""
 
-import fcntl
 import hashlib
 import http.client
-import os
 import random
 import secrets
-import struct
 import threading
 import time
-from contextlib import AbstractContextManager
 from pathlib import Path
 
 from harness import browsers
 from harness.authorities import Authority
 from harness.browser_window import Window, window
 from harness.clients import download
+from harness.disks import Disk
 from harness.figures import Broken, Figures
 from harness.network import WORLD, Folder, Network, Node, sha256, until
 from harness.visitors import PASSWORD, Reply, Visitor, account
@@ -27,7 +24,6 @@ from harness.websites import (
     Nginx,
     WebServer,
     Website,
-    run,
 )
 
 # Bits per second, the percentage of lost packets, and the bytes of a file. On the slow line, a part takes longer than
@@ -95,30 +91,6 @@ def upload(browser: Window, node: Machine, file: Path, rate: int, lost: int, fig
 
 
 # Power cuts
-
-
-class Disk(AbstractContextManager):
-    """An ext4 file system that can lose all that was not written to its device."""
-
-    # EXT4_IOC_SHUTDOWN, with the flag that keeps it from writing the journal.
-    SHUT_DOWN, WITHOUT_WRITING = 0x8004587D, 2
-
-    def __init__(self, folder: Path) -> None:
-        self.image, self.path = str(folder / "image"), folder / "disk"
-        self.path.mkdir()
-        run("mkfs.ext4", "-q", self.image, "4G")
-        run("mount", "-o", "loop", self.image, str(self.path))
-
-    def __exit__(self, *_) -> None:
-        run("umount", "--lazy", str(self.path))
-
-    def cut(self, node: Node) -> None:
-        descriptor = os.open(self.path, os.O_RDONLY)
-        fcntl.ioctl(descriptor, self.SHUT_DOWN, struct.pack("I", self.WITHOUT_WRITING))
-        os.close(descriptor)
-        node.kill()
-        run("umount", str(self.path))
-        run("mount", "-o", "loop", self.image, str(self.path))
 
 
 class Uploader:
