@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #ifdef __linux__
+#include <linux/magic.h>
 #include <sys/timex.h>
+#include <sys/vfs.h>
 #endif
 #include <unistd.h>
 
@@ -76,6 +78,27 @@ int clinux_clock_is_synchronised(void) {
     struct timex clock = {.modes = 0};
     int state = adjtimex(&clock);
     return state >= 0 && state != TIME_ERROR && !(clock.status & STA_UNSYNC);
+#else
+    return 0;
+#endif
+}
+
+int clinux_await_writeback(int descriptor) {
+#ifdef __linux__
+    unsigned steps = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    return sync_file_range(descriptor, 0, 0, steps) == 0 ? 0 : errno;
+#else
+    return ENOSYS;
+#endif
+}
+
+int clinux_synchronise_file_system(int descriptor) {
+#ifdef __linux__
+    struct statfs facts;
+    if (fstatfs(descriptor, &facts) != 0) return 0;
+    uint32_t type = (uint32_t)facts.f_type;
+    return (type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC) &&
+           syncfs(descriptor) == 0;
 #else
     return 0;
 #endif

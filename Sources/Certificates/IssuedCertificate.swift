@@ -47,6 +47,20 @@ extension IssuedCertificate {
     /// Whether Let's Encrypt's authority for trials has issued the certificate.
     var isFromStaging: Bool { (try? Self.certificate(in: chain))?.issuer.description.contains("(STAGING)") == true }
 
+    /// The chain without repetitions and without the root, which clients must have anyway. Every handshake pays for it.
+    public var shortestChain: String {
+        guard let documents = try? PEMDocument.parseMultiple(pemString: chain) else { return chain }
+        var needed: [PEMDocument] = []
+        for document in documents
+        where document.discriminator == Certificate.defaultPEMDiscriminator && !needed.contains(document) {
+            let isRoot = (try? Certificate(pemDocument: document)).map {
+                $0.issuer == $0.subject && $0.publicKey.isValidSignature($0.signature, for: $0)
+            }
+            if needed.isEmpty || isRoot != true { needed.append(document) }
+        }
+        return needed.isEmpty ? chain : needed.map { $0.pemString + "\n" }.joined()
+    }
+
     private static func certificate(in text: String) throws(CertificateError) -> Certificate {
         guard let document = documents(in: text).first(where: { $0.discriminator == "CERTIFICATE" }),
             let certificate = try? Certificate(pemDocument: document)

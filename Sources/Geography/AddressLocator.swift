@@ -24,6 +24,8 @@ public final class AddressLocator: Sendable {
         let source: LocationData
 
         init(_ source: LocationData) { self.source = source }
+
+        func place(of address: IPAddress) -> Place? { source.place(of: address) }
     }
 
     private struct State {
@@ -84,7 +86,7 @@ public final class AddressLocator: Sendable {
     public var problem: String? { state.withLock { $0.refusal ?? $0.loaded.source.damaged.first?.sentence } }
 
     /// The place of an address; nil for private addresses, and for those that the source does not know.
-    public func place(of address: IPAddress) -> Place? { current.place(of: address) }
+    public func place(of address: IPAddress) -> Place? { state.withLock { $0.loaded }.place(of: address) }
 
     /// The two-letter code of an address's country; nil for private addresses, and for those that the source does not
     /// know.

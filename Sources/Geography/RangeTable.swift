@@ -1,3 +1,5 @@
+import Primitives
+
 /// Address ranges of one family with their countries, packed for look-ups. Only the start of each range is stored,
 /// since each ends where the next one starts. A range takes 5 bytes for IPv4 and 17 for IPv6.
 struct RangeTable<Address: FixedWidthInteger & UnsignedInteger & Sendable>: Sendable {
@@ -24,12 +26,7 @@ struct RangeTable<Address: FixedWidthInteger & UnsignedInteger & Sendable>: Send
     }
 
     func country(of address: Address) -> UInt8 {
-        var low = 0
-        var high = starts.count
-        while low < high {
-            let middle = (low + high) / 2
-            if starts[middle] <= address { low = middle + 1 } else { high = middle }
-        }
+        let low = starts.partitioningIndex { $0 > address }
         guard low > 0, end.map({ address < $0 }) ?? true else { return Self.nowhere }
         return countries[low - 1]
     }

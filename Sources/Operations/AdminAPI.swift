@@ -21,6 +21,12 @@ public enum AdminAPI {
         public static let files = "/v1/files"
         public static let estimate = "/v1/estimate"
         public static let posts = "/v1/posts"
+        /// Posts small files together; see `PostBatch`.
+        public static let postBatches = "/v1/post-batches"
+        /// Takes a `FileSearch`.
+        public static let fileSearch = "/v1/file-search"
+        /// The list of `files` as `list --json` prints it, without an `Answer` around it.
+        public static let printedFiles = "/v1/printed-files"
         /// The path for posting private files. It is separate, so that an older daemon refuses such a post. That daemon
         /// would ignore an unknown parameter, and so would post the file for everybody.
         public static let privatePosts = "/v1/private-posts"

@@ -4,19 +4,19 @@ public import Primitives
 
 /// A change that the operator waits for.
 public enum OperatorCommand: Equatable, Sendable {
-    /// The file's bytes are on disk already.
-    case post(Verified<Manifest>)
+    /// The files' bytes are on disk already. Their records are written in one transaction.
+    case post([Verified<Manifest>])
     case withdraw(FileID)
     /// Without a reason, the denial is lifted.
     case deny(DenyRule, DenialReason?)
     case publish(Verified<NetworkStatement>)
 
-    fileprivate var event: OverlayNode.Event {
+    fileprivate var events: [OverlayNode.Event] {
         switch self {
-        case .post(let manifest): .file(.posted(manifest, sha256: manifest.value.posting.sha256))
-        case .withdraw(let file): .file(.withdraw(file))
-        case .deny(let rule, let reason): .file(reason.map { .deny(rule, reason: $0) } ?? .allow(rule))
-        case .publish(let statement): .rules([statement])
+        case .post(let manifests): manifests.map { .file(.posted($0, sha256: $0.value.posting.sha256)) }
+        case .withdraw(let file): [.file(.withdraw(file))]
+        case .deny(let rule, let reason): [.file(reason.map { .deny(rule, reason: $0) } ?? .allow(rule))]
+        case .publish(let statement): [.rules([statement])]
         }
     }
 }
@@ -25,7 +25,7 @@ extension OverlayNode {
     /// Whether a command has taken effect in memory.
     public func hasCarriedOut(_ command: OperatorCommand) -> Bool {
         switch command {
-        case .post(let manifest): catalogue.holds(manifest.value.file)
+        case .post(let manifests): manifests.allSatisfy { catalogue.holds($0.value.file) }
         case .withdraw(let file): !catalogue.isPosted(here: file)
         case .deny(let rule, let reason): catalogue.reason(for: rule) == reason
         case .publish(let statement): membership.rules.contains(statement.value)
@@ -38,7 +38,9 @@ extension OverlayNode {
         _ command: OperatorCommand, _ id: IncomingRequestID, at now: Instant, into actions: inout [Action]
     ) {
         let start = actions.count
-        handle(command.event, at: now, into: &actions)
+        let events = command.events
+        for event in events { handle(event, at: now, into: &actions) }
+        if events.count > 1 { actions[start...] = Self.inOneTransaction(actions[start...])[...] }
         for case .sign(.withdrawal(let draft)) in actions[start...] where command == .withdraw(draft.file) {
             return unsignedCommands.append((draft, id))
         }
@@ -54,5 +56,18 @@ extension OverlayNode {
 
     private func answer(_ command: OperatorCommand, _ id: IncomingRequestID, into actions: inout [Action]) {
         actions.append(.persist([], then: [.commandEnded(id, isCarriedOut: hasCarriedOut(command))]))
+    }
+
+    private static func inOneTransaction(_ actions: ArraySlice<Action>) -> [Action] {
+        var (atOnce, records, later) = ([Action](), [StoredChange](), [Action]())
+        for action in actions {
+            if case .persist(let changes, let then) = action {
+                records += changes
+                later += then
+            } else {
+                atOnce.append(action)
+            }
+        }
+        return atOnce + [.persist(records, then: later)]
     }
 }

@@ -21,10 +21,39 @@ extension OverlayNode {
         case .audit(let audit):
             actions.append(.answer(id, .catalogue(.noted)))
             enqueue(audit, from: asker, at: now)
+        case .batch(let questions):
+            answer(batch: request.parts { _ in questions }, from: asker, id, at: now, into: &actions)
         case .prove, .callBack:
             // These requests concern the machine, not the overlay's state, so the runtime answers them.
             break
         }
+    }
+
+    /// The most bytes of answers in a batch. Further requests are declined as busy, since manifests can be large.
+    private static let batchAnswerLimit = 1 << 20
+
+    private mutating func answer(
+        batch: [Verified<CatalogueRequest>], from asker: NodeID, _ id: IncomingRequestID, at now: Instant,
+        into actions: inout [Action]
+    ) {
+        var answers = [CatalogueAnswer](repeating: .declined(.busy), count: batch.count)
+        var (size, awaitsDisk) = (0, false)
+        for (index, question) in batch.enumerated() where size < Self.batchAnswerLimit {
+            var results: [FileCatalogue.Action] = []
+            catalogue.handle(.request(question, from: asker, id), at: now, into: &results)
+            for result in results {
+                if case .answer(_, let answer) = result {
+                    answers[index] = answer
+                } else if case .persist([], let then) = result, case .answer(_, let answer)? = then.first {
+                    (answers[index], awaitsDisk) = (answer, true)
+                } else {
+                    catalogueActions.append(result)
+                }
+            }
+            size += answers[index].wireCount
+        }
+        let answer = Action.answer(id, .batch(answers))
+        actions.append(awaitsDisk ? .persist([], then: [answer]) : answer)
     }
 
     mutating func handle(_ answer: Verified<PeerAnswer>, to call: CallID, at now: Instant) {
@@ -40,7 +69,7 @@ extension OverlayNode {
             // The member table is empty if this node did not ask for it.
             guard !news.isEmpty else { return }
             membership.handle(.table(answer.parts { _ in news }), at: now, into: &membershipActions)
-        case .proof, .dialBack, .rules:
+        case .proof, .dialBack, .rules, .batch:
             failed(call, .malformed, at: now)
         }
     }

@@ -61,16 +61,7 @@ extension OverlayNode {
         for id in late { publishProofState(id, at: now, into: &actions) }
         if !late.isEmpty { resolveHeld(at: now, into: &actions) }
         guard let due = proofs.reviewDue, due <= now else { return }
-        let doubted = proofs.due(at: now)
-        var holders: Set<NodeID> = []
-        // Going through all files is the slowest part, so this is done only if a member has to prove its URL again.
-        if !doubted.isEmpty {
-            for route in catalogue.routes {
-                for holder in route.holders where holder.isComplete && doubted.contains(holder.id) {
-                    holders.insert(holder.id)
-                }
-            }
-        }
+        let holders = catalogue.holders(among: proofs.due(at: now))
         // This is a loop, because a closure would copy the whole member table for each holder.
         var present: Set<NodeID> = []
         for id in holders where membership[id].map({ Self.mayServe($0) }) ?? false { present.insert(id) }

@@ -233,6 +233,11 @@ public struct OverlayNode: Sendable {
             for action in fromLedger { perform(action, at: now, into: &actions) }
             perform(fromMembership, at: now, into: &actions)
             for action in fromCatalogue { perform(action, at: now, into: &actions) }
+            // Nearly every event has actions of the membership protocol, so their memory is used again.
+            if membershipActions.isEmpty, (1...8).contains(fromMembership.capacity) {
+                fromMembership.removeAll(keepingCapacity: true)
+                swap(&fromMembership, &membershipActions)
+            }
         }
     }
 

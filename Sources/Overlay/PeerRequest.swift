@@ -20,6 +20,11 @@ public enum PeerRequest: Hashable, Sendable {
     /// Asks a member to audit a holder. The answer only confirms the receipt. Nodes of older versions refuse this
     /// request.
     case audit(AuditRequest)
+    /// Several requests about copies, which are answered in the same order. Nodes of older versions refuse this request.
+    case batch([CatalogueRequest])
+
+    /// The most requests in a batch.
+    public static let batchLimit = 256
 
     /// The last part of each request's path. The catalogue names its own requests.
     public static let introduction = "introduce"
@@ -59,6 +64,7 @@ public enum PeerRequest: Hashable, Sendable {
         case .callBack: Self.callBack
         case .rules: Self.rules
         case .audit: Self.audit
+        case .batch: "batch"
         }
     }
 }
@@ -70,6 +76,7 @@ public enum PeerAnswer: Hashable, Sendable {
     case proof(URLProof)
     case dialBack(DialBackResult)
     case rules(RulesAnswer)
+    case batch([CatalogueAnswer])
 }
 
 /// The most statements in a member table: a card, a status and a failure vote for each of 10,000 members.
@@ -86,6 +93,7 @@ extension PeerRequest: StatementContainer {
         case .prove(_, let card), .callBack(let card): [card]
         case .rules(let request): request.statements
         case .audit(let request): request.statements
+        case .batch(let requests): requests.flatMap(\.statements)
         }
     }
 }
@@ -98,6 +106,7 @@ extension PeerAnswer: StatementContainer {
         case .proof(let proof): [proof]
         case .dialBack(let dialBack): dialBack.newer.map { [$0] } ?? []
         case .rules(let answer): answer.statements
+        case .batch(let answers): answers.flatMap(\.statements)
         }
     }
 }
@@ -126,6 +135,9 @@ extension PeerRequest: WireCodable {
         case .callBack(let card): writer.write(kind: 4, card)
         case .rules(let request): writer.write(kind: 6, request)
         case .audit(let request): writer.write(kind: 7, request)
+        case .batch(let requests):
+            writer.write(8 as UInt8)
+            writer.write(list: requests)
         }
     }
 
@@ -139,6 +151,10 @@ extension PeerRequest: WireCodable {
         case 5: self = .introduce(try reader.list(limit: introductionLimit, what: "news"), wantsTable: false)
         case 6: self = .rules(try reader.value())
         case 7: self = .audit(try reader.value())
+        case 8:
+            let requests: [CatalogueRequest] = try reader.list(limit: Self.batchLimit, what: "requests at once")
+            guard requests.allSatisfy(\.fitsBatch) else { throw .malformed("a request that must come alone") }
+            self = .batch(requests)
         default: throw .malformed("a request of unknown kind")
         }
     }
@@ -155,6 +171,9 @@ extension PeerAnswer: WireCodable {
         case .proof(let proof): writer.write(kind: 3, proof)
         case .dialBack(let dialBack): writer.write(kind: 4, dialBack)
         case .rules(let answer): writer.write(kind: 5, answer)
+        case .batch(let answers):
+            writer.write(6 as UInt8)
+            writer.write(list: answers)
         }
     }
 
@@ -166,6 +185,7 @@ extension PeerAnswer: WireCodable {
         case 3: self = .proof(try reader.value())
         case 4: self = .dialBack(try reader.value())
         case 5: self = .rules(try reader.value())
+        case 6: self = .batch(try reader.list(limit: PeerRequest.batchLimit, what: "answers at once"))
         default: throw .malformed("an answer of unknown kind")
         }
     }
@@ -176,7 +196,7 @@ extension PeerRequest: PartiallyVerifiable {
         switch self {
         case .catalogue(let request): .catalogue(request.keeping(holds))
         case .rules(let request): .rules(request.keeping(holds))
-        case .introduce, .prove, .callBack, .audit: self
+        case .introduce, .prove, .callBack, .audit, .batch: self
         }
     }
 }
@@ -186,7 +206,7 @@ extension PeerAnswer: PartiallyVerifiable {
         switch self {
         case .catalogue(let answer): .catalogue(answer.keeping(holds))
         case .rules(let answer): .rules(answer.keeping(holds))
-        case .table, .proof, .dialBack: self
+        case .table, .proof, .dialBack, .batch: self
         }
     }
 }

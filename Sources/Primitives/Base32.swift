@@ -3,23 +3,23 @@ public enum Base32 {
     private static let alphabet: [UInt8] = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
 
     /// Encodes five bits in each character; the last character is padded with zero bits.
-    public static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        var text: [UInt8] = []
-        var pending: UInt32 = 0
-        var bits = 0
-        for byte in bytes {
-            pending = pending << 8 | UInt32(byte)
-            bits += 8
-            while bits >= 5 {
-                bits -= 5
-                text.append(alphabet[Int(pending >> UInt32(bits) & 31)])
+    public static func encode(_ bytes: some Collection<UInt8>) -> String {
+        let alphabet = alphabet
+        return String(unsafeUninitializedCapacity: (bytes.count * 8 + 4) / 5) { text in
+            var (pending, bits, count) = (0, 0, 0)
+            for byte in bytes {
+                pending = pending &<< 8 | Int(byte)
+                bits += 8
+                while bits >= 5 {
+                    bits -= 5
+                    text[count] = alphabet[pending &>> bits & 31]
+                    count += 1
+                }
             }
-            pending &= (1 << UInt32(bits)) - 1
+            guard bits > 0 else { return count }
+            text[count] = alphabet[pending &<< (5 - bits) & 31]
+            return count + 1
         }
-        if bits > 0 {
-            text.append(alphabet[Int(pending << UInt32(5 - bits) & 31)])
-        }
-        return String(decoding: text, as: UTF8.self)
     }
 
     /// Returns nil if the text is not base32, has a superfluous character, or has unused bits at the end that are not

@@ -24,20 +24,17 @@ public struct Bytes32: Hashable, Comparable, Sendable {
     }
 
     /// The 32 bytes, most significant first.
-    public var array: [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: Self.byteCount) { buffer, count in
-            for (index, word) in [words.0, words.1, words.2, words.3].enumerated() {
-                for byte in 0..<8 {
-                    buffer[index * 8 + byte] = UInt8(truncatingIfNeeded: word &>> UInt64(56 - 8 * byte))
-                }
-            }
-            count = Self.byteCount
-        }
+    public var array: [UInt8] { withUnsafeBytes { Array($0) } }
+
+    @inlinable public func withUnsafeBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        Swift.withUnsafeBytes(of: (words.0.bigEndian, words.1.bigEndian, words.2.bigEndian, words.3.bigEndian), body)
     }
 
-    public static func == (left: Self, right: Self) -> Bool { left.words == right.words }
+    @inlinable public static func == (left: Self, right: Self) -> Bool { left.words == right.words }
 
-    public static func < (left: Self, right: Self) -> Bool { left.words < right.words }
+    @inlinable public static func < (left: Self, right: Self) -> Bool {
+        left.words.0 == right.words.0 ? left.words < right.words : left.words.0 < right.words.0
+    }
 
     /// Hashes only the first 16 bytes. They are enough, because keys and digests are uniformly distributed. A peer
     /// cannot search for keys whose hashes collide, because Swift seeds its hasher anew in each process.

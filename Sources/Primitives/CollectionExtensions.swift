@@ -38,12 +38,14 @@ extension RandomAccessCollection where Index == Int {
     /// that do not satisfy `isSecond` must come before those that do.
     @inlinable
     public func partitioningIndex(in range: Range<Int>? = nil, where isSecond: (Element) -> Bool) -> Int {
-        var (low, high) = (range?.lowerBound ?? startIndex, range?.upperBound ?? endIndex)
-        while low < high {
-            let middle = low + (high - low) / 2
-            if isSecond(self[middle]) { high = middle } else { low = middle + 1 }
+        var (low, left) = (range?.lowerBound ?? startIndex, range?.count ?? count)
+        // In this form, the processor has no jump to predict.
+        while left > 1 {
+            let half = left / 2
+            low &+= isSecond(self[low &+ half]) ? 0 : half
+            left &-= half
         }
-        return low
+        return left == 0 || isSecond(self[low]) ? low : low + 1
     }
 
     /// The index of the element with this key; nil if there is none. Keys must ascend.

@@ -62,7 +62,10 @@ public enum DeterministicMath {
         var sum = tangent
         for n in 1...24 {
             power *= -tangent * tangent
-            sum += power / Double(2 * n + 1)
+            let next = sum + power / Double(2 * n + 1)
+            // The further terms are smaller still.
+            if next == sum { break }
+            sum = next
         }
         return sum * 8
     }

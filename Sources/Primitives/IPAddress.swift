@@ -92,8 +92,11 @@ extension IPAddress: LosslessStringConvertible {
     }
 
     public init?(_ description: String) {
-        let address = description.contains(":") ? Self.parse6(description) : Self.parse4(description)
-        guard let address else { return nil }
+        self.init(utf8: description.utf8)
+    }
+
+    public init?(utf8 text: some Collection<UInt8>) {
+        guard let address = Self.parse4(text).map(IPAddress.v4) ?? Self.parse6(text) else { return nil }
         self = address
     }
 
@@ -112,48 +115,47 @@ extension IPAddress: LosslessStringConvertible {
         return best
     }
 
-    private static func parse4(_ text: some StringProtocol) -> IPAddress? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
-        var word: UInt32 = 0
-        for part in parts {
-            guard (1...3).contains(part.utf8.count), part.utf8.count == 1 || part.utf8.first != UInt8(ascii: "0"),
-                let byte = UInt8(digits: part)
-            else { return nil }
-            word = word << 8 | UInt32(byte)
-        }
-        return .v4(word)
-    }
-
-    private static func parse6(_ text: String) -> IPAddress? {
-        let halves = text.split(separator: "::", maxSplits: 2, omittingEmptySubsequences: false)
-        guard halves.count <= 2, let front = groups(halves[0], mayEndInIPv4: halves.count == 1) else { return nil }
-        var all = front
-        if halves.count == 2 {
-            guard let back = groups(halves[1], mayEndInIPv4: true), front.count + back.count < 8 else { return nil }
-            all += Array(repeating: 0, count: 8 - front.count - back.count) + back
-        }
-        guard all.count == 8 else { return nil }
-        return IPAddress(networkOrder: all.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] })
-    }
-
-    /// Reads groups of hexadecimal digits; an empty text has none. The last group may be an IPv4 address.
-    private static func groups(_ text: Substring, mayEndInIPv4: Bool) -> [UInt16]? {
-        guard !text.isEmpty else { return [] }
-        var groups: [UInt16] = []
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        for (index, part) in parts.enumerated() {
-            if mayEndInIPv4, index == parts.count - 1, part.contains(".") {
-                guard case .v4(let word)? = parse4(part) else { return nil }
-                groups += [UInt16(word >> 16), UInt16(word & 0xFFFF)]
+    private static func parse4(_ text: some Collection<UInt8>) -> UInt32? {
+        var (word, dots) = (UInt32.zero, 0)
+        var part: UInt32?
+        for byte in text {
+            if byte == UInt8(ascii: "."), let complete = part.take(), dots < 3 {
+                (word, dots) = (word << 8 | complete, dots + 1)
             } else {
-                guard (1...4).contains(part.utf8.count), part.allSatisfy(\.isHexDigit),
-                    let group = UInt16(part, radix: 16)
-                else { return nil }
-                groups.append(group)
+                let digit = UInt32(byte &- UInt8(ascii: "0"))
+                let value = (part ?? 0) * 10 + digit
+                // Other programs would read a number with a leading zero as octal.
+                guard digit < 10, part != 0, value <= 255 else { return nil }
+                part = value
             }
         }
-        return groups
+        return dots == 3 ? part.map { word << 8 | $0 } : nil
+    }
+
+    /// Reads groups of hexadecimal digits. The last two may be written as an IPv4 address, and `::` stands for zeros.
+    private static func parse6(_ text: some Collection<UInt8>) -> IPAddress? {
+        var (rest, bits, groups) = (text[...], UInt128.zero, 0)
+        var front: UInt128?
+        while !rest.isEmpty, groups < 8 {
+            if front == nil, rest.starts(with: "::".utf8) {
+                (front, bits, rest) = (bits << (128 - 16 * groups), 0, rest.dropFirst(2))
+                if rest.isEmpty { break }
+            } else if groups > 0, rest.popFirst() != UInt8(ascii: ":") {
+                return nil
+            }
+            let digits = rest.prefix { $0 != UInt8(ascii: ":") }
+            if let word = parse4(rest) {
+                (bits, groups) = (bits << 32 | UInt128(word), groups + 2)
+            } else {
+                guard (1...4).contains(digits.count), digits.allSatisfy({ $0 >= UInt8(ascii: "0") }),
+                    let group = UInt16(String(decoding: digits, as: UTF8.self), radix: 16)
+                else { return nil }
+                (bits, groups) = (bits << 16 | UInt128(group), groups + 1)
+            }
+            rest = rest[digits.endIndex...]
+        }
+        guard rest.isEmpty, front == nil ? groups == 8 : groups < 8 else { return nil }
+        return withUnsafeBytes(of: (bits | (front ?? 0)).bigEndian) { IPAddress(networkOrder: $0) }
     }
 }
 

@@ -10,7 +10,7 @@ public struct NodeID: Hashable, Comparable, Sendable {
     /// trackers.
     public var short: ShortID { ShortID(bytes.words.0) }
 
-    public static func < (left: Self, right: Self) -> Bool { left.bytes < right.bytes }
+    @inlinable public static func < (left: Self, right: Self) -> Bool { left.bytes < right.bytes }
 }
 
 /// The first eight bytes of a `NodeID`, for messages where 32 bytes cost too much.
@@ -21,7 +21,7 @@ public struct ShortID: Hashable, Comparable, Sendable {
         self.word = word
     }
 
-    public static func < (left: Self, right: Self) -> Bool { left.word < right.word }
+    @inlinable public static func < (left: Self, right: Self) -> Bool { left.word < right.word }
 }
 
 /// Identifies a file. The ID is the SHA-256 of two concatenated values: the file's length (8 bytes, big-endian) and the
@@ -34,12 +34,12 @@ public struct FileID: Hashable, Comparable, Sendable {
         self.bytes = bytes
     }
 
-    public static func < (left: Self, right: Self) -> Bool { left.bytes < right.bytes }
+    @inlinable public static func < (left: Self, right: Self) -> Bool { left.bytes < right.bytes }
 }
 
 extension NodeID: LosslessStringConvertible {
     /// 52 characters of base32.
-    public var description: String { Base32.encode(bytes.array) }
+    public var description: String { bytes.withUnsafeBytes { Base32.encode($0) } }
 
     public init?(_ description: String) {
         guard let bytes = Base32.decode(description).flatMap({ Bytes32($0) }) else { return nil }
@@ -49,7 +49,7 @@ extension NodeID: LosslessStringConvertible {
 
 extension FileID: LosslessStringConvertible {
     /// 52 characters of base32.
-    public var description: String { Base32.encode(bytes.array) }
+    public var description: String { bytes.withUnsafeBytes { Base32.encode($0) } }
 
     public init?(_ description: String) {
         guard let bytes = Base32.decode(description).flatMap({ Bytes32($0) }) else { return nil }

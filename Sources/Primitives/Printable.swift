@@ -3,7 +3,8 @@ extension Unicode.Scalar {
     /// not safe. Neither are characters that change the direction of text (Unicode Annex 9): they can display `gpj.exe`
     /// as `exe.jpg`.
     public var isPrintable: Bool {
-        switch properties.generalCategory {
+        guard !isASCII else { return (0x20..<0x7F).contains(value) }
+        return switch properties.generalCategory {
         case .control, .lineSeparator, .paragraphSeparator: false
         case .format: !properties.isBidiControl
         default: true

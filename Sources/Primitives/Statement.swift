@@ -21,7 +21,7 @@ public enum SignerID: Hashable, Sendable {
 extension Statement {
     /// The bytes that the signature covers.
     public var signedBytes: [UInt8] {
-        var writer = WireWriter()
+        var writer = WireWriter(capacity: 320)
         writer.write(raw: Self.context.utf8)
         writer.write(0 as UInt8)
         encodeBody(into: &writer)

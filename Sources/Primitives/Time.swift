@@ -22,7 +22,7 @@ public struct Instant: Hashable, Comparable, Sendable {
     }
     @inlinable
     public static func - (left: Self, right: Self) -> Duration {
-        .nanoseconds(left.nanoseconds - right.nanoseconds)
+        Duration(attoseconds: Int128(left.nanoseconds - right.nanoseconds) &* 1_000_000_000)
     }
 }
 
@@ -55,7 +55,7 @@ public struct WallTime: Hashable, Comparable, Sendable {
     }
     @inlinable
     public static func - (left: Self, right: Self) -> Duration {
-        .milliseconds(left.milliseconds - right.milliseconds)
+        Duration(attoseconds: Int128(left.milliseconds - right.milliseconds) &* 1_000_000_000_000_000)
     }
 }
 
@@ -66,16 +66,20 @@ extension Duration {
     /// The duration in nanoseconds, rounded towards zero. It must be below 292 years.
     @inlinable
     public var wholeNanoseconds: Int64 {
-        let parts = components
-        return parts.seconds * 1_000_000_000 + parts.attoseconds / 1_000_000_000
+        Int64(attoseconds / 1_000_000_000)
     }
 
     /// The duration in milliseconds, rounded towards zero.
     @inlinable
     public var wholeMilliseconds: Int64 {
-        let parts = components
-        return parts.seconds * 1000 + parts.attoseconds / 1_000_000_000_000_000
+        Int64(attoseconds / 1_000_000_000_000_000)
     }
+
+    // These have the same results as the generic operators of the standard library, which are much slower.
+
+    @inlinable public func times(_ factor: Int) -> Duration { Duration(attoseconds: attoseconds * Int128(factor)) }
+
+    @inlinable public func divided(by divisor: Int) -> Duration { Duration(attoseconds: attoseconds / Int128(divisor)) }
 
     /// Reads a number and a unit: `"250ms"`, `"1s"`, `"1.5 s"`, `"10min"`, `"2h"`, `"7d"`. Ignores case, and rounds to
     /// a microsecond. Nil if the text is malformed or negative, or if the duration is longer than thirty years.

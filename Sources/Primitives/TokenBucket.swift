@@ -13,7 +13,7 @@ public struct TokenRate: Equatable, Sendable {
     /// A rate of `count` tokens a month, but at least two. Half of a month's tokens can be spent at once.
     public init(monthly count: Int64) {
         let count = Int(max(2, count))
-        self.init(burst: count / 2, every: Duration.month / count)
+        self.init(burst: count / 2, every: Duration.month.divided(by: count))
     }
 }
 
@@ -25,18 +25,18 @@ public struct TokenBucket: Equatable, Sendable {
 
     /// Spends `count` tokens and returns true. If fewer are left, spends none and returns false.
     public mutating func spend(_ rate: TokenRate, count: Int = 1, at now: Instant) -> Bool {
-        let full = max(fullAt, now) + rate.every * count
-        guard full - now <= rate.every * rate.burst else { return false }
+        let full = max(fullAt, now) + rate.every.times(count)
+        guard full - now <= rate.every.times(rate.burst) else { return false }
         fullAt = full
         return true
     }
 
     /// Puts back tokens that were spent but not needed.
-    public mutating func giveBack(_ rate: TokenRate, count: Int = 1) { fullAt = fullAt - rate.every * count }
+    public mutating func giveBack(_ rate: TokenRate, count: Int = 1) { fullAt = fullAt - rate.every.times(count) }
 
     /// The time until the next token can be spent.
     public func untilNext(of rate: TokenRate, at now: Instant) -> Duration {
-        max(.zero, fullAt - now + rate.every - rate.every * rate.burst)
+        max(.zero, fullAt - now + rate.every - rate.every.times(rate.burst))
     }
 
     /// The number of tokens that can be spent now.
@@ -45,7 +45,7 @@ public struct TokenBucket: Equatable, Sendable {
     }
 
     /// Whether more than half of the burst is spent.
-    public func isLow(_ rate: TokenRate, at now: Instant) -> Bool { (fullAt - now) * 2 > rate.every * rate.burst }
+    public func isLow(_ rate: TokenRate, at now: Instant) -> Bool { (fullAt - now) * 2 > rate.every.times(rate.burst) }
 
     /// Whether all tokens are available.
     public func isFull(at now: Instant) -> Bool { fullAt <= now }

@@ -29,7 +29,7 @@ public protocol WireCodable {
 extension WireCodable {
     /// The value in wire form.
     public var wireBytes: [UInt8] {
-        var writer = WireWriter()
+        var writer = WireWriter(capacity: 224)
         encode(into: &writer)
         return writer.bytes
     }
@@ -55,8 +55,10 @@ public struct WireWriter: Sendable {
     private let isCounting: Bool
     private var counted = 0
 
-    public init() {
+    /// - Parameter capacity: about how many bytes will be written.
+    public init(capacity: Int = 0) {
         isCounting = false
+        if capacity > 0 { bytes.reserveCapacity(capacity) }
     }
 
     /// Counts the bytes and stores none.
@@ -73,13 +75,14 @@ public struct WireWriter: Sendable {
     public mutating func write(_ value: UInt64) { append(value, byteCount: 8) }
     public mutating func write(_ value: Bool) { append(value ? 1 : 0, byteCount: 1) }
     public mutating func write(_ value: Bytes32) {
-        if isCounting { counted += 32 } else { bytes += value.array }
+        if isCounting { counted += Bytes32.byteCount } else { value.withUnsafeBytes { bytes.append(contentsOf: $0) } }
     }
     public mutating func write(_ value: NodeID) { write(value.bytes) }
     public mutating func write(_ value: FileID) { write(value.bytes) }
     public mutating func write(_ value: ShortID) { write(value.word) }
     public mutating func write(_ value: Signature) {
-        if isCounting { counted += Signature.byteCount } else { bytes += value.array }
+        write(value.first)
+        write(value.second)
     }
     public mutating func write(_ value: ByteCount) { write(UInt64(bitPattern: value.bytes)) }
     public mutating func write(_ value: WallTime) { write(UInt64(bitPattern: value.milliseconds)) }
@@ -141,8 +144,9 @@ public struct WireWriter: Sendable {
             counted += byteCount
             return
         }
-        for shift in stride(from: 8 * (byteCount - 1), through: 0, by: -8) {
-            bytes.append(UInt8(truncatingIfNeeded: value &>> UInt64(shift)))
+        guard byteCount > 1 else { return bytes.append(UInt8(truncatingIfNeeded: value)) }
+        withUnsafeBytes(of: value.bigEndian) {
+            bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0.suffix(byteCount)))
         }
     }
 }
@@ -158,10 +162,10 @@ public struct WireReader: Sendable {
 
     public var remaining: Int { bytes.count - position }
 
-    public mutating func uint8() throws(WireError) -> UInt8 { UInt8(truncatingIfNeeded: try integer(byteCount: 1)) }
-    public mutating func uint16() throws(WireError) -> UInt16 { UInt16(truncatingIfNeeded: try integer(byteCount: 2)) }
-    public mutating func uint32() throws(WireError) -> UInt32 { UInt32(truncatingIfNeeded: try integer(byteCount: 4)) }
-    public mutating func uint64() throws(WireError) -> UInt64 { try integer(byteCount: 8) }
+    public mutating func uint8() throws(WireError) -> UInt8 { try integer() }
+    public mutating func uint16() throws(WireError) -> UInt16 { try integer() }
+    public mutating func uint32() throws(WireError) -> UInt32 { try integer() }
+    public mutating func uint64() throws(WireError) -> UInt64 { try integer() }
 
     /// Reads an integer that `write(short:)` wrote.
     public mutating func shortUInt64() throws(WireError) -> UInt64 {
@@ -269,12 +273,10 @@ public struct WireReader: Sendable {
         guard remaining == 0 else { throw .trailingBytes(remaining) }
     }
 
-    private mutating func integer(byteCount: Int) throws(WireError) -> UInt64 {
-        guard remaining >= byteCount else { throw .truncated }
-        var value: UInt64 = 0
-        for byte in bytes[position..<position + byteCount] { value = value &<< 8 | UInt64(byte) }
-        position += byteCount
-        return value
+    private mutating func integer<Number: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Number {
+        guard remaining >= Number.bitWidth / 8 else { throw .truncated }
+        defer { position += Number.bitWidth / 8 }
+        return bytes.withUnsafeBytes { Number(bigEndian: $0.loadUnaligned(fromByteOffset: position, as: Number.self)) }
     }
 }
 

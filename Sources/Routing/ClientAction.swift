@@ -53,6 +53,7 @@ extension Decision {
     /// are the holders that the client was redirected to, but has apparently not reached. If the client has to wait for
     /// a check, the list also contains the best holders that have not answered lately.
     public func holdersToCheck(for query: RoutingQuery, at now: Instant) -> [NodeID] {
+        if query.avoided.isEmpty, !candidates.isEmpty, !mustCheckHolders(for: query, at: now) { return [] }
         let avoided = candidates.filter { query.avoided.contains($0.node.id.short) }
         let next = mustCheckHolders(for: query, at: now) ? candidates.prefix(Self.checkLimit) : []
         let known = (avoided + next.filter { !$0.node.isTrusted(at: now) }).map(\.node.id)

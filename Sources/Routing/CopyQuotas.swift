@@ -54,11 +54,11 @@ struct CopyQuotas: Sendable {
     }
 
     private mutating func forgetLeastUsed(at now: Instant) {
-        let byUse = buckets.sorted { one, other in
-            let left = (one.value.left(of: Self.rate, at: now), other.value.left(of: Self.rate, at: now))
-            return (left.0, one.key.file, one.key.branch?.bytes ?? .zero)
-                < (left.1, other.key.file, other.key.branch?.bytes ?? .zero)
+        let byUse = buckets.map { (left: $1.left(of: Self.rate, at: now), key: $0) }.sorted { one, other in
+            (one.left, one.key.file, one.key.branch?.bytes ?? .zero) < (
+                other.left, other.key.file, other.key.branch?.bytes ?? .zero
+            )
         }
-        for (key, _) in byUse.dropFirst(Self.limit / 2) { buckets[key] = nil }
+        for (_, key) in byUse.dropFirst(Self.limit / 2) { buckets[key] = nil }
     }
 }

@@ -51,10 +51,10 @@ public struct Decision: Equatable, Sendable {
     public let choice: Choice
     /// The holders that could serve the request: the chosen one first, then the others by falling score. Holders that
     /// are not preferred, because of `RoutingQuery.avoided` or `hasWaited`, come last.
-    public let candidates: [Candidate]
+    public internal(set) var candidates: [Candidate]
     /// The holders that could not serve the request: this node first, then the others in the order of
     /// `RoutingFile.holders`.
-    public let exclusions: [Exclusion]
+    public internal(set) var exclusions: [Exclusion]
     /// Whether no holder's status shows enough allowance, so that the chosen one may refuse the client.
     public internal(set) var isLastResort = false
 

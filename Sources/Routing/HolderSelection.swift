@@ -23,11 +23,20 @@ struct HolderSelection {
     /// Candidates that could serve the request too, but are not preferred.
     private var spares: [Candidate] = []
 
-    init(_ query: RoutingQuery, at estimatedCoordinate: NetworkCoordinate?, size: ByteCount, holders: Int) {
+    init(
+        _ query: RoutingQuery, at estimatedCoordinate: NetworkCoordinate?, size: ByteCount, holders: Int,
+        reusing earlier: consuming Decision?
+    ) {
         self.estimatedCoordinate = estimatedCoordinate
         self.size = size
         isRedirected = !query.tried.isEmpty
         client = query.client.map { UnitVector($0) }
+        if var earlier = earlier.take() {
+            swap(&candidates, &earlier.candidates)
+            swap(&exclusions, &earlier.exclusions)
+            candidates.removeAll(keepingCapacity: true)
+            if !exclusions.isEmpty { exclusions.removeAll(keepingCapacity: true) }
+        }
         candidates.reserveCapacity(holders)
     }
 
@@ -87,10 +96,10 @@ struct HolderSelection {
 
     /// Chooses only among the preferred candidates, if there are any.
     mutating func prefer(_ isPreferred: (RoutingNode) -> Bool) {
-        let preferred = candidates.filter { isPreferred($0.node) }
-        guard !preferred.isEmpty, preferred.count < candidates.count else { return }
+        let count = candidates.count { isPreferred($0.node) }
+        guard count > 0, count < candidates.count else { return }
         spares = candidates.filter { !isPreferred($0.node) } + spares
-        candidates = preferred
+        candidates.removeAll { !isPreferred($0.node) }
     }
 
     /// Passes over the holders that are running low while another one has plenty. A small node would otherwise spend
@@ -115,9 +124,10 @@ struct HolderSelection {
         }
         let chosen = preferred(own: own) ?? drawn(with: &generator)
         if chosen > 0 { candidates.insert(candidates.remove(at: chosen), at: 0) }
+        if !spares.isEmpty { candidates += spares }
         let node = candidates[0].node
         return Decision(
-            choice: node.id == own ? .here : .redirect(node), candidates: candidates + spares, exclusions: exclusions)
+            choice: node.id == own ? .here : .redirect(node), candidates: candidates, exclusions: exclusions)
     }
 
     /// The index of this node among the candidates, if it can serve the request and should do so.

@@ -39,6 +39,12 @@ struct RedirectRates: Sendable {
             began = began + RedirectRates.window * Int(clamping: windows)
         }
 
+        mutating func add(_ bytes: Int64, at now: Instant) {
+            turn(at: now)
+            current = min(current + bytes, RedirectRates.countLimit)
+            unreported = min(unreported + bytes, RedirectRates.countLimit)
+        }
+
         func perSecond(at now: Instant) -> Int64 {
             let gone = Double(max(0, now.nanoseconds - began.nanoseconds)) / Double(RedirectRates.windowNanoseconds)
             return Int64((Double(current) + Double(previous) * max(0, 1 - gone)) * RedirectRates.perWindow)
@@ -55,11 +61,7 @@ struct RedirectRates: Sendable {
 
     mutating func count(_ size: ByteCount, to node: NodeID, at now: Instant) {
         let bytes = min(max(0, size.bytes), Self.countLimit)
-        var count = counts[node] ?? Count(began: now)
-        count.turn(at: now)
-        count.current = min(count.current + bytes, Self.countLimit)
-        count.unreported = min(count.unreported + bytes, Self.countLimit)
-        counts[node] = count
+        counts[node, default: Count(began: now)].add(bytes, at: now)
     }
 
     /// Returns the busy holders, the busiest first.

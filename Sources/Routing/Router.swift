@@ -8,7 +8,10 @@ public struct Router: Sendable {
     private(set) var nodes: [NodeID: NodeEntry] = [:]
     /// The URLs for clients that use HTTPS; at most one for each node in `nodes`.
     private var secureURLs: [NodeID: String] = [:]
-    private(set) var files: [FileID: RoutingFile] = [:]
+    private(set) var files = FileTable<RoutingFile>()
+    /// The traits of the files that have changed lately.
+    private var traits: Set<RoutingFile.SharedTraits> = []
+    private static let traitsLimit = 4_096
     private var absences: [FileID: GoneReason] = [:]
     private var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
@@ -21,6 +24,7 @@ public struct Router: Sendable {
     private(set) var postings: [NodeID: Int] = [:]
     /// See `takeBorrowed`.
     var borrowed: [NodeID: ByteCount] = [:]
+    private let layout = PassedByAddress()
 
     /// If a node has the file, it serves responses below this size itself: a redirect would cost about as much as the
     /// response.
@@ -41,7 +45,9 @@ public struct Router: Sendable {
     public mutating func apply(_ change: RoutingChange) {
         switch change {
         case .node(let node):
-            if let before = nodes[node.id]?.node { coordinateEstimator.remove(before) }
+            let before = nodes[node.id]?.node
+            guard node != before else { return }
+            if let before { coordinateEstimator.remove(before) }
             coordinateEstimator.add(node)
             nodes[node.id] = NodeEntry(node, after: nodes[node.id])
         case .nodeGone(let id):
@@ -67,7 +73,12 @@ public struct Router: Sendable {
         if let publisher = files[id]?.publisher {
             postings[publisher] = postings[publisher].flatMap { $0 > 1 ? $0 - 1 : nil }
         }
-        if let file { postings[file.publisher, default: 0] += 1 }
+        guard var file else { return files[id] = nil }
+        postings[file.publisher, default: 0] += 1
+        if files.count > Self.traitsLimit {
+            if traits.count >= Self.traitsLimit { traits = [] }
+            file.shared = traits.insert(file.shared).memberAfterInsert
+        }
         files[id] = file
     }
 
@@ -93,10 +104,16 @@ public struct Router: Sendable {
     /// at most `NodeEntry.redirectLifetime`. Without this, the router would send too many clients to a holder whose
     /// status is late. If the chosen node has not answered lately, nothing is subtracted yet: the node is checked
     /// first, and a later decision redirects the client.
-    public mutating func decide(_ query: RoutingQuery, at now: Instant) -> Decision {
-        let decision = decide(query, at: now, drawing: &generator)
+    /// - Parameter earlier: a decision that is no longer needed. The new one takes over its memory.
+    public mutating func decide(_ query: RoutingQuery, at now: Instant, reusing earlier: consuming Decision? = nil)
+        -> Decision
+    {
+        var drawing = generator
+        let file = files[query.file]
+        let decision = decide(query, of: file, at: now, drawing: &drawing, reusing: earlier)
+        generator = drawing
         if !decision.candidates.isEmpty, !decision.isLastResort { retryAfter.ended(query.file) }
-        if case .redirect(let node) = decision.choice, let file = files[query.file],
+        if case .redirect(let node) = decision.choice, let file,
             query.hasWaited || node.isTrusted(at: now)
         {
             let size = Self.size(of: query, in: file)
@@ -109,7 +126,7 @@ public struct Router: Sendable {
                 if file.publisher == own, !decision.isLastResort { noteBorrowed(size, from: node.id) }
             }
         }
-        if decision.choice == .here { noteUnseenReaders(like: query, decision) }
+        if case .here = decision.choice { noteUnseenReaders(like: query, decision) }
         return decision
     }
 
@@ -158,7 +175,7 @@ public struct Router: Sendable {
     /// Returns the same choice as `decide`, but subtracts no bytes from any node's allowance and has no other effect.
     public func explain(_ query: RoutingQuery, at now: Instant) -> Decision {
         var generator = generator
-        return decide(query, at: now, drawing: &generator)
+        return decide(query, of: files[query.file], at: now, drawing: &generator, reusing: nil)
     }
 
     /// Returns the holders that many clients were sent to, with the bytes requested there since the last call. The
@@ -167,15 +184,18 @@ public struct Router: Sendable {
 
     // MARK: -
 
-    private func decide(_ query: RoutingQuery, at now: Instant, drawing generator: inout SeededGenerator) -> Decision {
-        guard let file = files[query.file] else {
+    private func decide(
+        _ query: RoutingQuery, of file: RoutingFile?, at now: Instant, drawing generator: inout SeededGenerator,
+        reusing earlier: consuming Decision?
+    ) -> Decision {
+        guard let file else {
             let choice = absences[query.file].map { Choice.gone($0) } ?? .unknown
             return Decision(choice: choice, candidates: [], exclusions: [])
         }
         var selection = HolderSelection(
             query, at: query.client.flatMap { coordinateEstimator.estimatedCoordinate(of: $0) },
             size: Self.size(of: query, in: file),
-            holders: file.holders.count + 1)
+            holders: file.holders.count + 1, reusing: earlier)
         considerOwn(of: file, for: query, at: now, in: &selection)
         for holder in file.holders where holder.id != own {
             consider(holder, of: file, for: query, at: now, in: &selection)
@@ -280,7 +300,7 @@ public struct Router: Sendable {
 
     /// The URL for clients that use HTTPS; nil if the node has no valid certificate.
     private func secureURL(of node: RoutingNode) -> String? {
-        node.url.hasPrefix("https://") ? node.url : secureURLs[node.id]
+        node.url.utf8.starts(with: "https://".utf8) ? node.url : secureURLs[node.id]
     }
 
     private static func range(of query: RoutingQuery, in file: RoutingFile) -> Range<Int64> {

@@ -1,7 +1,9 @@
 import Catalogue
+import Dispatch
 import Logging
 import Primitives
 import Storage
+import Synchronization
 
 /// Compares the database with the files on disk when the node starts, before anything else uses the database or the
 /// files.
@@ -9,6 +11,7 @@ struct DiskReconciliation {
     let folder: PieceFolder
     let database: Database
     let logger: Logger
+    var survey: FolderSurvey?
 
     /// How many bytes of each file are hashed at most, to find pieces that are on disk but not in the database. The
     /// node records new pieces once a second, so pieces that arrived in the last second before a stop may have no
@@ -25,18 +28,28 @@ struct DiskReconciliation {
         )
     }
 
-    func reconcile(_ holdings: inout [Holding]) throws {
-        for index in holdings.indices { try check(&holdings[index]) }
-        guard (try? folder.checkMounted()) != nil else { return }
-        try clear(keeping: Set(holdings.map(\.file)))
+    /// Reads the records of all files, and corrects them by what is on the disk.
+    func restoreFiles(of own: NodeID) throws -> (files: KnownFiles, incomplete: [Holding]) {
+        var (files, incomplete) = (KnownFiles(own: own), [Holding]())
+        let lengths = survey?.take()
+        try database.visitHoldings { stored throws(StorageError) in
+            var holding = stored
+            try check(&holding, length: lengths?[holding.file])
+            files.restore(holding)
+            if !holding.isComplete { incomplete.append(holding) }
+            return true
+        }
+        if (try? folder.checkMounted()) != nil { try clear(lengths?.ids ?? folder.files(), keeping: files.entries) }
+        return (files, incomplete)
     }
 
     /// Compares a file's record with the disk. If the file has the wrong length, its pieces are marked as missing, so
     /// that the node fetches them again. Otherwise, pieces that arrived just before the last stop are added to the
     /// record.
-    private func check(_ holding: inout Holding) throws {
+    private func check(_ holding: inout Holding, length: ByteCount?) throws(StorageError) {
         let manifest = holding.manifest.value
-        guard try folder.length(of: holding.file) == manifest.geometry.length else {
+        let length = if let length { length as ByteCount? } else { try folder.length(of: holding.file) }
+        guard length == manifest.geometry.length else {
             // A copy without any pieces may have no file on disk yet, so nothing is logged for it. A file that was
             // posted here gets an alert instead of a log line, since perhaps no other node has it.
             if !holding.isOwn, !holding.pieces.isEmpty || holding.pieces.count == 0 {
@@ -54,9 +67,9 @@ struct DiskReconciliation {
 
     /// Handles files on disk that have no record in the database. Deletes the files that the database lists as
     /// leftovers of an interrupted post or deletion. Sets all others aside for the operator to look at.
-    private func clear(keeping kept: Set<FileID>) throws {
+    private func clear(_ found: [FileID], keeping kept: FileEntries) throws {
         let leftovers = try database.leftovers()
-        for file in try folder.files() where !kept.contains(file) {
+        for file in found where !kept.isStored(file) {
             if leftovers.contains(file) {
                 try folder.discard(file)
             } else {
@@ -65,4 +78,20 @@ struct DiskReconciliation {
         }
         if !leftovers.isEmpty { try database.forgetLeftovers() }
     }
+}
+
+/// Reads the lengths of all files on another thread, while the database is being opened and checked.
+final class FolderSurvey: Sendable {
+    private let lengths = Mutex<FileTable<ByteCount>?>(nil)
+    private let queue = DispatchQueue(label: "potluck.survey")
+
+    init(_ folder: PieceFolder) {
+        queue.async {
+            let found = try? folder.files().reduce(into: FileTable<ByteCount>()) { $0[$1] = try folder.length(of: $1) }
+            self.lengths.withLock { $0 = found }
+        }
+    }
+
+    /// Waits for the result; nil after any error.
+    func take() -> FileTable<ByteCount>? { queue.sync { lengths.withLock { $0.take() } } }
 }

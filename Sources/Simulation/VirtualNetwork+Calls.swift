@@ -158,7 +158,7 @@ extension PeerRequest {
     fileprivate var introducesAsker: Bool {
         switch self {
         case .introduce, .prove: true
-        case .catalogue, .callBack, .rules, .audit: false
+        case .catalogue, .callBack, .rules, .audit, .batch: false
         }
     }
 
@@ -166,7 +166,7 @@ extension PeerRequest {
     fileprivate var isForBannedMembers: Bool {
         switch self {
         case .prove, .rules: true
-        case .introduce, .catalogue, .callBack, .audit: false
+        case .introduce, .catalogue, .callBack, .audit, .batch: false
         }
     }
 
@@ -182,7 +182,7 @@ extension PeerRequest {
     fileprivate var isUnknownToOlderNodes: Bool {
         switch self {
         case .rules, .audit: true
-        case .introduce, .catalogue, .prove, .callBack: false
+        case .introduce, .catalogue, .prove, .callBack, .batch: false
         }
     }
 }

@@ -12,6 +12,7 @@ extension VirtualNetwork {
         for action in actions {
             guard isRunning(run), !crashIfDue(run) else { return }
             nodes[run.node].performed += 1
+            let now = now
             eventHasher?.note(action, by: run.node, at: now)
             if isLogging { log.append("\(now.nanoseconds) \(run.node) \(action)") }
             observe(action, of: run)

@@ -11,6 +11,7 @@ internal import Routing
 /// The virtual network performs the actions of each overlay in order, as the runtime does. Actions that depend on a
 /// disk write follow once the write is done. Checkers look at everything that happens.
 struct VirtualNetwork {
+    private let layout = PassedByAddress()
     var conditions: VirtualNetworkSettings
     /// The random generator for new nodes, files and clients. Each node has a generator of its own for its network,
     /// disk and process.

@@ -47,7 +47,7 @@ public final class LockedAllowance: Sendable {
 
     /// How many bytes may still be promised to clients. While serving is suspended, this is zero. While leases cannot
     /// be written to disk, it is at most what the last lease covers.
-    public var remaining: ByteCount { usage.promise }
+    public var remaining: ByteCount { state.withLock { $0.meter.usage.promise } }
 
     /// Whether leases cannot be written to disk at the moment.
     public var cannotLease: Bool { state.withLock(\.meter.cannotLease) }

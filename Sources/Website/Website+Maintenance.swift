@@ -24,6 +24,8 @@ extension Website {
         var schedule = ReportSchedule(shortestPause: interval)
         var nextTidying = limits.now + interval
         while (try? await Task.sleep(for: interval)) != nil {
+            // An old snapshot keeps the memory of all that has changed since.
+            node.forgetSnapshot()
             let isTidying = limits.now >= nextTidying
             try? await save(withTraffic: isTidying)
             try? await report(&schedule, deliver)

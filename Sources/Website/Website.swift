@@ -54,6 +54,15 @@ extension Website: WebsiteBackend {
         segment == "-" || store.read { $0.accounts[segment] != nil }
     }
 
+    public func file(named name: String, of account: String) -> NamedFile? {
+        store.read { records in
+            guard let publication = records.index.byName[StableName(account: account, name: name)],
+                !publication.hasEnded(at: now())
+            else { return nil }
+            return records.namedFile(publication)
+        }
+    }
+
     public func respond(to request: WebRequest) async throws(HTTPError) -> WebResponse {
         do {
             return try await dispatch(request)

@@ -14,7 +14,7 @@ enum Main {
         do {
             let arguments = DashCorrection.read(Array(CommandLine.arguments.dropFirst()))
             if let complaint = CommandError(aboutTopicOf: arguments) { throw complaint }
-            var command = try NodeCommand.parseAsRoot(arguments)
+            var command = try NodeCommand.parseAsRoot(ManyArguments.joined(arguments))
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -71,4 +71,11 @@ import Testing
         try await run("pkey -in key.pem -traditional -aes256 -passout pass:secret -out encrypted.pem")
         #expect(refusal(chain, try folder.read("encrypted.pem")) == .encryptedKey)
     }
+
+    @Test func `the served chain has neither the root nor repetitions, but always the first certificate`() throws {
+        let own = try TestIssuer.selfSigned(for: [.name("potluck.example.org")])
+        let root = try TestIssuer.selfSigned(for: [.name("root.example.org")])
+        let certificate = try IssuedCertificate(chain: own.chain + own.chain + root.chain, key: own.key)
+        #expect(certificate.shortestChain.split(separator: "\n") == own.chain.split(separator: "\n"))
+    }
 }

@@ -233,3 +233,16 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
     func refusal(of file: FileID, to address: IPAddress) async -> WallTime? { Sample.noon }
     func place(of address: IPAddress) async -> Place? { Sample.berlin }
 }
+
+extension SampleOperator {
+    func post(_ files: [(request: PostRequest, content: [UInt8])]) async throws -> [Verified<Manifest>] {
+        var manifests: [Verified<Manifest>] = []
+        for (request, content) in files {
+            let (body, sender) = AsyncThrowingStream.makeStream(of: [UInt8].self)
+            sender.yield(content)
+            sender.finish()
+            manifests.append(try await post(request, body: body))
+        }
+        return manifests
+    }
+}

@@ -29,7 +29,7 @@ import Testing
             sha256: piece, audience: .network, keyHash: nil, replicas: 1, postedAt: WallTime(milliseconds: 1),
             expires: nil, sequence: 1)
         let posted = handle(
-            .command(.post(Verified(checked: Manifest(posting: try #require(posting), pieces: [piece]))), id))
+            .command(.post([Verified(checked: Manifest(posting: try #require(posting), pieces: [piece]))]), id))
         #expect(posted.contains(where: Self.writes) && posted.contains(answer))
 
         let unsigned = handle(.command(.withdraw(file), id))

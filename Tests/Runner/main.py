@@ -59,7 +59,7 @@ class Run:
             group = sensitive if suite.is_timing_sensitive else computing if VIRTUAL_TIME.match(suite.name) else waiting
             group.append(suite)
         installed = [self.package_test(node)]
-        for name in ("publishing", "website", "guards", "backups", "month", "torrents", "verified"):
+        for name in ("publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files"):
             installed.append(Job(f"as a user: {name}", ["Tests/Measurements/run", name, "--node", node]))
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: self.lanes.is_cancelled.set())

@@ -2,6 +2,7 @@
 
 #include "CLinuxCrash.h"
 #include "CLinuxFiles.h"
+#include "CLinuxMemory.h"
 #include "CLinuxPages.h"
 #include "CLinuxProcesses.h"
 #include "CLinuxQueues.h"

@@ -21,3 +21,10 @@ void clinux_load(int descriptor, int64_t offset, int64_t length);
 
 /// Whether the machine's wall clock is synchronised, for example by NTP.
 int clinux_clock_is_synchronised(void);
+
+/// Waits until the file's bytes have been handed to the disk. Returns 0, or the number of an error in writing them.
+int clinux_await_writeback(int descriptor);
+
+/// Makes all changes on the descriptor's file system durable, and returns whether it has. Does so only on ext4, XFS and
+/// Btrfs: others, such as FUSE, may report success without having written anything.
+int clinux_synchronise_file_system(int descriptor);

@@ -194,6 +194,19 @@ extension FileCatalogue {
         /// How long a leaving node waits for the trackers to confirm its last announcements.
         public static let goodbyePatience = Duration.seconds(3)
 
+        // Many files.
+
+        /// The pause before waiting files get the turns that others have ended.
+        public static let turnPause = Duration.milliseconds(10)
+        /// How much longer than `renewalPatience` a holder of many files may take for each of them.
+        public static let renewalPatiencePerFile = Duration.milliseconds(5)
+        /// The time from one step of a sweep to the next.
+        public static let stepPause = Duration.milliseconds(100)
+        /// The pause instead while a member has not taken the messages of the last steps.
+        public static let backlogPause = Duration.milliseconds(500)
+        /// A node that fetches more files than this at once announces those of one piece only when they are complete.
+        public static let manyDownloads = 16
+
         // Fetching.
 
         /// The pause before newly verified pieces are made durable. A crash loses the pieces that arrived during the

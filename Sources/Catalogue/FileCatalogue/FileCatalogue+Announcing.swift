@@ -102,25 +102,23 @@ extension FileCatalogue {
         if trackers.contains(own) { updateCopies(of: file) }
     }
 
-    /// Announces all files. Each tracker gets its announcements together, because the overhead of a request is larger
-    /// than one announcement.
-    mutating func announceEverything() {
+    /// Announces all files, or a sample if there are many, so that an archive costs no more than a few hundred files.
+    /// Each tracker gets its announcements together, because the overhead of a request is larger than one announcement.
+    mutating func refreshAnnouncements() {
         timers.add(.refresh, at: now + Constants.refresh)
-        for file in files.ids { tellTrackers(of: file, onlyNew: false, isAlone: false) }
-        for tracker in outboxes.keys.sorted() { deliver(to: tracker) }
+        for file in files.sample(hasManyFiles ? .stored : [], at: now) {
+            tellTrackers(of: file, onlyNew: false, isAlone: false)
+        }
+        deliverAll()
     }
 
-    /// Announces files again if one of their trackers has died lately. A file is announced after 1, 2, 4, 8 and 16
-    /// times `repetitionPause`.
-    mutating func repeatAnnouncements() {
-        for file in files.ids {
-            guard let left = files[file]?.repetitionsLeft, left > 0 else { continue }
-            files[file]?.repetitionsLeft = left - 1
-            let pauses = Constants.repetitions - left + 1
-            if pauses.nonzeroBitCount == 1 { tellTrackers(of: file, onlyNew: false, isAlone: false) }
-            if left > 1 { timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause) }
-        }
-        for tracker in outboxes.keys.sorted() { deliver(to: tracker) }
+    /// Announces a file again if one of its trackers has died lately: after 1, 2, 4, 8 and 16 times `repetitionPause`.
+    mutating func repeatAnnouncement(of file: FileID) {
+        guard let left = files[file]?.repetitionsLeft, left > 0 else { return }
+        files[file]?.repetitionsLeft = left - 1
+        let pauses = Constants.repetitions - left + 1
+        if pauses.nonzeroBitCount == 1 { tellTrackers(of: file, onlyNew: false, isAlone: false) }
+        if left > 1 { timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause) }
     }
 
     /// Called when a holder has announced its state. If this node is the first tracker of the file, it sends that
@@ -135,7 +133,9 @@ extension FileCatalogue {
         // Most web links to a file lead to its publisher, so the publisher has to know all holders.
         let publishers = others.filter { entry.isPublisher($0) }
         let told = publishers + others.filter { !entry.isPublisher($0) }
-        for other in told.prefix(limits.relays) {
+        // Trackers hear of a change from the holder itself. With many files, telling them again would cost too much.
+        let informed = change == .changed && hasManyFiles ? trackers(of: file) : []
+        for other in told.prefix(limits.relays) where !informed.contains(other) {
             if other == holder || holder == own && change == .renewed {
                 send(file, to: other, everything: true)
             } else if change == .changed {
@@ -172,15 +172,11 @@ extension FileCatalogue {
     /// Sends a holder's old announcements back to the holder, if it has not renewed them since its restart or absence.
     /// The holder may have given up these files just before a crash or during a partition. If so, it corrects the
     /// announcements when it receives them.
-    mutating func checkAnnouncements(of holder: NodeID, heardBefore moment: Instant) {
-        guard members.isAlive(holder) else { return }
-        for file in files.ids where files[file]?.placement != nil {
-            guard let heard = files[file]?.heard(from: holder), heard.state != .gone, heard.at < moment else {
-                continue
-            }
-            enqueue(file, for: holder, .everything)
-        }
-        deliver(to: holder)
+    mutating func checkAnnouncement(of file: FileID, by holder: NodeID, heardBefore moment: Instant) {
+        guard members.isAlive(holder), let heard = files[file]?.heard(from: holder), heard.state != .gone,
+            heard.at < moment
+        else { return }
+        enqueue(file, for: holder, .everything)
     }
 
     // MARK: Delivery
@@ -199,13 +195,17 @@ extension FileCatalogue {
 
     private mutating func enqueue(_ file: FileID, for receiver: NodeID, _ part: Outbox.Part) {
         guard !members.refuses(file, receiver) else { return }
-        var outbox = outboxes[receiver] ?? Outbox(restsUntil: now)
-        outbox.add(file, part)
-        outboxes[receiver] = outbox
+        outboxes[receiver, default: Outbox(restsUntil: now)].add(file, part)
+    }
+
+    mutating func deliverAll() {
+        for receiver in outboxes.keys.sorted() { deliver(to: receiver) }
     }
 
     mutating func deliver(to receiver: NodeID) {
-        guard var outbox = outboxes[receiver], !outbox.isUnderWay, outbox.restsUntil <= now else { return }
+        guard outboxes[receiver]?.isReady(at: now) == true, var outbox = outboxes.removeValue(forKey: receiver) else {
+            return
+        }
         var announcements: [HolderAnnouncement] = []
         var postings: [Posting] = []
         var withdrawn: [Withdrawal] = []
@@ -233,7 +233,7 @@ extension FileCatalogue {
                 postings.count + visible.count <= CatalogueRequest.postingLimit,
                 withdrawn.count + kept.count <= CatalogueRequest.withdrawalLimit
             else { break }
-            outbox.files[file] = nil
+            outbox.remove(file)
             guard !told.isEmpty || !kept.isEmpty else { continue }
             sent.append(Outbox.Item(file: file, part: part))
             announcements += told.map(\.announcement.value)
@@ -258,7 +258,7 @@ extension FileCatalogue {
     }
 
     mutating func delivered(_ items: [Outbox.Item], to receiver: NodeID, isTaken: Bool) {
-        guard var outbox = outboxes[receiver] else { return }
+        guard var outbox = outboxes.removeValue(forKey: receiver) else { return }
         outbox.isUnderWay = false
         let items = items.filter { !members.refuses($0.file, receiver) }
         if isTaken || items.isEmpty {
@@ -270,11 +270,12 @@ extension FileCatalogue {
             outbox.restsUntil = now + rest
             timers.add(.deliver(receiver), at: outbox.restsUntil)
         }
-        outboxes[receiver] = outbox
+        let failures = outbox.failures
+        outboxes[receiver] = consume outbox
         // If a tracker has no allowance left, the announcements that it refuses go to the next tracker. They are sent
         // there again only after 2, 4, 8 … failures, since the next tracker rarely loses them.
-        if !isTaken, members.exhausted.contains(receiver), outbox.failures.nonzeroBitCount == 1 {
-            handOff(outbox.files.map { Outbox.Item(file: $0.key, part: $0.value) }, refusedBy: receiver)
+        if !isTaken, members.exhausted.contains(receiver), failures.nonzeroBitCount == 1 {
+            handOff(outboxes[receiver]?.items ?? [], refusedBy: receiver)
         }
         deliver(to: receiver)
     }

@@ -26,7 +26,7 @@ extension FileCatalogue {
             outboxes[tracker]?.restsUntil = now
             outboxes[tracker]?.failures = 0
         }
-        for file in files.ids where files[file]?.holding != nil { announce(file) }
+        sweep(.readmitted)
     }
 
     /// Whether the file has a posting by a banned publisher, and no posting in force.

@@ -54,9 +54,9 @@ extension FileCatalogue {
     }
 
     /// The copies that can be audited: other members' complete copies of files that this node has too. Only files for
-    /// the whole network are included, because any member may be asked to audit a copy.
+    /// the whole network are included, because any member may be asked to audit a copy. Of many files, a sample is taken.
     public var auditableCopies: [(posting: Posting, announcement: HolderAnnouncement)] {
-        files.ids.flatMap { file -> [(posting: Posting, announcement: HolderAnnouncement)] in
+        files.sample(.stored, at: now).flatMap { file -> [(posting: Posting, announcement: HolderAnnouncement)] in
             guard let route = route(of: file), route.isAuditable, let entry = files[file] else { return [] }
             return entry.heard.filter { $0.state == .complete && $0.holder != own }
                 .map { (route.posting, $0.announcement.value) }

@@ -35,7 +35,7 @@ extension FileCatalogue {
         for file in files.ids {
             if let holding = files[file]?.holding { if !holding.isComplete { giveUp(file) } } else { abandon(file) }
         }
-        let held = files.ids.filter { files[$0]?.holding != nil }
+        let held = files.marked(.stored)
         leaving = Leaving(stage: .handingOver(until: deadline), files: held.count, left: held)
         for file in held where files[file]?.revalidation == nil { announce(file) }
         timers.add(.leave, at: now)
@@ -51,7 +51,7 @@ extension FileCatalogue {
                 sayGoodbye()
             }
         case .sayingGoodbye(let deadline):
-            if now < deadline, outboxes.values.contains(where: { !$0.files.isEmpty || $0.isUnderWay }) {
+            if now < deadline, outboxes.values.contains(where: { $0.count > 0 || $0.isUnderWay }) {
                 timers.add(.leave, at: min(deadline, now + Constants.leavingPause))
             } else {
                 settleAlone()
@@ -63,7 +63,7 @@ extension FileCatalogue {
     }
 
     private mutating func sayGoodbye() {
-        let held = files.ids.filter { files[$0]?.holding != nil }
+        let held = files.marked(.stored)
         let handedOver = Set(held.filter { isHandedOver($0) })
         leaving?.stage = .sayingGoodbye(until: now + Constants.goodbyePatience)
         for file in held {
@@ -97,14 +97,14 @@ extension FileCatalogue {
     /// over all members. A file that has been handed over is checked again only when the handover ends, or if a
     /// successor stops answering.
     private mutating func checkHandover() {
-        guard var left = leaving?.left else { return }
-        let looked = left.prefix(Constants.leavingLooks)
+        let count = Constants.leavingLooks * (hasManyFiles ? max(1, min(32, 1_000 / members.count)) : 1)
+        guard let looked = leaving.map({ Array($0.left.prefix(count)) }) else { return }
         for file in looked {
             for successor in files[file].map({ successors(to: $0) }) ?? [] where !isThere(successor) { ask(successor) }
         }
-        left.removeFirst(looked.count)
-        left += looked.filter { files[$0]?.holding != nil && !isHandedOver($0) }
-        leaving?.left = left
+        let unfinished = looked.filter { files[$0]?.holding != nil && !isHandedOver($0) }
+        leaving?.left.removeFirst(looked.count)
+        leaving?.left += unfinished
     }
 
     /// Whether enough other members have the complete file: as many as the posting asks for, or all members that are
@@ -159,7 +159,7 @@ extension FileCatalogue {
         guard let successor = leaving?.successors[id] else { return }
         leaving?.successors[id]?.heard = isThere ? now : nil
         guard !isThere, successor.heard != nil, case .handingOver? = leaving?.stage else { return }
-        let held = files.ids.filter { files[$0]?.holding != nil }
+        let held = files.marked(.stored)
         leaving?.left = held
     }
 }

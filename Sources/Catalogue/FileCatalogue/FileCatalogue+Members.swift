@@ -1,3 +1,4 @@
+internal import OrderedCollections
 internal import Primitives
 
 /// Reacts to members that appear, disappear or change. Files may then get other trackers, or need more copies.
@@ -16,16 +17,15 @@ extension FileCatalogue {
         if facts.isSilent != (before?.isSilent ?? false) { silenceChanged(of: facts.id, isSilent: facts.isSilent) }
         if let before, facts.isAlive, !before.isAlive || facts.since > before.since, clock.isRunning {
             let moment = max(before.since, facts.since)
-            timers.add(.checkHolder(facts.id, heardBefore: moment), at: now + Constants.renewalPatience)
+            let more = hasManyFiles ? Constants.renewalPatiencePerFile * routedCopies[facts.id, default: 0] : .zero
+            timers.add(.checkHolder(facts.id, heardBefore: moment), at: now + Constants.renewalPatience + more)
         }
         if facts.isAlive != (before?.isAlive ?? false) {
             livenessChanged(of: facts.id, isAlive: facts.isAlive)
         } else if facts.isAlive, let before, facts.since > before.since {
             // The member restarted so quickly that it never counted as dead, but it may have forgotten the files that
             // it tracks. So this node announces them again.
-            for file in files.ids where files[file]?.trackers.contains(facts.id) == true {
-                send(file, to: facts.id, everything: false)
-            }
+            sweep(.restart(of: facts.id))
             handOffTrackedFiles(concerning: facts.id)
             // The member might have been updated to a version that can track private files.
             for file in files.ids where file.isPrivate { tellTrackers(of: file, onlyNew: true) }
@@ -39,7 +39,7 @@ extension FileCatalogue {
     }
 
     /// Schedules another attempt to place the copies that no member could take so far.
-    private mutating func lookForRoom() {
+    mutating func lookForRoom() {
         if clock.isRunning { timers.addOnce(.room, at: now + Constants.roomPause) }
     }
 
@@ -50,17 +50,14 @@ extension FileCatalogue {
         }
     }
 
-    mutating func useRoom() {
-        for file in files.ids where files[file]?.placement?.shortSince != nil { updateCopies(of: file) }
-    }
-
     /// Called when a member's URL stops answering or answers again. Schedules a check of the files that lack copies,
     /// because another tracker may have to place the copies, or another member may have to take a copy.
     private mutating func silenceChanged(of id: NodeID, isSilent: Bool) {
         members.noteSilence(id, since: isSilent ? now : nil)
         guard clock.isRunning else { return }
         let moment = isSilent ? now + KnownMembers.silencePatience : now
-        for file in files.ids {
+        if hasManyFiles { lookForRoom() }
+        for file in files.sample(.unsettled, at: now) {
             guard let placement = files[file]?.placement, placement.isShort || placement.offers.concern(id) else {
                 continue
             }
@@ -78,22 +75,27 @@ extension FileCatalogue {
         guard clock.isRunning else { return }
         followWithdrawals(id)
         handOffTrackedFiles(concerning: id)
-        for file in files.ids {
-            guard let entry = files[file] else { continue }
-            // First checks whether the file needs other copies, then informs the affected members. A dead holder's copy
-            // is replaced only after a delay. A dead tracker is replaced after the same delay.
-            if entry.placement != nil { reconsider(file, id, isAlive: isAlive) }
-            if !isAlive, entry.freshUntil != nil { holderLost(file, id) }
-            // This holder is back and can serve the file as before, so the trackers need not be asked for others.
-            if isAlive, entry.freshUntil != nil, entry.heard(from: id)?.isWhole ?? false, isServed(entry) {
-                stopAwaitingTrackers(of: file)
-            }
-            if isAlive { relayMissed(file, to: id) }
-            if entry.holding != nil { followTrackers(of: file, id, isAlive: isAlive) }
-            if downloads[file] != nil, isAlive {
-                _ = downloads[file]?.swarm.retry(id, at: now)
-                continueDownload(file)
-            }
+        // For the files that the last sweep has not reached, it would look as if the member had never been away.
+        if isAlive, sweeps[.liveness(of: id)] != nil { sweep(.restart(of: id)) }
+        sweep(.liveness(of: id))
+    }
+
+    mutating func followLiveness(of id: NodeID, for file: FileID) {
+        guard let entry = files[file] else { return }
+        let isAlive = members.isAlive(id)
+        // First checks whether the file needs other copies, then informs the affected members. A dead holder's copy
+        // is replaced only after a delay. A dead tracker is replaced after the same delay.
+        if entry.placement != nil { reconsider(file, id, isAlive: isAlive) }
+        if !isAlive, entry.freshUntil != nil { holderLost(file, id) }
+        // This holder is back and can serve the file as before, so the trackers need not be asked for others.
+        if isAlive, entry.freshUntil != nil, entry.heard(from: id)?.isWhole ?? false, isServed(entry) {
+            stopAwaitingTrackers(of: file)
+        }
+        if isAlive { relayMissed(file, to: id) }
+        if entry.holding != nil { followTrackers(of: file, id, isAlive: isAlive) }
+        if downloads[file] != nil, isAlive {
+            _ = downloads[file]?.swarm.retry(id, at: now)
+            continueDownload(file)
         }
     }
 

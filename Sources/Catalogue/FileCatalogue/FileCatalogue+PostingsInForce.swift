@@ -18,7 +18,10 @@ extension FileCatalogue {
         return files[posting.file]?.withdrawals.contains { $0.value.voids(posting) } ?? false
     }
 
-    func inForce(_ entry: FileEntry) -> [Verified<Posting>] { entry.postings.filter { isInForce($0.value) } }
+    func inForce(_ entry: FileEntry) -> [Verified<Posting>] {
+        entry.postings.allSatisfy { isInForce($0.value) }
+            ? entry.postings : entry.postings.filter { isInForce($0.value) }
+    }
 
     /// The posting to use when only one of the file's postings is needed. If this node holds the file, the result is
     /// the posting under which it holds the file. Otherwise the result is the valid posting that this node heard of

@@ -3,11 +3,22 @@ public import Primitives
 /// Read access to the catalogue.
 extension FileCatalogue {
     /// The current routes of all offered files known here, in ascending order of their IDs.
+    /// This unpacks every file.
     public var routes: [FileRoute] { files.ids.compactMap { route(of: $0) } }
+
+    public var entries: FileEntries { files.entries }
+
+    /// How many files on this disk were posted here.
+    public var postedCount: Int { files.ownCount }
+
+    /// Which of these members have a complete copy of an offered file.
+    public func holders(among members: some Sequence<NodeID>) -> Set<NodeID> {
+        Set(members.filter { routedCopies[$0] != nil })
+    }
 
     /// The current route of a file, or `nil` if it is not offered.
     public func route(of file: FileID) -> FileRoute? {
-        if case .offered(let route)? = routed[file] { route } else { nil }
+        if case .offered(let route)? = files.availability(of: file) { route } else { nil }
     }
 
     /// The operator's denials, in ascending order.
@@ -21,7 +32,7 @@ extension FileCatalogue {
 
     /// Why a file known here is no longer offered; `nil` if it is offered or unknown.
     public func ending(of file: FileID) -> DelistingReason? {
-        if case .ended(let ending)? = routed[file] { ending } else { nil }
+        if case .ended(let ending)? = files.availability(of: file) { ending } else { nil }
     }
 
     /// Whether a publisher withdrew the file and this node knows no other publisher that still offers it. Another
@@ -31,7 +42,9 @@ extension FileCatalogue {
     /// The files that are no longer offered, in ascending order. Includes only files that were posted here or are
     /// denied here, and that this node has not forgotten.
     public var ended: [DelistedFile] {
-        let known = files.ids.compactMap { file -> DelistedFile? in
+        var delisted: [FileID] = []
+        entries.summarise { if $1.state == .ended { delisted.append($0) } }
+        let known = delisted.compactMap { file -> DelistedFile? in
             guard let ending = ending(of: file) else { return nil }
             let isDenied = if case .denied = ending { true } else { false }
             let posting = ownPosting(of: file) ?? (isDenied ? files[file]?.postings.first?.value : nil)
@@ -44,12 +57,6 @@ extension FileCatalogue {
             return DelistedFile(file: file, ending: .withdrawn, knownDetails: .withdrawal(at: withdrawal.value.at))
         }
         return (known + withdrawn).sorted { $0.file < $1.file }
-    }
-
-    /// The number of complete files that are not served yet, because after a restart the trackers must first confirm
-    /// that the files are still offered.
-    public var unconfirmedCount: Int {
-        files.ids.count { files[$0]?.revalidation != nil && files[$0]?.holding?.isComplete == true }
     }
 
     /// Whether this node has withdrawn a posting of the file, or is about to. The result is true even if the node has
@@ -92,10 +99,12 @@ extension FileCatalogue {
     /// Whether a file that was posted here in this range of time still waits for its first copy. This is so if its
     /// posting asks for copies and no other holder is known.
     public func isWaitingForCopies(postedIn time: Range<WallTime>) -> Bool {
-        files.ids.contains { file in
+        var recent: [FileID] = []
+        entries.summarise { if $1.state == .own, time.contains($1.postedAt) { recent.append($0) } }
+        return recent.contains { file in
             guard let entry = files[file], let holding = entry.holding, holding.isOwn else { return false }
             let posting = holding.manifest.value.posting
-            return posting.replicas > 0 && time.contains(posting.postedAt)
+            return posting.replicas > 0
                 && entry.holders.allSatisfy { $0.holder == own }
         }
     }

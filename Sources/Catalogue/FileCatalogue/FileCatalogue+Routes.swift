@@ -4,9 +4,11 @@ internal import Primitives
 extension FileCatalogue {
     /// Tells the router the file's state, if that state has changed since the router was last told.
     mutating func publishRoute(_ file: FileID) {
-        let snapshot = snapshot(of: file)
-        guard snapshot != routed[file] else { return }
-        routed[file] = snapshot
+        let (before, snapshot) = (files.availability(of: file), snapshot(of: file))
+        guard snapshot != before else { return }
+        countCopies(in: snapshot, by: 1)
+        countCopies(in: before, by: -1)
+        files.setAvailability(snapshot, of: file)
         switch snapshot {
         case .offered(let route): turn.actions.append(.route(route))
         case .ended(let ending): turn.actions.append(.routeEnding(file, ending))
@@ -14,10 +16,12 @@ extension FileCatalogue {
         }
     }
 
-    /// The state of a file, as the router needs it.
-    enum FileAvailability: Equatable, Sendable {
-        case offered(FileRoute)
-        case ended(DelistingReason)
+    private mutating func countCopies(in availability: FileAvailability?, by change: Int) {
+        guard case .offered(let route)? = availability else { return }
+        for holder in route.holders where holder.isComplete {
+            let count = routedCopies[holder.id, default: 0] + change
+            routedCopies[holder.id] = count > 0 ? count : nil
+        }
     }
 
     func snapshot(of file: FileID) -> FileAvailability? {
@@ -41,25 +45,10 @@ extension FileCatalogue {
         let shown = inForce.filter { $0.value.publisher == own || !rules.isDenied($0.value) }
         guard let first = shown.first else { return .ended(.denied(rules.reason(against: inForce))) }
         let posting = entry.holding.map(\.manifest.value.posting) ?? first.value
-        return .offered(route(entry, posting, audience: Self.audience(of: shown)))
-    }
-
-    private func route(_ entry: FileEntry, _ posting: Posting, audience: PermittedHolders) -> FileRoute {
-        var holders: [FileRoute.Holder] = []
-        for heard in entry.holders where heard.holder != own && !entry.liars.contains(heard.holder) {
-            guard !isExcluded(heard.holder) else { continue }
-            let holder = FileRoute.Holder(id: heard.holder, isComplete: heard.isWhole)
-            if holder.id == posting.publisher { holders.insert(holder, at: 0) } else { holders.append(holder) }
-        }
-        let copy: FileRoute.OwnCopy
-        switch entry.holding {
-        case .some(let holding) where holding.isComplete: copy = .complete
-        case .some(let holding): copy = .filling(holding.pieces)
-        case .none: copy = .none
-        }
-        return FileRoute(
-            posting: posting, audience: audience, holders: holders, own: copy, sha256: entry.holding?.sha256,
-            isBlocked: rules.isBlocked(entry.file))
+        return .offered(
+            entry.route(posting, audience: Self.audience(of: shown), isBlocked: rules.isBlocked(file)) {
+                $0 == own || isExcluded($0)
+            })
     }
 
     /// The nodes that at least one of the publishers allows to serve the file.
@@ -71,5 +60,33 @@ extension FileCatalogue {
             nodes += named + [posting.value.publisher]
         }
         return .named(Set(nodes).sorted())
+    }
+}
+
+/// The state of a file, as the router needs it.
+enum FileAvailability: Equatable, Sendable {
+    indirect case offered(FileRoute)
+    case ended(DelistingReason)
+}
+
+extension FileEntry {
+    func route(_ posting: Posting, audience: PermittedHolders, isBlocked: Bool, without isLeftOut: (NodeID) -> Bool)
+        -> FileRoute
+    {
+        var holders: [FileRoute.Holder] = []
+        holders.reserveCapacity(heard.count)
+        for heard in self.holders where !isLeftOut(heard.holder) && !fields.liars.contains(heard.holder) {
+            let holder = FileRoute.Holder(id: heard.holder, isComplete: heard.isWhole)
+            if holder.id == posting.publisher { holders.insert(holder, at: 0) } else { holders.append(holder) }
+        }
+        let copy: FileRoute.OwnCopy
+        switch fields.holding {
+        case .some(let holding) where holding.isComplete: copy = .complete
+        case .some(let holding): copy = .filling(holding.pieces)
+        case .none: copy = .none
+        }
+        return FileRoute(
+            posting: posting, audience: audience, holders: holders, own: copy, sha256: fields.holding?.sha256,
+            isBlocked: isBlocked)
     }
 }

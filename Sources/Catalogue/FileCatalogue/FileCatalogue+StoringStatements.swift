@@ -122,7 +122,7 @@ extension FileCatalogue {
     mutating func forgetStalest() -> Bool {
         guard files.lookedUpCount > 0 else { return false }
         var stalest: (until: Instant, file: FileID)?
-        for file in files.ids {
+        for file in files.sample(.lookedUp, at: now) {
             guard let until = files[file]?.freshUntil, downloads[file] == nil else { continue }
             if let stalest, stalest.until <= until { continue }
             stalest = (until, file)

@@ -27,9 +27,7 @@ extension FileCatalogue {
         if isNew {
             // Deletes the files that have expired according to the confirmed clock. Files that only seemed to have
             // expired are offered again.
-            for file in files.ids where files[file]?.postings.contains(where: { $0.value.expires != nil }) == true {
-                review(file)
-            }
+            sweep(.confirmedClock)
             clock.noteEnd(wall)
         }
         if isConfirmed { endExclusions(at: wall) }
@@ -55,19 +53,20 @@ extension FileCatalogue {
     /// Handles postings and withdrawals that have expired. Runs at most once per `expiryCheckPause`, however many of
     /// them expire.
     mutating func expire() {
-        guard let wall, clock.beginCheck(at: now) else { return }
-        for file in files.ids {
-            guard let entry = files[file] else { continue }
-            let ends = entry.postings.compactMap(\.value.expires)
-            let deletions = ends.map { $0 + clock.lead }
-            if let next = (ends + deletions).filter({ $0 > wall }).min() { clock.noteEnd(next) }
-            if ends.contains(where: { $0 <= wall }) { review(file) }
-        }
+        guard clock.isRunning, clock.beginCheck(at: now) else { return }
+        sweep(.expiry)
         guard let confirmedWall else { return }
         let forgotten = withdrawals.purge(at: confirmedWall)
         if !forgotten.isEmpty { turn.actions.append(.persist(forgotten.map { $0.forgetting }, then: [])) }
         for withdrawal in forgotten { markRouteChanged(withdrawal.value.file) }
         if let end = withdrawals.soonestEnd { clock.noteEnd(end + clock.lead) }
+    }
+
+    mutating func expire(_ file: FileID) {
+        guard let wall, let ends = files[file]?.postings.compactMap(\.value.expires) else { return }
+        let deletions = ends.map { $0 + clock.lead }
+        if let next = (ends + deletions).filter({ $0 > wall }).min() { clock.noteEnd(next) }
+        if ends.contains(where: { $0 <= wall }) { review(file) }
     }
 }
 

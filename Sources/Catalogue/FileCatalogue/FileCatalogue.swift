@@ -10,11 +10,11 @@ public import Primitives
 /// tracked file, `WithdrawalTable`, and others. The extensions connect these parts.
 public struct FileCatalogue: Sendable {
     public let own: NodeID
-    let limits: Limits
+    public let limits: Limits
     var generator: SeededGenerator
 
     var members: KnownMembers
-    var files = KnownFiles()
+    var files: KnownFiles
     var rules: PolicyAndDenials
     var withdrawals: WithdrawalTable
     var misbehaviourLog: MisbehaviourLog
@@ -32,11 +32,17 @@ public struct FileCatalogue: Sendable {
     var leaving: Leaving?
     var clock = ExpiryClock()
     var timers = TimerQueue()
-    /// The state of each file, as last reported to routing.
-    var routed: [FileID: FileAvailability] = [:]
+    /// In how many routes each member has a complete copy.
+    var routedCopies: [NodeID: Int] = [:]
+    /// The unfinished passes over many files; the next one to continue comes first.
+    var sweeps: OrderedDictionary<Sweep, Sweep.Progress> = [:]
+    var sweepDue: Instant?
+    /// For the files of which this node is the first tracker, and for the other tracked files.
+    var placements = [PlacementQueue(), PlacementQueue()]
     /// The time of the event being handled.
     var now = Instant.zero
     var turn = Turn()
+    private let layout = PassedByAddress()
 
     /// The results of the event being handled.
     struct Turn: Sendable {
@@ -48,12 +54,18 @@ public struct FileCatalogue: Sendable {
         var newlyTracked: [FileID] = []
         /// The trackers for which new questions were queued in `inquiries`.
         var inquired: OrderedSet<NodeID> = []
+
+        var isEmpty: Bool {
+            actions.isEmpty && changed.isEmpty && resolved.isEmpty && newlyTracked.isEmpty && inquired.isEmpty
+        }
     }
 
     /// Creates the catalogue of a node that has not started yet. The arguments from `holdings` to `misbehaviour` were
     /// read from the disk. `owed` lists the withdrawals that this node has yet to sign.
+    /// - Parameter restored: further holdings, which the caller has added one by one to save memory.
     public init(
-        own: NodeID, holdings: [Holding], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
+        own: NodeID, holdings: [Holding] = [], restored: KnownFiles? = nil, withdrawals: [RememberedWithdrawal] = [],
+        owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
         policy: HoldingPolicy, generator: SeededGenerator, limits: Limits = Limits()
     ) {
@@ -61,6 +73,7 @@ public struct FileCatalogue: Sendable {
         self.limits = limits
         self.generator = generator
         members = KnownMembers(own: own)
+        files = restored ?? KnownFiles(own: own, limits: limits)
         rules = PolicyAndDenials(policy: policy, denials: denials)
         misbehaviourLog = MisbehaviourLog(misbehaviour, limits: limits)
         publisherShares = DiskQuotaRefusals(limits: limits)
@@ -68,15 +81,7 @@ public struct FileCatalogue: Sendable {
         downloads = ReplicaDownloads(limits: limits)
         self.withdrawals = WithdrawalTable(own: own, limits: limits)
         for draft in owed where draft.publisher == own { self.withdrawals.toSign[draft.file] = draft }
-        for holding in holdings {
-            var entry = files[holding.file] ?? FileEntry(file: holding.file)
-            entry.holding = holding
-            entry.postings = [holding.manifest.part(\.posting)]
-            entry.provenLength = holding.manifest.value.geometry.length
-            // Until a tracker has confirmed that the file is still offered, other members are not told of this copy.
-            if !holding.isOwn { entry.revalidation = RestartRevalidation(waiting: [], began: .zero) }
-            files[holding.file] = entry
-        }
+        for holding in holdings { files.restore(holding) }
         for withdrawal in withdrawals {
             let held = files[withdrawal.file]?.holding?.manifest.value.posting
             let isHeld = held.map { withdrawal.statement.value.voids($0) } ?? false
@@ -89,14 +94,17 @@ public struct FileCatalogue: Sendable {
     }
 
     /// The next time at which there may be something to do even if no event occurs.
-    public var nextDeadline: Instant? { timers.next }
+    public var nextDeadline: Instant? {
+        var next = timers.next
+        next.bringForward(to: sweepDue)
+        return next
+    }
 
     public mutating func handle(_ event: Event, at now: Instant, into actions: inout [Action]) {
         self.now = now
-        turn = Turn()
         switch event {
         case .start(let wall, let isConfirmed): start(wall, isConfirmed: isConfirmed)
-        case .wake: break
+        case .wake: continueSweeps()
         case .wallClock(let wall, let isConfirmed, let lead): read(wall, isConfirmed: isConfirmed, lead: lead)
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
@@ -124,9 +132,12 @@ public struct FileCatalogue: Sendable {
         case .file(let event): handle(event)
         }
         runTimers()
-        finishTurn()
-        actions += turn.actions
-        turn = Turn()
+        if !turn.isEmpty {
+            finishTurn()
+            actions += turn.actions
+            turn = Turn()
+        }
+        files.packIfMany()
     }
 
     private mutating func handle(_ event: FileEvent) {
@@ -162,7 +173,9 @@ public struct FileCatalogue: Sendable {
         while let timer = timers.takeDue(at: now) {
             switch timer {
             case .updateCopies(let file): updateCopies(of: file)
-            case .room: useRoom()
+            case .room, .shortage: sweep(.room)
+            case .turns, .overdueTurns: beginTurns()
+
             case .retire(let file): retire(file)
             case .download(let file): continueDownload(file)
             case .save(let file): save(file)
@@ -177,10 +190,11 @@ public struct FileCatalogue: Sendable {
             case .expire:
                 expire()
                 arrangeExpiry()
-            case .checkHolder(let holder, let moment): checkAnnouncements(of: holder, heardBefore: moment)
+            case .checkHolder(let holder, let moment):
+                if members.isAlive(holder) { sweep(.announcements(of: holder, heardBefore: moment)) }
             case .leave: goOnLeaving()
-            case .repeatAnnouncements: repeatAnnouncements()
-            case .refresh: announceEverything()
+            case .repeatAnnouncements: sweep(.repeatAnnouncements)
+            case .refresh: refreshAnnouncements()
             }
         }
     }
@@ -199,19 +213,8 @@ public struct FileCatalogue: Sendable {
         restoreWithdrawals()
         signRemaining()
         for denial in denials { if case .file(let file) = denial { markRouteChanged(file) } }
-        for file in files.ids {
-            for posting in files[file]?.postings ?? [] { noteEnd(posting.value.expires) }
-            review(file)
-            guard let holding = files[file]?.holding else { continue }
-            if !holding.isOwn {
-                files[file]?.revalidation = RestartRevalidation(waiting: [], began: now)
-                confirm(file)
-            } else if holding.isComplete {
-                announce(file)
-            } else {
-                resume(holding)
-            }
-        }
+        sweep(.restore)
+        sweep(.resume)
         timers.add(.refresh, at: now + Constants.refresh)
         for file in lookUps.early { wanted(file) }
         lookUps.early = []

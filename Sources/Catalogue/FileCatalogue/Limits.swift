@@ -4,8 +4,15 @@ extension FileCatalogue {
         /// All known files: held, tracked and looked up. Beyond: looked-up files are forgotten first. Then a file of
         /// the publisher with the most tracked files is forgotten, if that publisher has at least two more than the new
         /// file's publisher. If no file can be forgotten, announcements and offers are declined as busy. This node's
-        /// own postings always find room.
-        public var files = 20_000
+        /// own postings always find room, and the runtime refuses more of them than this.
+        public var files = 250_000
+        /// Entries that are not packed. Beyond: all are packed.
+        public var unpacked = 900
+        /// The files that one event goes through. Beyond: the rest follows in steps, or a sample decides.
+        public var filesPerStep = 500
+        /// The files for which a tracker has copies made at once; three trackers together stay below `downloads`. Beyond:
+        /// files wait, and their publishers take turns.
+        public var placements = 80
         /// Files known only from a look-up. Beyond: the one that expires first is forgotten.
         public var cached = 4096
         /// Files that look-ups did not find. Beyond: the oldest is forgotten.

@@ -160,12 +160,8 @@ extension FileCatalogue {
     /// Schedules a new count of the copies of each tracked file that the member claims to hold. Called when the
     /// member's copies stop counting, or count again.
     mutating func recount(_ member: NodeID) {
-        for file in files.ids {
-            guard let entry = files[file], entry.placement != nil, let heard = entry.heard(from: member),
-                heard.state != .gone
-            else { continue }
-            timers.add(.updateCopies(file), at: now)
-        }
+        sweep(.recount(member))
+        if hasManyFiles { lookForRoom() }
     }
 
     /// The members that were caught misbehaving. The one caught last is at the end. If there are very many, only the

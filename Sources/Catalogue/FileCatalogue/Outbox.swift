@@ -1,4 +1,4 @@
-internal import OrderedCollections
+internal import DequeModule
 internal import Primitives
 
 /// Announcements that wait to be sent to one member, in the order in which they were added. Only one request to the
@@ -21,28 +21,54 @@ struct Outbox: Sendable {
         let part: Part
     }
 
-    var files: OrderedDictionary<FileID, Part> = [:]
+    private var order: Deque<FileID> = []
+    private var parts = FileTable<Part>()
+    /// Most files have the same part, and share its memory.
+    private var lastPart = Part.everything
     var isUnderWay = false
     var failures = 0
     var restsUntil: Instant
 
+    /// How far `next` looks for a file of the wanted kind.
+    private static let lookAhead = 1024
+
+    init(restsUntil: Instant) { self.restsUntil = restsUntil }
+
+    var count: Int { order.count }
+
+    var items: [Item] { order.compactMap { file in parts[file].map { Item(file: file, part: $0) } } }
+
+    func isReady(at now: Instant) -> Bool { !isUnderWay && restsUntil <= now }
+
     /// The next file to announce.
     /// - Parameter isPrivate: which files to consider: only private ones, only others, or all if `nil`.
     func next(isPrivate: Bool?) -> (file: FileID, part: Part)? {
-        files.elements.first { isPrivate == nil || $0.key.isPrivate == isPrivate }.map {
-            (file: $0.key, part: $0.value)
+        order.prefix(Self.lookAhead).first { isPrivate == nil || $0.isPrivate == isPrivate }.flatMap { file in
+            parts[file].map { (file, $0) }
         }
+    }
+
+    /// Removes a file that `next` has returned.
+    mutating func remove(_ file: FileID) {
+        if let index = order.firstIndex(of: file) { order.remove(at: index) }
+        parts[file] = nil
     }
 
     /// Removes the private files, and returns them.
     mutating func takePrivateFiles() -> [FileID] {
-        let taken = files.elements.map(\.key).filter(\.isPrivate)
-        for file in taken { files[file] = nil }
+        let taken = Array(order.filter(\.isPrivate))
+        order.removeAll(where: \.isPrivate)
+        for file in taken { parts[file] = nil }
         return taken
     }
 
     mutating func add(_ file: FileID, _ part: Part) {
-        files[file] = files[file]?.joined(with: part) ?? part
+
+        let known = parts[file]
+        if known == nil { order.append(file) }
+        if part != lastPart { lastPart = part }
+        parts[file] = known?.joined(with: part) ?? lastPart
+
     }
 
     /// Adds back items that did not arrive.

@@ -8,6 +8,12 @@ struct TimerQueue: Sendable {
         case updateCopies(FileID)
         /// Check whether members now have room for the files that lack copies.
         case room
+        /// Check the files for which no member had room, and that have no timers of their own.
+        case shortage
+        /// Give waiting files the turns that others have ended.
+        case turns
+        case overdueTurns
+
         /// Stop tracking a file.
         case retire(FileID)
         /// Continue fetching a file.

@@ -29,6 +29,14 @@ public enum CatalogueRequest: Hashable, Sendable {
     public static let confirmLimit = 256
     public static let reportLimit = 64
 
+    /// Whether the request may wait a moment for others: it is about one file, and no reader waits for it.
+    public var fitsBatch: Bool {
+        switch self {
+        case .offer, .manifest, .pieces: true
+        case .announce, .lookUp, .confirm, .demand, .firstCopy: false
+        }
+    }
+
     /// The last component of the request's HTTP path.
     public var name: String {
         switch self {

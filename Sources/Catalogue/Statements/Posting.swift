@@ -26,22 +26,22 @@ public struct Posting: Statement {
     public static let mediaTypeLimit = 127
 
     public let file: FileID
-    public let publisher: NodeID
-    public let length: ByteCount
+    public internal(set) var publisher: NodeID
+    public internal(set) var length: ByteCount
     /// A file name without slashes, at most 255 bytes of UTF-8, in any script.
-    public let name: String
-    public let mediaType: String
+    public internal(set) var name: String
+    public internal(set) var mediaType: String
     /// The SHA-256 of the whole file according to the publisher. Holders verify this value before they send it to
     /// clients.
-    public let sha256: Bytes32
-    public let audience: PermittedHolders
+    public internal(set) var sha256: Bytes32
+    public internal(set) var audience: PermittedHolders
     /// The SHA-256 of the key in the link to a private file; `nil` for any other file.
-    public let keyHash: Bytes32?
+    public internal(set) var keyHash: Bytes32?
     /// How many complete copies the publisher wants, in addition to its own.
-    public let replicas: UInt8
-    public let postedAt: WallTime
-    public let expires: WallTime?
-    public let sequence: UInt64
+    public internal(set) var replicas: UInt8
+    public internal(set) var postedAt: WallTime
+    public internal(set) var expires: WallTime?
+    public internal(set) var sequence: UInt64
     public var signature: Signature
 
     /// Creates an unsigned draft if no signature is given. Returns `nil` if a text, a list or the length exceeds its

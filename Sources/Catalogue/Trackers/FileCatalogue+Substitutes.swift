@@ -10,20 +10,19 @@ extension FileCatalogue {
     mutating func noteExhaustion(of member: NodeID, _ isExhausted: Bool) {
         guard members.noteExhaustion(of: member, isExhausted) else { return }
         if member == own, isExhausted { return handOffTrackedFiles() }
-        guard !isExhausted else { return }
-        for file in files.ids where files[file]?.placement != nil && !isRegularTracker(own, of: file) {
-            timers.add(.updateCopies(file), at: now)
-        }
+        if !isExhausted { sweep(.substitutes) }
     }
 
     /// If this node is exhausted, sends the records of each tracked file to a tracker that still answers.
     /// - Parameter member: if it is alive, only the files that it might track are handed off.
     mutating func handOffTrackedFiles(concerning member: NodeID? = nil) {
+        if members.exhausted.contains(own) { sweep(.handOff(concerning: member)) }
+    }
+
+    mutating func handOff(_ file: FileID, concerning member: NodeID?) {
         guard members.exhausted.contains(own) else { return }
-        for file in files.ids where files[file]?.placement != nil {
-            if let member, members.isAlive(member), !isNearTracker(member, of: file) { continue }
-            if let next = firstAnsweringTracker(of: file) { send(file, to: next, everything: true) }
-        }
+        if let member, members.isAlive(member), !isNearTracker(member, of: file) { return }
+        if let next = firstAnsweringTracker(of: file) { send(file, to: next, everything: true) }
     }
 
     /// Passes announcements on to the next tracker, after an exhausted tracker has refused them.
@@ -54,7 +53,7 @@ extension FileCatalogue {
         members.isSubstitute(member, of: file, among: audience(of: file))
     }
 
-    private func isRegularTracker(_ member: NodeID, of file: FileID) -> Bool {
+    func isRegularTracker(_ member: NodeID, of file: FileID) -> Bool {
         members.regularTrackers(of: file, among: audience(of: file)).contains(member)
     }
 

@@ -48,7 +48,14 @@ struct AdminRoutes: Sendable {
         router.post(RouterPath(AdminAPI.Path.allowance)) { request, _ in
             try await answer(node.change(limits(in: request)))
         }
-        get(AdminAPI.Path.files) { await node.reading().files() }
+        for path in [AdminAPI.Path.files, AdminAPI.Path.printedFiles] {
+            router.get(RouterPath(path)) { _, _ in
+                try await FileListJSON.response(
+                    node.reading().fileList(), isPrinted: path == AdminAPI.Path.printedFiles)
+            }
+        }
+        accept(AdminAPI.Path.fileSearch) { await node.reading().files(matching: $0) }
+        router.post(RouterPath(AdminAPI.Path.postBatches)) { request, _ in try await answer(postBatch(request)) }
         router.get(RouterPath(AdminAPI.Path.files + "/:file")) { _, context in
             try await answer(node.reading().known(FileID(typed: context.parameters.get("file") ?? "")))
         }
@@ -128,31 +135,6 @@ struct AdminRoutes: Sendable {
                 "“\(text.printable)” is not an IP address; give one such as 192.0.2.7 or 2001:db8::7 with --from.")
         }
         return try await node.why(file, from: address)
-    }
-
-    private func post(_ request: Request, isPrivate: Bool = false) async throws -> PostedView {
-        let query = try QueryParameters(request)
-        guard let length = request.headers[values: .contentLength].first.flatMap({ Int64($0) }), length >= 0 else {
-            throw AdminError(.unusable, "A post must state its length in advance (Content-Length).")
-        }
-        let name = try query.text("name")
-        try FileNameCheck.check(name)
-        let mediaType = query.optionalText("type") ?? MediaType.of(name: name)
-        guard MediaType.isWellFormed(mediaType) else {
-            throw AdminError(
-                .unusable, "“\(mediaType.printable)” is not a media type; give one such as video/mp4 with --type.")
-        }
-        let reading = await node.reading()
-        let expires = try query.optionalInteger("expires", in: 0...Int(WallTime.latest.milliseconds))
-            .map { WallTime(milliseconds: Int64($0)) }
-        var question = PostRequest(
-            name: name, mediaType: mediaType, length: ByteCount(length),
-            replicas: try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit),
-            audience: try query.optionalText("to").map { try reading.audience(named: $0) }, expires: expires,
-            isReplacing: try query.optionalInteger("replace", in: 0...1) == 1, isPrivate: isPrivate)
-        question.budget = try query.optionalInteger("budget", in: 0...Int.max).map { ByteCount($0) }
-        return try await node.post(
-            question, body: PostedFileBody(body: request.body, length: length), after: reading, accounts: accounts)
     }
 
     /// Keys that this version cannot change are ignored, whatever their values are.

@@ -65,13 +65,15 @@ extension AdminError.Kind {
 }
 
 extension Response {
+    static let jsonFields: HTTPFields = [.contentType: "application/json; charset=utf-8", .cacheControl: "no-store"]
+
     /// Sorts the keys, so that equal answers have equal bytes.
     init(status: HTTPResponse.Status, json value: some Encodable) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let bytes = try encoder.encode(value)
         self.init(
-            status: status, headers: [.contentType: "application/json; charset=utf-8", .cacheControl: "no-store"],
+            status: status, headers: Self.jsonFields,
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }
 }

@@ -32,7 +32,7 @@ extension AddressRange {
     /// lists). The range differs for each proxy and contains no real address. So a proxy that sends false addresses
     /// cannot use up the limits of the real owners of these addresses.
     func named(by proxy: IPAddress) -> AddressRange {
-        let words = (0..<2).map { row in
+        let words = [2 of UInt64] { row in
             var hasher = Hasher()
             hasher.combine(row)
             hasher.combine(self)
@@ -264,16 +264,18 @@ struct ConnectionLimiter<Connection> {
     }
 
     private mutating func setPace(_ pace: PaceLevel, _ index: Int) {
-        guard let slot = slots[index], slot.pace != pace else { return }
+        guard let (before, kind, origin) = slots[index].map({ ($0.pace, $0.kind.rawValue, $0.origin) }), before != pace
+        else { return }
         slots[index]?.pace = pace
-        let kind = slot.kind.rawValue
-        if slot.pace != .brisk {
-            chainByKind.remove(index, from: &queues[kind][slot.pace])
-            chainByOrigin.remove(index, from: &origins[slot.origin, default: OriginConnections()].queues[slot.pace])
+        if before != .brisk { chainByKind.remove(index, from: &queues[kind][before]) }
+        if pace != .brisk { chainByKind.append(index, to: &queues[kind][pace]) }
+        // Only the connections of a prefix displace each other.
+        guard case .prefix = origin else { return }
+        if before != .brisk {
+            chainByOrigin.remove(index, from: &origins[origin, default: OriginConnections()].queues[before])
         }
         if pace != .brisk {
-            chainByKind.append(index, to: &queues[kind][pace])
-            chainByOrigin.append(index, to: &origins[slot.origin, default: OriginConnections()].queues[pace])
+            chainByOrigin.append(index, to: &origins[origin, default: OriginConnections()].queues[pace])
         }
     }
 }

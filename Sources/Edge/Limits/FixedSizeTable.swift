@@ -16,7 +16,7 @@ struct FixedSizeTable<Key: Hashable, Value> {
     }
 
     subscript(key: Key) -> Value? {
-        places(of: key).lazy.compactMap { entries[$0] }.first { $0.key == key }?.value
+        places(of: key).first { entries[$0]?.key == key }.flatMap { entries[$0]?.value }
     }
 
     mutating func set(_ value: Value, for key: Key, rank: Int64) {

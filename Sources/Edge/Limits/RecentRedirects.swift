@@ -19,8 +19,6 @@ final class RecentRedirects: Sendable {
     /// After this many requests, no holder is avoided any more: the client is probably many readers behind one address,
     /// or has tried all holders.
     static let crowd = 6
-    /// The most holders remembered for a client.
-    static let holderLimit = 3
 
     /// A client and the bytes it requests.
     struct Reader: Hashable, Sendable {
@@ -41,7 +39,7 @@ final class RecentRedirects: Sendable {
         var last = Instant.zero
         var requests = 0
         /// The holders that the client was redirected to, the latest at the end.
-        var holders: [ShortID] = []
+        var holders: [3 of ShortID?] = [nil, nil, nil]
     }
 
     private let entries = Mutex(FixedSizeTable<Reader, Entry>(size: size))
@@ -51,7 +49,7 @@ final class RecentRedirects: Sendable {
         guard let entry = entries.withLock({ $0[reader] }), now - entry.last <= Self.memory,
             entry.requests < Self.crowd
         else { return [] }
-        return now - entry.last < Self.together ? entry.holders.dropLast() : entry.holders
+        return entry.holders.indices.dropLast(now - entry.last < Self.together ? 1 : 0).compactMap { entry.holders[$0] }
     }
 
     func redirected(_ reader: Reader, to holder: ShortID, at now: Instant) {
@@ -60,8 +58,11 @@ final class RecentRedirects: Sendable {
             if now - entry.last > Self.memory { entry = Entry() }
             entry.last = now
             entry.requests = min(entry.requests + 1, Self.crowd)
-            entry.holders.removeAll { $0 == holder }
-            entry.holders = entry.holders.suffix(Self.holderLimit - 1) + [holder]
+            let (dropped, last) = (
+                entry.holders.indices.first { entry.holders[$0] == holder } ?? 0, entry.holders.count - 1
+            )
+            for index in dropped..<last { entry.holders[index] = entry.holders[index + 1] }
+            entry.holders[last] = holder
             entries.set(entry, for: reader, rank: now.nanoseconds)
         }
     }

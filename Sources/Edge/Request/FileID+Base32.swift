@@ -13,10 +13,10 @@ extension FileID {
             guard let value = Self.value(of: character) else { return nil }
             let (word, offset) = (bit >> 6, bit & 63)
             if offset <= 59 {
-                words[word] |= value << UInt64(59 - offset)
+                words[word] |= value &<< UInt64(59 - offset)
             } else {
-                words[word] |= value >> UInt64(offset - 59)
-                let overhang = value << UInt64(123 - offset)
+                words[word] |= value &>> UInt64(offset - 59)
+                let overhang = value &<< UInt64(123 - offset)
                 if word < 3 {
                     words[word + 1] |= overhang
                 } else if overhang != 0 {
@@ -29,11 +29,13 @@ extension FileID {
     }
 
     private static func value(of character: UInt8) -> UInt64? {
-        switch HTTPRequestHead.lowercase(character) {
-        case let letter where letter &- UInt8(ascii: "a") < 26: UInt64(letter - UInt8(ascii: "a"))
-        case let digit where digit &- UInt8(ascii: "2") < 6: UInt64(digit - UInt8(ascii: "2")) + 26
-        default: nil
-        }
+        let value = values[Int(character)]
+        return value < 32 ? UInt64(value) : nil
+    }
+
+    /// A table, since the processor cannot predict whether a letter or a digit comes next.
+    private static let values: [UInt8] = (UInt8.min ... .max).map {
+        Base32.decode("\(Unicode.Scalar($0))a").map { $0[0] >> 3 } ?? .max
     }
 }
 
@@ -41,19 +43,20 @@ extension ByteBuffer {
     /// Writes the 52 characters of `file.description`.
     mutating func write(base32 file: FileID) {
         let words = [4 of UInt64](file.bytes.words)
+        let alphabet: StaticString = "abcdefghijklmnopqrstuvwxyz234567"
         writeWithUnsafeMutableBytes(minimumWritableBytes: 52) { target in
             for index in 0..<52 {
                 let bit = index * 5
                 let (word, offset) = (bit >> 6, bit & 63)
                 var value: UInt64
                 if offset <= 59 {
-                    value = words[word] >> UInt64(59 - offset)
+                    value = words[word] &>> UInt64(59 - offset)
                 } else {
-                    value = words[word] << UInt64(offset - 59)
-                    if word < 3 { value |= words[word + 1] >> UInt64(123 - offset) }
+                    value = words[word] &<< UInt64(offset - 59)
+                    if word < 3 { value |= words[word + 1] &>> UInt64(123 - offset) }
                 }
                 value &= 31
-                target[index] = UInt8(truncatingIfNeeded: value < 26 ? value + 97 : value + 24)
+                target[index] = alphabet.utf8Start[Int(value)]
             }
             return 52
         }

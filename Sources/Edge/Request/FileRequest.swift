@@ -43,7 +43,7 @@ enum FileResourceKind: Equatable {
 
     /// A suffix such as `.manifest` counts only if `name` is not the file's own name.
     init(name: [UInt8], of file: RoutingFile) {
-        guard !name.elementsEqual(file.name.utf8), let dot = name.lastIndex(of: UInt8(ascii: ".")) else {
+        guard !file.isCalled(name), let dot = name.lastIndex(of: UInt8(ascii: ".")) else {
             self = .bytes
             return
         }
@@ -85,4 +85,11 @@ extension HTTPRequestHead {
 
     /// `since`: the second from which a stable name leads to this file again.
     var namedSince: Int64? { queryValue("since").flatMap { UInt32(text($0)) }.map { Int64($0) } }
+}
+
+extension RoutingFile {
+    func isCalled(_ bytes: [UInt8]) -> Bool {
+        var name = name
+        return name.withUTF8 { $0.count == bytes.count && $0.elementsEqual(bytes) }
+    }
 }

@@ -14,7 +14,9 @@ extension HTTPRequestHead {
             guard fields.count < Self.fieldLimit else {
                 throw HTTPError(.headTooLarge, "The request head has more than \(Self.fieldLimit) fields.")
             }
-            fields.append(try parseField(line))
+            let field = try parseField(line)
+            fields.append(field)
+            nameBits |= Self.nameBit(first: bytes[field.name.lowerBound], length: field.name.count)
         }
         guard position == bytes.count else { throw HTTPError(.badRequest, "The request head ends too early.") }
         try checkHost()
@@ -25,6 +27,7 @@ extension HTTPRequestHead {
     mutating func clear() {
         bytes.removeAll(keepingCapacity: true)
         fields.removeAll(keepingCapacity: true)
+        nameBits = 0
         method = .get
         version = .http11
         contentLength = 0
@@ -37,7 +40,7 @@ extension HTTPRequestHead {
 
     private func nextLine(_ position: inout Int) throws(HTTPError) -> Range<Int> {
         let start = position
-        while position < bytes.count, bytes[position] != UInt8(ascii: "\n") { position += 1 }
+        position = bytes.withUnsafeBytes { $0.lineFeed(in: start..<$0.count) } ?? bytes.count
         guard position < bytes.count, position > start, bytes[position - 1] == UInt8(ascii: "\r") else {
             throw HTTPError(.badRequest, "A line of the request head ends without a carriage return and line feed.")
         }
@@ -177,7 +180,7 @@ extension HTTPRequestHead {
             throw HTTPError(.badRequest, "Only a POST or a PATCH may have a body.")
         }
         // No request follows chunks, so none can be smuggled past a proxy that reads them differently.
-        keepsAlive = version == .http11 && !isChunked && list("connection")?.contains { matches($0, "close") } != true
+        keepsAlive = version == .http11 && !isChunked && lastItem(of: "connection") { matches($0, "close") } == nil
         for value in values(of: "expect") where version == .http11 {
             guard matches(value, "100-continue") else {
                 throw HTTPError(.expectationFailed, "The only expectation that this server supports is 100-continue.")
@@ -189,12 +192,30 @@ extension HTTPRequestHead {
     /// The comma-separated items of all lines of this name, without surrounding spaces and tabs; nil if there is no
     /// such line.
     func list(_ name: StaticString) -> [Range<Int>]? {
-        var list: [Range<Int>]?
-        for value in values(of: name) {
-            let items = bytes[value].split(separator: UInt8(ascii: ",")).map { trimmed($0.startIndex..<$0.endIndex) }
-            list = (list ?? []) + items.filter { !$0.isEmpty }
+        guard has(name) else { return nil }
+        var list: [Range<Int>] = []
+        _ = lastItem(of: name) { item in
+            list.append(item)
+            return false
         }
-        return list
+        return list.reversed()
+    }
+
+    /// Goes through the items of `list` from the last to the first, until one is the sought one.
+    func lastItem(of name: StaticString, where isSought: (Range<Int>) -> Bool = { _ in true }) -> Range<Int>? {
+        guard mayHave(name) else { return nil }
+        for field in fields.reversed() where matches(field.name, name) {
+            var end = field.value.upperBound
+            while end > field.value.lowerBound {
+                let start =
+                    (field.value.lowerBound..<end).last { bytes[$0] == UInt8(ascii: ",") }.map { $0 + 1 }
+                    ?? field.value.lowerBound
+                let item = trimmed(start..<end)
+                if !item.isEmpty, isSought(item) { return item }
+                end = start - 1
+            }
+        }
+        return nil
     }
 
     private func trimmed(_ range: Range<Int>) -> Range<Int> {

@@ -38,6 +38,8 @@ public struct HTTPRequestHead: Sendable {
 
     var bytes: [UInt8] = []
     var fields: [Field] = []
+    /// Has the bit `nameBit` of each field. Most fields that the server asks for are absent, and this shows it at once.
+    var nameBits: UInt64 = 0
     var methodName = 0..<0
     /// The path as sent, percent-encoded, from its first slash.
     var path = 0..<0
@@ -47,12 +49,40 @@ public struct HTTPRequestHead: Sendable {
     public init() {}
 
     /// Values of all field lines of this name, in order. `name` is in lower case.
-    func values(of name: StaticString) -> some Sequence<Range<Int>> {
-        fields.lazy.filter { matches($0.name, name) }.map(\.value)
+    func values(of name: StaticString) -> Values { Values(head: mayHave(name) ? self : nil, name: name) }
+
+    struct Values: Sequence, IteratorProtocol {
+        let head: HTTPRequestHead?
+        let name: StaticString
+        var index = 0
+
+        mutating func next() -> Range<Int>? {
+            guard let found = head?.firstField(name, from: index) else { return nil }
+            index = found + 1
+            return head?.fields[found].value
+        }
+    }
+
+    private func firstField(_ name: StaticString, from start: Int) -> Int? {
+        (start..<fields.count).first { matches(fields[$0].name, name) }
+    }
+
+    /// Whether there is a field of this name, which is in lower case.
+    func has(_ name: StaticString) -> Bool { mayHave(name) && firstField(name, from: 0) != nil }
+
+    @inline(__always)
+    func mayHave(_ name: StaticString) -> Bool {
+        nameBits & Self.nameBit(first: name.utf8Start[0], length: name.utf8CodeUnitCount) != 0
+    }
+
+    @inline(__always)
+    static func nameBit(first: UInt8, length: Int) -> UInt64 {
+        1 &<< UInt64(truncatingIfNeeded: Int(first | 0x20) &* 7 &+ length)
     }
 
     /// The value of the only field line of this name; nil if there is none or more than one. `name` is in lower case.
     func only(_ name: StaticString) -> Range<Int>? {
+        guard mayHave(name) else { return nil }
         var found: Range<Int>?
         for field in fields where matches(field.name, name) {
             guard found == nil else { return nil }

@@ -1,3 +1,5 @@
+import Glibc
+
 /// Finds the end of a request head. It checks each byte only once, however slowly the bytes arrive.
 struct HeadScanner: Sendable {
     /// The number of bytes checked so far.
@@ -9,9 +11,9 @@ struct HeadScanner: Sendable {
     mutating func length(of bytes: UnsafeRawBufferPointer) throws(HTTPError) -> Int? {
         let limit = min(bytes.count, HTTPRequestHead.byteLimit)
         while scanned < limit {
-            let byte = bytes[scanned]
-            scanned += 1
-            guard byte == UInt8(ascii: "\n") else { continue }
+            let lineFeed = bytes.lineFeed(in: scanned..<limit)
+            scanned = lineFeed.map { $0 + 1 } ?? limit
+            guard lineFeed != nil else { break }
             guard scanned >= 2, bytes[scanned - 2] == UInt8(ascii: "\r") else {
                 throw HTTPError(.badRequest, "A line of the request head ends without a carriage return.")
             }
@@ -29,5 +31,12 @@ struct HeadScanner: Sendable {
     /// Prepares for the next head.
     mutating func reset() {
         self = HeadScanner()
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    func lineFeed(in range: Range<Int>) -> Int? {
+        guard let baseAddress, let found = memchr(baseAddress + range.lowerBound, 0x0A, range.count) else { return nil }
+        return UnsafeRawPointer(found) - baseAddress
     }
 }

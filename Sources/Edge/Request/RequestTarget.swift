@@ -25,22 +25,30 @@ extension HTTPRequestHead {
     /// another parser could read differently are refused: dot segments, encoded slashes, NUL and other control
     /// characters, invalid encodings, text that is not UTF-8.
     public func target() throws(HTTPError) -> RequestTarget {
+        var decoded: [UInt8] = []
+        return try target(decodingInto: &decoded)
+    }
+
+    /// - Parameter decoded: memory to reuse. If the result is `nothing`, it has the decoded path; none below `/f/`.
+    func target(decodingInto decoded: inout [UInt8]) throws(HTTPError) -> RequestTarget {
         var rest = bytes[path]
         guard let first = Self.nextSegment(of: &rest) else { return .front }
         if first.elementsEqual("f".utf8) {
             let id = Self.nextSegment(of: &rest) ?? []
             let file = FileID(base32: id)
             let link = PrivateLink(segment: id)
-            let name = try decode(file == nil && link == nil ? bytes[path] : rest)
-            guard !name.contains(UInt8(ascii: "/")) else { return .nothing }
-            if let file { return .file(file, name: name) }
-            if let link { return .privateFile(link, name: name) }
+            try decode(file == nil && link == nil ? bytes[path] : rest, replacing: &decoded)
+            if !decoded.contains(UInt8(ascii: "/")) {
+                if let file { return .file(file, name: decoded) }
+                if let link { return .privateFile(link, name: decoded) }
+            }
+            decoded = []
             return .nothing
         }
         if first.elementsEqual("announce".utf8), let file = FileID(base32: Self.nextSegment(of: &rest) ?? []) {
             return .announcement(file, name: try decode(rest))
         }
-        let decoded = try decode(bytes[path])
+        try decode(bytes[path], replacing: &decoded)
         let peer = "peer/v1/".utf8
         if decoded.starts(with: peer) { return .peer(String(decoding: decoded.dropFirst(peer.count), as: UTF8.self)) }
         let challenge = ".well-known/acme-challenge/".utf8
@@ -65,6 +73,12 @@ extension HTTPRequestHead {
     /// Decodes the non-empty segments and joins them with single slashes.
     private func decode(_ encoded: ArraySlice<UInt8>) throws(HTTPError) -> [UInt8] {
         var decoded: [UInt8] = []
+        try decode(encoded, replacing: &decoded)
+        return decoded
+    }
+
+    private func decode(_ encoded: ArraySlice<UInt8>, replacing decoded: inout [UInt8]) throws(HTTPError) {
+        decoded.removeAll(keepingCapacity: true)
         decoded.reserveCapacity(encoded.count)
         var rest = encoded
         while let segment = Self.nextSegment(of: &rest) {
@@ -73,10 +87,9 @@ extension HTTPRequestHead {
             try Self.decode(segment, into: &decoded)
             try Self.checkSegment(decoded[start...])
         }
-        guard String(validating: decoded, as: UTF8.self) != nil else {
+        guard decoded.allSatisfy({ $0 < 0x80 }) || String(validating: decoded, as: UTF8.self) != nil else {
             throw HTTPError(.badRequest, "The path is not UTF-8.")
         }
-        return decoded
     }
 
     private static func decode(_ segment: ArraySlice<UInt8>, into decoded: inout [UInt8]) throws(HTTPError) {
@@ -119,7 +132,10 @@ extension HTTPRequestHead {
     /// The position of the undecoded value of the query's first `key=value`; an empty range for a bare `key`.
     func queryValue(_ key: StaticString) -> Range<Int>? {
         guard let query else { return nil }
-        for item in bytes[query].split(separator: UInt8(ascii: "&")) {
+        var rest = bytes[query]
+        while !rest.isEmpty {
+            let item = rest.prefix { $0 != UInt8(ascii: "&") }
+            rest = rest.dropFirst(item.count + 1)
             let name = item.prefix { $0 != UInt8(ascii: "=") }
             if matches(name.startIndex..<name.endIndex, key) {
                 return min(name.endIndex + 1, item.endIndex)..<item.endIndex

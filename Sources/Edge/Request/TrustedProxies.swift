@@ -32,8 +32,8 @@ public struct TrustedProxies: Sendable {
     /// `X-Real-IP` counts only if both fields are absent.
     public func client(of head: HTTPRequestHead, from peer: IPAddress) -> IPAddress {
         guard contains(peer) else { return peer }
-        let listed = walk(head.forwardedFor, from: peer)
-        let forwarded = walk(head.forwarded, from: peer)
+        let listed = walk("x-forwarded-for", of: head, from: peer) { head.address(in: $0) }
+        let forwarded = walk("forwarded", of: head, from: peer) { head.address(inForwarded: $0) }
         let client =
             switch (listed, forwarded) {
             case (let client?, nil), (nil, let client?): client
@@ -53,12 +53,15 @@ public struct TrustedProxies: Sendable {
 
     /// Searches the entries of a field from last to first for the client's address; nil if the field is absent. An
     /// entry that is not an address ends the search, because no trusted proxy wrote the entries before it.
-    private func walk(_ entries: [IPAddress?]?, from peer: IPAddress) -> IPAddress? {
-        guard let entries else { return nil }
+    private func walk(
+        _ field: StaticString, of head: HTTPRequestHead, from peer: IPAddress, address: (Range<Int>) -> IPAddress?
+    ) -> IPAddress? {
+        guard head.has(field) else { return nil }
         var client = peer
-        for entry in entries.reversed() {
-            guard contains(client), let entry else { break }
+        _ = head.lastItem(of: field) { item in
+            guard let entry = address(item) else { return true }
             client = entry
+            return !contains(client)
         }
         return client
     }
@@ -67,7 +70,7 @@ public struct TrustedProxies: Sendable {
 extension HTTPRequestHead {
     /// Whether a proxy has added the address of the client that sent the request.
     var namesClient: Bool {
-        fields.contains { matches($0.name, "x-forwarded-for") || matches($0.name, "forwarded") } || realAddress != nil
+        has("x-forwarded-for") || has("forwarded") || realAddress != nil
     }
 
     /// Whether the request says that this client only passes it on.
@@ -79,38 +82,44 @@ extension HTTPRequestHead {
     /// Nil if the fields of several CDNs disagree: a stranger has then written one of them.
     var addressFromCDN: IPAddress? {
         let names: [StaticString] = ["cf-connecting-ip", "true-client-ip", "fastly-client-ip"]
-        let addresses = Set(names.flatMap { list($0) ?? [] }.map { Self.address(text($0)) })
+        let addresses = Set(names.flatMap { list($0) ?? [] }.map { address(in: $0) })
         return addresses.count == 1 ? addresses.first ?? nil : nil
     }
 
     /// Whether the client uses HTTPS according to a proxy; nil if the proxy does not say.
     var namesHTTPS: Bool? {
-        if let scheme = list("x-forwarded-proto")?.last { return matches(scheme, "https") }
-        let pairs = list("forwarded")?.last.map { text($0).split(separator: ";") } ?? []
+        if let scheme = lastItem(of: "x-forwarded-proto") { return matches(scheme, "https") }
+        guard let pairs = lastItem(of: "forwarded").map({ text($0).split(separator: ";") }) else { return nil }
         return pairs.lazy.map { $0.trimmingBlanks.lowercased().filter { $0 != "\"" } }
             .first { $0.hasPrefix("proto=") }.map { $0 == "proto=https" }
     }
 
     /// The address in `X-Real-IP`. Many configurations of nginx send the client's address only in this field.
-    fileprivate var realAddress: IPAddress? { only("x-real-ip").flatMap { Self.address(text($0)) } }
+    fileprivate var realAddress: IPAddress? { only("x-real-ip").flatMap { address(in: $0) } }
 
     /// The addresses of `X-Forwarded-For`, in order.
-    fileprivate var forwardedFor: [IPAddress?]? { list("x-forwarded-for")?.map { Self.address(text($0)) } }
+    fileprivate var forwardedFor: [IPAddress?]? { list("x-forwarded-for")?.map { address(in: $0) } }
 
     /// The `for` parameters of `Forwarded`, in order.
     fileprivate var forwarded: [IPAddress?]? {
-        list("forwarded")?.map { element in
-            for pair in text(element).split(separator: ";") {
-                let parts = pair.split(separator: "=", maxSplits: 1)
-                guard parts.count == 2, parts[0].trimmingBlanks.lowercased() == "for" else { continue }
-                var node = parts[1].trimmingBlanks
-                if node.count >= 2, node.hasPrefix("\""), node.hasSuffix("\"") {
-                    node = String(node.dropFirst().dropLast())
-                }
-                return Self.address(node)
+        list("forwarded")?.map(address(inForwarded:))
+    }
+
+    fileprivate func address(inForwarded element: Range<Int>) -> IPAddress? {
+        for pair in text(element).split(separator: ";") {
+            let parts = pair.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2, parts[0].trimmingBlanks.lowercased() == "for" else { continue }
+            var node = parts[1].trimmingBlanks
+            if node.count >= 2, node.hasPrefix("\""), node.hasSuffix("\"") {
+                node = String(node.dropFirst().dropLast())
             }
-            return nil
+            return Self.address(node)
         }
+        return nil
+    }
+
+    fileprivate func address(in item: Range<Int>) -> IPAddress? {
+        bytes.withUnsafeBufferPointer { IPAddress(utf8: $0[item]) } ?? Self.address(text(item))
     }
 
     /// Parses an address, which may have brackets and a port.

@@ -39,15 +39,10 @@ struct ClientSocketOptions {
     /// bytes. In this case, the bytes that were charged to the allowance in advance are not corrected, even if the
     /// connection used more or fewer.
     var info: clinux_tcp_info? {
-        guard let options = channel as? any SocketOptionProvider else { return nil }
-        var info: clinux_tcp_info?
-        let tcpInfo = NIOBSDSocket.Option(rawValue: 11)
-        let answer: EventLoopFuture<clinux_tcp_info> = options.unsafeGetSocketOption(level: .tcp, name: tcpInfo)
-        // On the channel's own event loop, the future has already succeeded.
-        answer.assumeIsolated().whenSuccess { info = $0 }
+        var (info, length, isRead) = (clinux_tcp_info(), socklen_t(MemoryLayout<clinux_tcp_info>.size), false)
+        withDescriptor { isRead = getsockopt($0, CInt(IPPROTO_TCP), TCP_INFO, &info, &length) == 0 }
         // Older kernels fill in less of the structure, and the rest is zero.
-        guard var known = info, clinux_complete_tcp_info(&known) else { return nil }
-        return known
+        return isRead && clinux_complete_tcp_info(&info) ? info : nil
     }
 
     /// Limits the unsent bytes in the kernel's buffer, or removes the limit.

@@ -7,7 +7,7 @@ import Transport
 // Determines the requested resource and the sender of a request, and answers the request.
 extension Connection {
     /// The client that sent the request, perhaps through proxies.
-    var client: IPAddress { settings.trustedProxies.client(of: head, from: peer) }
+    var client: IPAddress { knownClient ?? settings.trustedProxies.client(of: head, from: peer) }
 
     /// Whether a reader sent the request. Only nodes sign requests, and readers do not use POST.
     var isFromReader: Bool { head.method != .post && !head.isSignedByNode }
@@ -49,7 +49,8 @@ extension Connection {
     }
 
     /// Answers the request whose head has just been read.
-    func answer() {
+    /// - Parameter hasWaited: whether the request has already waited for a check of holders.
+    func answer(hasWaited: Bool = false) {
         guard isWelcome() else {
             head.keepsAlive = false
             return askToRetry(
@@ -57,7 +58,8 @@ extension Connection {
         }
         guard !answerProxyCheck() else { return }
         do throws(HTTPError) {
-            let target = try head.target()
+            let target = try head.target(decodingInto: &decodedPath)
+            if target == .nothing, followStableName(hasWaited: hasWaited) { return }
             if target == .nothing, let (website, segments) = websiteTarget {
                 return pass(to: website, segments: segments)
             }
@@ -99,8 +101,7 @@ extension Connection {
     /// Whether this node has room to serve the request. If only the connection slots reserved for members are left, the
     /// request must have a node's signature.
     private func isWelcome() -> Bool {
-        guard let slot else { return false }
-        return head.isSignedByNode || shared.servesStranger(slot.ticket)
+        head.isSignedByNode ? slot != nil : slot?.servesStranger() == true
     }
 
     private func requireReading() throws(HTTPError) {
@@ -211,7 +212,7 @@ extension Connection {
 
     /// Only the publisher knows all names of a file, so a name that another node has accepted is accepted here too.
     private func asksForCompanion(of file: RoutingFile, at link: RequestedLink) -> Bool {
-        guard !link.name.elementsEqual(file.name.utf8),
+        guard !file.isCalled(link.name),
             link.namesCompanion(ofFileCalled: [file.name] + services.otherNames(file.id))
         else { return false }
         return !wasRedirected(for: file)

@@ -301,7 +301,7 @@ private struct PeerResponse: Sendable {
 extension HTTPRequestHead {
     /// The request has a signature of the kind that nodes write.
     var isSignedByNode: Bool {
-        fields.contains { matches($0.name, "signature-input") && !isForeignSignature($0) }
+        mayHave("signature-input") && fields.contains { matches($0.name, "signature-input") && !isForeignSignature($0) }
     }
 
     /// Whether the field belongs to a signature that is not a node's. Web crawlers and some proxies also sign requests,
@@ -309,6 +309,6 @@ extension HTTPRequestHead {
     /// request invalid.
     func isForeignSignature(_ field: Field) -> Bool {
         (matches(field.name, "signature-input") || matches(field.name, "signature"))
-            && !bytes[field.value].contains("potluck=".utf8)
+            && !field.value.contains { bytes[$0..<field.value.upperBound].starts(with: "potluck=".utf8) }
     }
 }

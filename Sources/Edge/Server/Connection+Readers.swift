@@ -16,6 +16,17 @@ extension Connection {
         if request.isForWebSeed {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
+        let (response, query) = route(request)
+        guard response == .serve else { return respond(response, to: request, query) }
+        do throws(SendFailure) {
+            try send(request)
+        } catch {
+            serveElsewhere(request, because: error)
+        }
+    }
+
+    /// Chooses the node that serves the reader.
+    func route(_ request: FileRequest) -> (ClientAction, RoutingQuery) {
         let now = services.now()
         var query = query(for: request)
         query.hasWaited = request.isResolved
@@ -26,10 +37,11 @@ extension Connection {
             ? RecentRedirects.Reader(
                 file: request.file.id, bytes: request.bytes, client: request.client,
                 userAgent: head.only("user-agent").map { head.bytes[$0] } ?? []) : nil
-        query.avoided = reader.map { shared.recentRedirects.avoided(by: $0, at: now) } ?? []
+        if let reader { query.avoided = shared.recentRedirects.avoided(by: reader, at: now) }
         let decision =
             head.method == .head
-            ? services.routing.explain(query, at: now) : services.routing.decide(query, at: now)
+            ? services.routing.explain(query, at: now)
+            : services.routing.decide(query, at: now, replacing: &lastDecision)
         let unchecked = decision.holdersToCheck(for: query, at: now)
         if !unchecked.isEmpty { services.backend.redirecting(to: unchecked, ByteCount(request.bytes.count)) }
         let response = decision.response(to: query, at: now)
@@ -40,12 +52,7 @@ extension Connection {
         if decision.isLastResort, request.file.publisher == services.own, head.method == .get {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
-        guard response == .serve else { return respond(response, to: request, query) }
-        do throws(SendFailure) {
-            try send(request)
-        } catch {
-            serveElsewhere(request, because: error)
-        }
+        return (response, query)
     }
 
     /// Chooses another holder, because this node cannot send the file after all.
@@ -93,7 +100,8 @@ extension Connection {
 
     private func respond(_ response: ClientAction, to request: FileRequest, _ query: RoutingQuery) {
         switch response {
-        case .redirect(let node): redirect(request, to: node, tried: query.tried + [node.id.short])
+        case .redirect(let node):
+            redirect(request, to: node, after: query.tried, by: head.publishingAccount, since: head.namedSince)
         case .wait: wait(for: request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
@@ -151,23 +159,29 @@ extension Connection {
         return "\((seconds + unit.length - 1) / unit.length) \(unit.name)"
     }
 
-    private func redirect(_ request: FileRequest, to node: RoutingNode, tried: [ShortID]) {
+    private static let redirectText = Array(
+        "The file is at the address in the Location field; curl follows it with -L.\n".utf8)
+
+    func redirect(
+        _ request: FileRequest, to node: RoutingNode, after tried: [ShortID], by account: String?, since: Int64?
+    ) {
         if head.method == .get {
             services.budgets?.redirected(Int64(request.bytes.count), of: request.file.id, to: node.id)
         }
-        let token = services.via().token(for: request.file.id, tried: tried, at: services.wallTime())
-        let text = "The file is at the address in the Location field; curl follows it with -L."
-        respond(.found, text: text) { buffer in
+        let token = services.via().token(
+            for: request.file.id, tried: tried, then: node.id.short, at: services.wallTime())
+        respond(.found, contentType: "text/plain; charset=utf-8", body: Self.redirectText) { buffer in
             buffer.writeStaticString("Location: ")
-            buffer.write(url: node.url.utf8)
+            var url = node.url
+            url.withUTF8 { buffer.write(url: $0) }
             // Keep the name in the link, if it has one: the other node sends the file under this name.
             let link = request.link
             buffer.writePath(of: link, name: link.name.isEmpty ? Array(request.file.name.utf8) : link.name)
             buffer.writeStaticString("?via=")
-            buffer.write(url: token.utf8)
-            if let account = head.publishingAccount { buffer.write(url: "&by=\(account)".utf8) }
+            buffer.writeString(token)
+            if let account { buffer.write(url: "&by=\(account)".utf8) }
             if head.queryValue("part") != nil { buffer.writeStaticString("&part") }
-            if let since = head.namedSince { buffer.write(url: "&since=\(since)".utf8) }
+            if let since { buffer.write(url: "&since=\(since)".utf8) }
             buffer.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
             buffer.writeEntityTag(link.id)
         }

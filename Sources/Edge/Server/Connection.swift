@@ -1,5 +1,6 @@
 import NIOCore
 import Primitives
+import Routing
 import Transport
 
 /// One client's connection. It reads request heads and answers one request after the other. It reads nothing while it
@@ -41,6 +42,11 @@ final class Connection: ChannelDuplexHandler {
     private(set) var context: ChannelHandlerContext?
     var phase = Phase.idle
     var head = HTTPRequestHead()
+    /// The client of the current request, once it is known.
+    var knownClient: IPAddress?
+    // Memory that one request after the other uses.
+    var decodedPath: [UInt8] = []
+    var lastDecision: Decision?
     /// Response bytes that are already charged to the allowance ("paid"), but not yet handed to the channel.
     var outgoing = ByteBuffer()
     var date = HTTPDate()
@@ -80,8 +86,8 @@ final class Connection: ChannelDuplexHandler {
         socket = ClientSocketOptions(channel)
     }
 
-    var services: EdgeServices { shared.services }
-    var settings: EdgeSettings { shared.settings }
+    var services: EdgeServices { @inline(__always) _read { yield shared.services } }
+    var settings: EdgeSettings { @inline(__always) _read { yield shared.settings } }
 
     /// Whether the current request is the last one that this connection accepts.
     var isLast: Bool { !head.keepsAlive || isStopping }
@@ -225,9 +231,10 @@ final class Connection: ChannelDuplexHandler {
                 close()
                 return false
             }
-            (skipsLingering, heldTimes) = (false, 0)
+            (skipsLingering, heldTimes, knownClient) = (false, 0, nil)
             usage?.measure(socket)
             try reader.takeHead(length, into: &head)
+            knownClient = client
             if mayDelayAcknowledgements, head.method != .post {
                 mayDelayAcknowledgements = false
                 socket.acknowledgeAtOnce()
@@ -263,6 +270,7 @@ final class Connection: ChannelDuplexHandler {
         if isLast || reader.isAtEnd { return linger() }
         phase = .idle
         head.clear()
+        knownClient = nil
         expect(within: unsent?.period ?? settings.idleLimit)
     }
 

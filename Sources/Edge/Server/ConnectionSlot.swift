@@ -9,6 +9,7 @@ struct ConnectionSlot {
     private let shared: SharedServerState
     /// The pace last reported to the limiter. Between two requests, it is `idle`.
     private var pace = PaceLevel.idle
+    private var hasServedStranger = false
 
     /// Nil when no slot is free.
     init?(for channel: any Channel, from address: IPAddress, _ shared: SharedServerState) {
@@ -31,5 +32,11 @@ struct ConnectionSlot {
         guard pace != self.pace else { return }
         self.pace = pace
         _ = shared.setPace(pace, of: ticket)
+    }
+
+    /// Whether a client that is not a member is served. Once one is, the slot stays fit for that.
+    mutating func servesStranger() -> Bool {
+        if !hasServedStranger { hasServedStranger = shared.servesStranger(ticket) }
+        return hasServedStranger
     }
 }

@@ -34,6 +34,13 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.decide(query, at: now) }
     }
 
+    /// - Parameter last: the last decision, whose memory is used again. It is replaced by the new one.
+    func decide(_ query: RoutingQuery, at now: Instant, replacing last: inout Decision?) -> Decision {
+        let decision = router.withLock { $0.decide(query, at: now, reusing: last.take()) }
+        last = decision
+        return decision
+    }
+
     /// How long to wait for a file that no holder can afford to send at the moment.
     public func untilServed(_ query: RoutingQuery, at now: Instant) -> Duration? {
         router.withLock { $0.untilServed(query, at: now) }

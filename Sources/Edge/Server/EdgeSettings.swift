@@ -5,9 +5,8 @@ public struct EdgeSettings: Sendable {
     // MARK: Connections
 
     /// The most simultaneous connections. When all are in use, a new connection replaces an idle or slow one. If no
-    /// connection is idle or slow, the new one is closed without a response. The number is a guess. Memory would allow
-    /// more, since ten thousand connections use only 30 MB.
-    public var connectionLimit = 8192
+    /// connection is idle or slow, the new one is closed without a response. An idle connection takes 9 kB.
+    public var connectionLimit = 16_384
     /// How many connections are reserved for members, so that other clients cannot shut members out. At most a quarter
     /// of `connectionLimit` is reserved. This number is enough: even in a network of ten thousand nodes, a node has
     /// only six neighbours and a few members that copy from it.

@@ -6,6 +6,9 @@ public protocol WebsiteBackend: Sendable {
     /// Whether the website answers the paths that begin with this segment. Called on the event loop.
     func answers(below segment: String) -> Bool
 
+    /// What a stable name leads to; nil if it needs another answer than a redirect. Called on the event loop.
+    func file(named name: String, of account: String) -> NamedFile?
+
     /// The task is cancelled if the client of a GET request goes away.
     /// - Throws: an error that the server sends as a page to browsers, and as a sentence to other programs.
     func respond(to request: WebRequest) async throws(HTTPError) -> WebResponse
@@ -13,6 +16,28 @@ public protocol WebsiteBackend: Sendable {
     /// The page that explains an error to a person with a browser. Called on the event loop.
     /// - Parameter languages: the value of `Accept-Language`.
     func page(explaining error: HTTPError, languages: String?) -> WebResponse
+}
+
+/// The link that a stable name stands for.
+public struct NamedFile: Sendable {
+    public let file: FileID
+    public let name: String
+    /// The link's parameter `by`.
+    public let account: String?
+    private let namedAt: WallTime
+    private let earlierNaming: WallTime?
+
+    /// - Parameter earlierNaming: when the name was last given to another file.
+    public init(_ file: FileID, name: String, account: String?, namedAt: WallTime, earlierNaming: WallTime?) {
+        (self.file, self.name, self.account) = (file, name, account)
+        (self.namedAt, self.earlierNaming) = (namedAt, earlierNaming)
+    }
+
+    /// The link's parameter `since`. Programs such as `wget -N` and apt keep their file unless this one has a later date.
+    public func since(ifPostedAt postedAt: WallTime?) -> Int64? {
+        guard let postedAt, let earlierNaming, postedAt <= earlierNaming else { return nil }
+        return namedAt.milliseconds / 1000
+    }
 }
 
 /// A request for a page, a feed, or a change that a page asks for.

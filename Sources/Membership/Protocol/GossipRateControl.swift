@@ -45,7 +45,7 @@ struct GossipRateControl: Equatable, Sendable {
     /// The pulse interval of a node with this many neighbours.
     func interval(links: Int) -> Duration {
         let round = Self.pulseBytes * Int64(max(links, 1))
-        func interval(for budget: Int64) -> Duration { .month / Int(max(1, budget / round)) }
+        func interval(for budget: Int64) -> Duration { .month.divided(by: Int(max(1, budget / round))) }
         let lasting = interval(for: pace.bytes / Self.pacePart)
         guard lasting <= Self.intervals.upperBound else { return min(lasting, Pulse.longestInterval) }
         return min(
@@ -62,7 +62,7 @@ struct GossipRateControl: Equatable, Sendable {
         let once = Self.statusBytes * Int64(max(members, 1))
         let count = Int(max(1, Self.budget(quartile) / once))
         let burst = min(max(count / 16, Self.bursts.lowerBound), Self.bursts.upperBound)
-        return TokenRate(burst: burst, every: max(Duration.month / count, Self.intervals.lowerBound))
+        return TokenRate(burst: burst, every: max(Duration.month.divided(by: count), Self.intervals.lowerBound))
     }
 }
 

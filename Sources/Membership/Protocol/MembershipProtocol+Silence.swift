@@ -8,8 +8,8 @@ extension MembershipProtocol {
             return health.scaled(
                 min(interval / settings.defaultWaitDivisor, settings.longestDefaultWait), interval: interval)
         }
-        let wait = max(roundTrip * 2 + settings.grace, settings.shortestWait)
-        return min(health.scaled(wait, interval: interval), interval / 2)
+        let wait = max(roundTrip + roundTrip + settings.grace, settings.shortestWait)
+        return min(health.scaled(wait, interval: interval), interval.divided(by: 2))
     }
 
     /// Handles a missing reply, in four stages. This node first sends the pulse again, and then asks other members

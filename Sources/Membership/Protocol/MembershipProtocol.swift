@@ -53,6 +53,10 @@ public struct MembershipProtocol: Sendable {
         case redirected(to: NodeID, ByteCount, perSecond: ByteCount)
         /// Leave the network.
         case leave
+
+        fileprivate var isReading: Bool {
+            if case .measured = self { true } else if case .gossipPace = self { true } else { false }
+        }
     }
 
     public enum Action: Equatable, Sendable {
@@ -82,8 +86,7 @@ public struct MembershipProtocol: Sendable {
     /// Members have come or gone since the view was chosen.
     var isViewStale = false
     var reviewDue: Instant?
-    /// The next deadline in the exchanges with neighbours.
-    private var exchangeDue: Instant?
+    private var advancedAt: Instant?
     var rateControl: GossipRateControl
     /// The pulse interval from the rate control.
     var controlledInterval: Duration
@@ -118,6 +121,7 @@ public struct MembershipProtocol: Sendable {
     var statementBudget = TokenBucket()
     var generator: SeededGenerator
     private var lastNumber: UInt32
+    private let layout = PassedByAddress()
 
     /// - Parameters:
     ///   - known: the persisted news, in any order; it may include this node's own card.
@@ -149,6 +153,7 @@ public struct MembershipProtocol: Sendable {
     public mutating func handle(_ event: Event, at now: Instant, into actions: inout [Action]) {
         forgiveOwnPause(at: now)
         var effects = Effects()
+        let before = (ownStatements.facts, controlledInterval)
         switch event {
         case .start(let wallTime): start(wallTime, at: now, &effects)
         case .wake: break
@@ -173,15 +178,24 @@ public struct MembershipProtocol: Sendable {
         case .redirected(let member, let size, let rate): watch(member, size, perSecond: rate, at: now)
         case .leave: leave(at: now, &effects)
         }
+        // Readings arrive several at a time, and mostly change nothing.
+        if event.isReading, advancedAt == now, before == (ownStatements.facts, controlledInterval),
+            nextDeadline.map({ now < $0 }) ?? true
+        {
+            return
+        }
         advance(at: now, &effects)
-        exchangeDue = table.nextDeadline
+        advancedAt = now
+        nextDeadline = earliestDue
         effects.append(to: &actions)
     }
 
     /// When `.wake` is due.
-    public var nextDeadline: Instant? {
+    public private(set) var nextDeadline: Instant?
+
+    private var earliestDue: Instant? {
         guard ownStatements.isParticipating else { return nil }
-        var next = exchangeDue
+        var next = table.nextDeadline
         next.bringForward(to: deadProbeDue)
         next.bringForward(to: introduction?.due)
         next.bringForward(to: statusDue)
@@ -271,7 +285,7 @@ struct Effects {
 
     func append(to actions: inout [MembershipProtocol.Action]) {
         if !records.isEmpty { actions.append(.persist(records, then: [])) }
-        actions += changes
-        actions += self.actions
+        if !changes.isEmpty { actions += changes }
+        if !self.actions.isEmpty { actions += self.actions }
     }
 }

@@ -3,6 +3,7 @@ internal import Primitives
 /// This node and the members that it knows, with the change log and the links (the state of the exchanges with each
 /// member).
 struct MembershipTable: Sendable {
+    private let layout = PassedByAddress()
     private(set) var own: Member
     private(set) var members = MemberArray()
     /// The news since this node started.

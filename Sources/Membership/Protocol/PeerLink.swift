@@ -121,6 +121,10 @@ struct PeerLink: Sendable {
 struct PeerLinks: Sendable {
     private var ids: [ShortID] = []
     private var links: [PeerLink] = []
+    /// The deadline of each link. Links are large, and every event needs the earliest deadline.
+    private var deadlines: [Instant] = []
+    private static let never = Instant(nanoseconds: .max)
+    private var earliest = never
 
     func index(of id: ShortID) -> Int? { ids.sortedIndex(of: id) { $0 } }
 
@@ -130,13 +134,19 @@ struct PeerLinks: Sendable {
         if place == ids.count || ids[place] != id {
             ids.insert(id, at: place)
             links.insert(.fresh, at: place)
+            deadlines.insert(links[place].phase.deadline ?? Self.never, at: place)
+            earliest = min(earliest, deadlines[place])
         }
         return place
     }
 
     subscript(place: Int) -> PeerLink {
         _read { yield links[place] }
-        _modify { yield &links[place] }
+        _modify {
+            yield &links[place]
+            let deadline = links[place].phase.deadline ?? Self.never
+            if exchange(&deadlines[place], with: deadline) != deadline { earliest = deadlines.reduce(Self.never, min) }
+        }
     }
 
     func phase(_ place: Int) -> PeerLink.Phase { links[place].phase }
@@ -149,6 +159,8 @@ struct PeerLinks: Sendable {
         for place in ids.indices.reversed() where isUnneeded(ids[place], links[place]) {
             ids.remove(at: place)
             links.remove(at: place)
+            deadlines.remove(at: place)
+            earliest = deadlines.reduce(Self.never, min)
         }
     }
 
@@ -157,9 +169,7 @@ struct PeerLinks: Sendable {
     }
 
     var nextDeadline: Instant? {
-        var next: Instant?
-        for place in links.indices { next.bringForward(to: links[place].phase.deadline) }
-        return next
+        earliest == Self.never ? nil : earliest
     }
 }
 
@@ -232,5 +242,10 @@ struct RoundTrips: Equatable, Sendable {
         samples.append(sample)
     }
 
-    var median: Duration? { samples.isEmpty ? nil : samples.sorted()[samples.count / 2] }
+    var median: Duration? {
+        let middle = samples.count / 2
+        return samples.first { sample in
+            samples.count { $0 < sample } <= middle && samples.count { $0 <= sample } > middle
+        }
+    }
 }

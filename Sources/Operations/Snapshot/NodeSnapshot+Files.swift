@@ -5,25 +5,14 @@ import Overlay
 public import Primitives
 
 extension NodeSnapshot {
-    /// All known files, the newest first. Includes files that are no longer offered, if they were posted or denied
-    /// here.
-    public func files() -> [FileView] {
-        let present = presentCount
-        // Leaves out files that are restricted to other members. A node with older software may have told this node
-        // about such files.
-        let routes = overlay.catalogue.routes.filter { route in
-            route.audience.permits(facts.id) || overlay.catalogue.isPosted(here: route.posting.file)
-        }
-        return (routes.map { view($0, among: present) } + overlay.catalogue.ended.map(view))
-            .sorted { ($0.postedAt, $0.id) > ($1.postedAt, $1.id) }
-    }
 
     public func file(_ id: FileID) -> FileDetailView? {
         guard let route = overlay.catalogue.route(of: id) else { return nil }
         let posting = route.posting
         let geometry = posting.geometry
+        var members = MemberStates(self)
         return FileDetailView(
-            file: view(route, among: presentCount), pieceSize: geometry.pieceSize, pieceCount: geometry.count,
+            file: view(route, &members), pieceSize: geometry.pieceSize, pieceCount: geometry.count,
             sha256: route.sha256?.hexadecimal, holders: holders(route),
             trackers: overlay.catalogue.trackers(of: id).map(name), withoutCopy: withoutCopy(route),
             reports: facts.reports[id], budget: facts.budgets[id],
@@ -37,38 +26,44 @@ extension NodeSnapshot {
     public func posting(of id: FileID) -> Posting? { overlay.catalogue.route(of: id)?.posting }
 
     var fileCounts: FileCounts {
-        let unconfirmed = overlay.catalogue.unconfirmedCount
-        let counts = FileCounts(unconfirmed: unconfirmed > 0 ? unconfirmed : nil)
-        return overlay.catalogue.routes.reduce(into: counts) { counts, route in
-            switch route.own {
-            case .complete where route.posting.publisher == facts.id: counts.own += 1
-            case .complete: counts.held += 1
+        var counts = FileCounts()
+        overlay.catalogue.entries.summarise { _, summary in
+            switch summary.state {
+            case .own: counts.own += 1
+            case .held: counts.held += 1
             case .filling: counts.filling += 1
-            case .none: counts.known += 1
+            case .known: counts.known += 1
+            case .unconfirmed: counts.unconfirmed = (counts.unconfirmed ?? 0) + 1
+            case .hidden, .ended: break
             }
         }
+        return counts
     }
 
-    /// The size of all files that are complete here.
-    var stored: ByteCount {
-        overlay.catalogue.routes.reduce(.zero) { $1.own == .complete ? $0 + $1.posting.length : $0 }
+    /// The lengths of all files that are complete here.
+    var storedLengths: [ByteCount] {
+        var lengths: [ByteCount] = []
+        overlay.catalogue.entries.summarise { if $1.state.isComplete { lengths.append($1.length) } }
+        return lengths
     }
 
-    /// - Parameter present: the value of `presentCount`.
-    private func view(_ route: FileRoute, among present: Int) -> FileView {
+    var stored: ByteCount { storedLengths.reduce(.zero, +) }
+
+    func view(_ route: FileRoute, _ members: inout MemberStates) -> FileView {
         let posting = route.posting
         return FileView(
             id: posting.file, name: posting.name, mediaType: posting.mediaType, length: posting.length,
             link: link(to: posting.file, name: posting.name, for: route.audience), publisher: posting.publisher,
-            publisherName: name(of: posting.publisher).name,
-            isOwn: posting.publisher == facts.id, copy: CopyView(route.own), replicas: replicas(route),
-            replicasWanted: Int(posting.replicas), replicasPossible: possibleReplicas(of: posting, among: present),
+            publisherName: members.state(of: posting.publisher, in: self).name,
+            isOwn: posting.publisher == facts.id, copy: CopyView(route.own), replicas: replicas(route, &members),
+            replicasWanted: Int(posting.replicas),
+            replicasPossible: possibleReplicas(of: posting, among: members.present),
             postedAt: posting.postedAt, expires: posting.expires, standing: .offered,
             otherNames: facts.history.otherNames(of: posting.file, besides: posting.name),
             isDeniedForLegalReasons: route.isBlocked ? true : nil, isPrivate: posting.file.isPrivate ? true : nil)
     }
 
-    private func view(_ ended: DelistedFile) -> FileView {
+    func view(_ ended: DelistedFile) -> FileView {
         let posting: Posting?
         let withdrawnAt: WallTime?
         let at: WallTime
@@ -91,7 +86,16 @@ extension NodeSnapshot {
 
     /// How many complete copies there are on nodes that answer, besides the publisher's own.
     func replicas(_ route: FileRoute) -> Int {
-        holders(route).count { $0.isComplete && $0.isAlive && !$0.isPublisher }
+        var members = MemberStates(self)
+        return replicas(route, &members)
+    }
+
+    private func replicas(_ route: FileRoute, _ members: inout MemberStates) -> Int {
+        let publisher = route.posting.publisher
+        let others = route.holders.count {
+            $0.isComplete && $0.id != publisher && members.state(of: $0.id, in: self).answers
+        }
+        return others + (route.own == .complete && publisher != facts.id ? 1 : 0)
     }
 
     private func holders(_ route: FileRoute) -> [HolderView] {
@@ -116,8 +120,8 @@ extension NodeSnapshot {
     }
 
     /// This node's earlier posting of the same content, if there is one.
-    func earlierPost(followedBy posting: Posting) -> EarlierPostView? {
-        overlay.catalogue.posting(here: posting.file).map { earlier in
+    func earlierPost(_ earlier: Posting?, followedBy posting: Posting) -> EarlierPostView? {
+        earlier.map { earlier in
             EarlierPostView(
                 name: earlier.name, mediaType: earlier.mediaType,
                 link: link(to: earlier.file, name: earlier.name, for: earlier.audience),

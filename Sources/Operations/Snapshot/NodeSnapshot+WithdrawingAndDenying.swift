@@ -148,9 +148,11 @@ extension NodeSnapshot {
         if let link = FileLink(typed: text) { return .file(link.target) }
         let denied = overlay.catalogue.denials
         let nodes = [facts.id] + overlay.membership.members.map(\.id)
+        var offered: [FileID] = []
+        overlay.catalogue.entries.summarise { if $1.state.isOffered { offered.append($0) } }
         if let id = NodeID(text) {
             if nodes.contains(id) || denied.contains(.publisher(id))
-                || overlay.catalogue.routes.contains(where: { $0.posting.publisher == id })
+                || offered.contains(where: { posting(of: $0)?.publisher == id })
             {
                 return .publisher(id)
             }
@@ -162,7 +164,7 @@ extension NodeSnapshot {
                 "“\(text)” is neither a node nor a file that is known here; give the whole link of a file, or a node "
                     + "that `\(program) peers` shows.")
         }
-        let files = overlay.catalogue.routes.map { DenyRule.file($0.posting.file) }
+        let files = offered.map(DenyRule.file)
         let known = nodes.map { DenyRule.publisher($0) } + files
         // Denied files have no route, so `known` lacks them. They are added, since the operator can change the reason
         // for a denial.

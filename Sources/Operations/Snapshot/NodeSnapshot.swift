@@ -48,10 +48,9 @@ public struct NodeSnapshot: Sendable {
     }
 
     public func allowance() -> AllowanceView {
-        let complete = overlay.catalogue.routes.filter { $0.own == .complete }
         var view = AllowanceView(
             usage, allowance: facts.allowance, period: facts.period, dayEnds: facts.dayEnds,
-            lengths: complete.map(\.posting.length), rate: facts.rate, billing: facts.billing, at: facts.wallClock)
+            lengths: storedLengths, rate: facts.rate, billing: facts.billing, at: facts.wallClock)
         let kept = min(overlay.kept, usage.remaining)
         (view.kept, view.lendable, view.keep) = (kept, usage.remaining - kept, overlay.ledger.limits.keep)
         if kept > .zero, kept < usage.remaining, overlay.catalogue.hasPosted { view.outlook?.kept = kept }

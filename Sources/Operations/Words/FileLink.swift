@@ -31,8 +31,15 @@ public struct FileLink: Hashable, Sendable {
 
 extension FileLink: LosslessStringConvertible {
     public var description: String {
-        "\(node)/f/\(privateLink?.description ?? file.description)/\(PercentEncoding.encode(name))"
-            + (account.map { "?by=\($0)" } ?? "")
+        var text = ""
+        text.reserveCapacity(node.utf8.count + name.utf8.count + 64)
+        text += node
+        text += "/f/"
+        text += privateLink?.description ?? file.description
+        text += "/"
+        text += PercentEncoding.encode(name)
+        if let account { text += "?by=\(account)" }
+        return text
     }
 
     /// Returns nil unless the text is an `http` or `https` URL of a file. Ignores a query and a fragment.
@@ -92,10 +99,11 @@ extension FileLink {
 /// Percent-encoding (RFC 3986, section 2) of all characters except the unreserved ones.
 public enum PercentEncoding {
     public static func encode(_ text: String) -> String {
+        guard !text.utf8.allSatisfy(isUnreserved) else { return text }
         var encoded: [UInt8] = []
         encoded.reserveCapacity(text.utf8.count)
         for byte in text.utf8 {
-            if unreserved.contains(byte) {
+            if isUnreserved(byte) {
                 encoded.append(byte)
             } else {
                 encoded += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
@@ -123,7 +131,13 @@ public enum PercentEncoding {
     }
 
     private static let digits = Array("0123456789ABCDEF".utf8)
-    private static let unreserved = Set("-._~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz".utf8)
+
+    private static func isUnreserved(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": true
+        default: false
+        }
+    }
 }
 
 extension FileID {

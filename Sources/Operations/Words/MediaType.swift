@@ -17,7 +17,11 @@ public enum MediaType {
     /// Whether the text is a type and a subtype of RFC 9110, section 8.3.1, perhaps with parameters.
     public static func isWellFormed(_ text: String) -> Bool {
         guard text.utf8.count <= limit, text.utf8.allSatisfy({ (32..<127).contains($0) }) else { return false }
-        return text.prefix { $0 != ";" }.wholeMatch(of: #/[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+/#) != nil
+        let parts = text.prefix { $0 != ";" }.split(separator: "/" as Character, omittingEmptySubsequences: false)
+        return parts.count == 2
+            && parts.allSatisfy {
+                !$0.isEmpty && $0.allSatisfy { $0.isLetter || $0.isNumber || "_!#$%&'*+.^`|~-".contains($0) }
+            }
     }
 
     /// The types of less common extensions, from this machine's table.

@@ -17,6 +17,7 @@ struct ActionExecutor: Sendable {
     let allowance: LockedAllowance
     let datagrams: DatagramTransport
     let client: PeerClient
+    let calls: CallBatcher
     let fileStore: FileStore
     let fetcher: Fetcher
     let auditor: Auditor
@@ -129,12 +130,7 @@ struct ActionExecutor: Sendable {
 
     private func call(_ id: CallID, _ request: PeerRequest, to card: ContactCard?) {
         guard let card else { return inbox.post(.failed(id, .unreachable)) }
-        Task { [client, inbox] in
-            switch await client.call(request, to: card) {
-            case .success(let answer): inbox.post(.answered(id, answer))
-            case .failure(let failure): inbox.post(.failed(id, failure))
-            }
-        }
+        calls.call(id, request, to: card)
     }
 }
 

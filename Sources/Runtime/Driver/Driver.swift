@@ -1,3 +1,4 @@
+import Catalogue
 import Overlay
 import Primitives
 import ServiceLifecycle
@@ -5,8 +6,7 @@ import ServiceLifecycle
 /// The event loop, and the only code that changes the overlay (the node's state machine). Takes events from the inbox,
 /// passes each to the overlay, performs the resulting actions, and wakes the overlay at its deadline.
 struct Driver: Service {
-    /// The overlay's state at the start.
-    let overlay: OverlayNode
+    let parked: ParkedOverlay
     let inbox: Inbox
     let executor: ActionExecutor
     let clock: SystemClock
@@ -21,12 +21,14 @@ struct Driver: Service {
     }
 
     private func drive() async {
-        var overlay = overlay
+        var overlay = parked.take()
+        defer { parked.putBack(overlay) }
         var actions: [OverlayNode.Action] = []
         var alarm = Alarm(inbox: inbox, clock: clock)
         for await _ in inbox.arrivals {
             handle(&overlay, &actions)
             inbox.checkConditions(of: overlay)
+            executor.fileStore.manifests.followIfDue(overlay.catalogue.entries, at: clock.now)
             alarm.set(overlay.nextDeadline)
         }
         alarm.set(nil)
@@ -36,17 +38,29 @@ struct Driver: Service {
         handle(&overlay, &actions)
     }
 
+    private func handle(_ event: OverlayNode.Event, _ overlay: inout OverlayNode, _ actions: inout [OverlayNode.Action])
+    {
+        overlay.handle(event, at: clock.now, into: &actions)
+        executor.perform(actions)
+        actions.removeAll(keepingCapacity: true)
+    }
+
     private func handle(_ overlay: inout OverlayNode, _ actions: inout [OverlayNode.Action]) {
-        for item in inbox.drain() {
-            switch item {
-            case .event(let event):
-                overlay.handle(event, at: clock.now, into: &actions)
-                executor.perform(actions)
-                actions.removeAll(keepingCapacity: true)
-            case .question(let question):
-                question(overlay)
+        // While files are being restored, readers are already served, but no question must see only a part of them.
+        var postponed: [@Sendable (borrowing OverlayNode) -> Void] = []
+        while true {
+            for item in inbox.drain() {
+                switch item {
+                case .event(let event): handle(event, &overlay, &actions)
+                case .question(let question):
+                    if overlay.catalogue.isRestoring { postponed.append(question) } else { question(overlay) }
+                }
             }
+            guard overlay.catalogue.isRestoring else { break }
+            handle(.wake, &overlay, &actions)
+            executor.fileStore.manifests.follow(overlay.catalogue.entries)
         }
+        for question in postponed { question(overlay) }
     }
 }
 

@@ -1,26 +1,37 @@
+import CDispatch
 import CLinux
+import CoreFoundation
 import Foundation
+import Glibc
 import Primitives
 
 /// This machine's clocks, in the types of `Primitives`.
 struct SystemClock: Sendable {
-    private let origin = ContinuousClock().now
+    private let origin = Self.nanosecondsSinceBoot
 
     /// The time since this clock was made. It includes periods in which the machine was suspended, since the other
     /// nodes keep running meanwhile.
     var now: Instant {
-        Instant.zero + origin.duration(to: ContinuousClock().now)
+        Instant(nanoseconds: Self.nanosecondsSinceBoot - origin)
     }
 
     /// The machine's calendar time, which may be wrong.
     static var wallTime: WallTime {
-        WallTime(milliseconds: Int64((Date().timeIntervalSince1970 * 1000).rounded(.down)))
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return WallTime(milliseconds: Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000)
     }
 
     /// Whether the system says that its clock is synchronised (NTP).
     static var isSynchronised: Bool { clinux_clock_is_synchronised() != 0 }
 
     func sleep(until instant: Instant) async throws {
-        try await Task.sleep(until: origin + (instant - .zero), clock: ContinuousClock())
+        try await Task.sleep(for: instant - now)
+    }
+
+    private static var nanosecondsSinceBoot: Int64 {
+        var time = timespec()
+        clock_gettime(CLOCK_BOOTTIME, &time)
+        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
     }
 }

@@ -30,7 +30,7 @@ final class CertificatesInUse: Sendable {
             // name no host.
             try server.replace(
                 with: Purpose.allCases.compactMap { changed[$0] }.map {
-                    ServerCertificate(chain: $0.chain, key: $0.key, hosts: $0.subjects.map(\.description))
+                    ServerCertificate(chain: $0.shortestChain, key: $0.key, hosts: $0.subjects.map(\.description))
                 })
             state = changed
         }

@@ -34,6 +34,8 @@ final class FileNameHistory: Sendable {
         entries.withLock { Dictionary(grouping: $0, by: \.file).mapValues { $0.map(\.name) } }
     }
 
+    func names(of file: FileID) -> [String] { entries.withLock { $0.filter { $0.file == file }.map(\.name) } }
+
     /// The time at which the last posting of each file expires or has expired. Files that were posted without a time
     /// limit are left out.
     var ends: [FileID: WallTime] {

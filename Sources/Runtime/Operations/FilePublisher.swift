@@ -1,5 +1,6 @@
 import Allowance
 import Catalogue
+import Dispatch
 import Operations
 import Overlay
 import Primitives
@@ -12,6 +13,7 @@ struct FilePublisher: PublishingOperations {
     let commands: DurableCommands
     let identity: Identity
     let statementVerifier: StatementVerifier
+    let readers: ReadersFirst
     let folder: PieceFolder
     let fileStore: FileStore
     let writeQueue: DurableWriteQueue
@@ -23,22 +25,39 @@ struct FilePublisher: PublishingOperations {
     let budgets: FileBudgetService
     let replicas: @Sendable () -> Int
     private let order = PostingLocks()
+    private let disk = DispatchQueue(label: "potluck.posting")
 
     private static let stopping = AdminError(.failed, "The node is stopping; post the file again when it runs.")
 
     func post(
         _ request: PostRequest, body: any AsyncSequence<[UInt8], any Error> & Sendable
     ) async throws -> Verified<Manifest> {
+        try await post([request]) {
+            let ingest = try folder.ingest(expecting: request.length)
+            for try await chunk in body { try await ingest.write(chunk) }
+            return [try await ingest.finish()]
+        }[0]
+    }
+
+    func post(_ files: [(request: PostRequest, content: [UInt8])]) async throws -> [Verified<Manifest>] {
+        try await readers.giveWay(afterPosting: files.count) {
+            try await post(files.map(\.request)) {
+                try await disk.perform { [folder] in try folder.ingest(files.map(\.content)) }
+            }
+        }
+    }
+
+    private func post(_ requests: [PostRequest], ingest: () async throws -> [IngestedFile]) async throws -> [Verified<
+        Manifest
+    >] {
         if let alert = alerts.diskAlert ?? (writeQueue.isRefused ? alerts.databaseAlert : nil) {
             throw AdminError(.failed, "The file was not posted: \(alert.sentence)")
         }
         try leaving.enter()
         defer { leaving.exit() }
         do {
-            let ingest = try folder.ingest(expecting: request.length)
-            for try await chunk in body { try await ingest.write(chunk) }
-            let file = try await ingest.finish()
-            return try await order.perform(for: file.digests.fileID) { try await post(file, request) }
+            let files = try await ingest()
+            return try await order.perform(for: Set(files.map(\.digests.fileID))) { try await post(files, requests) }
         } catch let error as StorageError {
             alerts.raise(error)
             throw AdminError(.failed, "The file was not posted: \(error)")
@@ -51,46 +70,73 @@ struct FilePublisher: PublishingOperations {
         if let name { await save(withdrawnNames.set(name, of: file), as: FileNameHistory.withdrawn) }
     }
 
-    private func post(_ file: IngestedFile, _ request: PostRequest) async throws -> Verified<Manifest> {
+    private func post(_ files: [IngestedFile], _ requests: [PostRequest]) async throws -> [Verified<Manifest>] {
         guard let (catalogue, period) = await inbox.ask({ ($0.catalogue, $0.ledger.state.period) }) else {
             throw Self.stopping
         }
-        let content = file.digests.fileID
-        try refuseBlocked(content, catalogue)
-        let id = try await request.isPrivate ? privateLink(to: content, request, catalogue).file : content
-        try refuseBlocked(id, catalogue)
-        await noteLink(request.name, to: id, catalogue)
-        let (manifest, wasPosted) = (try manifest(of: file, as: id, request, catalogue), catalogue.isPosted(here: id))
-        // A file that is posted again keeps its budget, unless the request has one or replaces the posting.
-        if request.budget != nil || request.isReplacing || !wasPosted {
-            try await budgets.set(request.budget, for: id, in: period)
+        var (manifests, latest, new) = ([Verified<Manifest>](), [FileID: Posting](), [FileID]())
+        for (file, request) in zip(files, requests) {
+            let content = file.digests.fileID
+            try refuseBlocked(content, catalogue)
+            let id = try await request.isPrivate ? privateLink(to: content, request, catalogue).file : content
+            try refuseBlocked(id, catalogue)
+            let earlier = latest[id] ?? catalogue.posting(here: id)
+            if earlier == nil {
+                try Self.refuseBeyondLimit(posted: catalogue.postedCount + new.count, catalogue.limits)
+                new.append(id)
+            }
+            await noteLink(request.name, to: id, after: earlier)
+            let manifest = try manifest(of: file, as: id, request, after: earlier, catalogue)
+            // A file that is posted again keeps its budget, unless the request has one or replaces the posting.
+            if request.budget != nil || request.isReplacing || earlier == nil {
+                try await budgets.set(request.budget, for: id, in: period)
+            }
+            manifests.append(manifest)
+            latest[id] = manifest.value.posting
         }
-        try await store(file, as: manifest, wasPosted: wasPosted)
-        await noteEnd(of: manifest.value.posting)
-        return manifest
+        try await store(files, as: manifests, new: new)
+        for manifest in manifests { await noteEnd(of: manifest.value.posting) }
+        return manifests
     }
 
-    /// Returns once the file is in the catalogue and its record is on disk. Its link must not be given out earlier.
-    private func store(_ file: IngestedFile, as manifest: Verified<Manifest>, wasPosted: Bool) async throws {
-        let id = manifest.value.file
-        try await writeQueue.perform { try $0.noteLeftover(id) }
+    /// Returns once the files are in the catalogue and their records are on disk. No link must be given out earlier.
+    /// - Parameter new: the files that were not posted before.
+    private func store(_ files: [IngestedFile], as manifests: [Verified<Manifest>], new: [FileID]) async throws {
+        let ids = manifests.map(\.value.file)
+        try await writeQueue.perform { try $0.noteLeftovers(ids) }
         do {
-            try await fileStore.store(file, as: manifest)
+            try await fileStore.store(zip(files, manifests).map { ($0, $1) })
         } catch {
-            fileStore.release(id, isHeld: await inbox.ask { $0.catalogue.holds(id) } ?? true)
+            await release(ids)
             throw error
         }
-        if let isHeld = await inbox.perform(.post(manifest), within: DurableCommands.diskPatience) {
-            return fileStore.release(id, isHeld: isHeld)
+        guard await inbox.perform(.post(manifests), within: DurableCommands.diskPatience) == nil else {
+            await release(ids)
+            return
         }
         // No member knows of a new posting that is not saved. Its file is deleted once the disk accepts writes again.
-        if !wasPosted {
-            inbox.post(.file(.withdraw(id)))
-            await inbox.wait(atMost: .seconds(10)) { !$0.catalogue.isPosted(here: id) }
+        for id in new { inbox.post(.file(.withdraw(id))) }
+        await inbox.wait(atMost: .seconds(10)) { overlay in
+            let catalogue = overlay.catalogue
+            return !new.contains(where: catalogue.isPosted)
         }
-        let isHeld = await inbox.ask { $0.catalogue.holds(id) }
-        fileStore.release(id, isHeld: isHeld ?? true)
-        throw isHeld == nil ? Self.stopping : AdminError(.failed, "The file was not posted: \(commands.slowDisk)")
+        throw await release(ids) ? AdminError(.failed, "The file was not posted: \(commands.slowDisk)") : Self.stopping
+    }
+
+    /// Returns false if the node is stopping.
+    @discardableResult
+    private func release(_ ids: [FileID]) async -> Bool {
+        let entries = await inbox.ask { $0.catalogue.entries }
+        for id in ids { fileStore.release(id, isHeld: entries?.isStored(id) ?? true) }
+        return entries != nil
+    }
+
+    static func refuseBeyondLimit(posted: Int, _ limits: FileCatalogue.Limits) throws(AdminError) {
+        guard posted >= limits.files else { return }
+        throw AdminError(
+            .noRoom,
+            "The file was not posted: a node can offer at most \(limits.files) files; withdraw some with "
+                + "`\(program) unpost`, or put small ones into an archive.")
     }
 
     /// Refuses a file that is denied for legal reasons: its link would not work.
@@ -118,12 +164,13 @@ struct FilePublisher: PublishingOperations {
 
     /// - Parameter id: the ID by which the nodes will know the file.
     private func manifest(
-        of file: IngestedFile, as id: FileID, _ request: PostRequest, _ catalogue: FileCatalogue
+        of file: IngestedFile, as id: FileID, _ request: PostRequest, after earlier: Posting?,
+        _ catalogue: FileCatalogue
     ) throws -> Verified<Manifest> {
         let digests = file.digests
         let now = SystemClock.wallTime
-        let sequence = catalogue.nextSequence(for: id, at: now)
-        let before = request.isReplacing ? nil : catalogue.posting(here: id)
+        let sequence = max(catalogue.nextSequence(for: id, at: now), earlier.map { $0.sequence &+ 1 } ?? 0)
+        let before = request.isReplacing ? nil : earlier
         let request = before.map { request.keeping($0) } ?? request
         let audience = request.audience ?? .network
         let replicas = audience.limit(request.replicas ?? self.replicas(), beside: identity.nodeID)
@@ -137,14 +184,14 @@ struct FilePublisher: PublishingOperations {
                 .unusable, "This name or media type cannot be posted; give others with --name and --type.")
         }
         let posting = identity.sign(draft)
-        return try statementVerifier.verify(Manifest(posting: posting.value, pieces: digests.pieces))
+        statementVerifier.noteSigned(posting)
+        return posting.part { Manifest(posting: $0, pieces: digests.pieces) }
     }
 
     /// Records the earlier name of a file that is posted under a new name, so that links with the earlier name still
     /// work. Call this before giving out a link to the file.
-    private func noteLink(_ name: String, to file: FileID, _ catalogue: FileCatalogue) async {
-        let posted = catalogue.posting(here: file)?.name
-        guard let earlier = posted ?? withdrawnNames.all[file]?.last, earlier != name else { return }
+    private func noteLink(_ name: String, to file: FileID, after posting: Posting?) async {
+        guard let earlier = posting?.name ?? withdrawnNames.names(of: file).last, earlier != name else { return }
         await save(postedFileNames.add([earlier, name], of: file), as: FileNameHistory.posted)
     }
 

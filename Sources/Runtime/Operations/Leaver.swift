@@ -19,7 +19,7 @@ struct Leaver: Sendable {
             if currentNetwork.membership.certificate == nil {
                 let posted = await inbox.ask { overlay in
                     let catalogue = overlay.catalogue
-                    return catalogue.routes.count { catalogue.isPosted(here: $0.posting.file) }
+                    return catalogue.entries.stored.count(where: catalogue.isPosted)
                 }
                 try LeavingGate.checkNothingPosted(posted ?? 0)
             }

@@ -14,22 +14,24 @@ final class PostingLocks: Sendable {
     private let lines = Mutex<[FileID: Line]>([:])
 
     func perform<Value: Sendable>(
-        for file: FileID, _ work: @escaping @Sendable () async throws -> Value
+        for files: Set<FileID>, _ work: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {
         let task = lines.withLock { lines in
-            let before = lines[file]?.end
+            let before = files.compactMap { lines[$0]?.end }
             let task = Task {
-                await before?.value
+                for earlier in before { await earlier.value }
                 return try await work()
             }
-            lines[file, default: Line()].count += 1
-            lines[file]?.end = Task { _ = await task.result }
+            let end = Task { _ = await task.result }
+            for file in files { lines[file] = Line(count: (lines[file]?.count ?? 0) + 1, end: end) }
             return task
         }
         defer {
             lines.withLock { lines in
-                lines[file]?.count -= 1
-                if lines[file]?.count == 0 { lines[file] = nil }
+                for file in files {
+                    lines[file]?.count -= 1
+                    if lines[file]?.count == 0 { lines[file] = nil }
+                }
             }
         }
         return try await task.value

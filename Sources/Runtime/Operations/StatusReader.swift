@@ -31,15 +31,15 @@ struct StatusReader: StatusOperations {
     let checks: CheckTimers
     let bill: BillService
     let savings: @Sendable () -> SavingsView?
-    /// The overlay's state when the node started. It is shown once the driver has stopped.
-    let initial: OverlayNode
+    let parked: ParkedOverlay
     private let startedAt = SystemClock.wallTime
 
     /// How long `node status` waits for the checks that it repeats.
     private static let checkPatience = Duration.seconds(3)
 
     func reading() async -> NodeSnapshot {
-        let (overlay, settings) = (await inbox.ask { $0 } ?? initial, liveSettings.current)
+        let overlay = if let running = await inbox.ask({ $0 }) { running } else { await parked.final() }
+        let settings = liveSettings.current
         var facts = NodeFacts(
             id: card.identity.nodeID, name: settings.name, url: card.url, listen: settings.listen.description,
             dataDirectory: settings.data, software: PotluckVersion.version, place: card.place,

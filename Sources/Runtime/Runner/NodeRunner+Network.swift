@@ -74,7 +74,8 @@ extension NodeRunner {
         let client = network.client
         return ActionExecutor(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, allowance: allowance,
-            datagrams: network.datagrams, client: client, fileStore: fileStore,
+            datagrams: network.datagrams, client: client, calls: CallBatcher(inbox: inbox, send: client.call),
+            fileStore: fileStore,
             fetcher: Fetcher(
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
             auditor: Auditor(

@@ -70,7 +70,7 @@ extension NodeRunner {
             library: TorrentLibrary(at: data.torrentsPath, folder: folder, manifest: fileStore.manifest),
             routing: routing, inbox: inbox, client: client, allowance: allowance, card: card
         ) { [secureAddress] in secureAddress.direct?.port }
-        services.otherNames = { [postedFileNames] in postedFileNames.all[$0] ?? [] }
+        services.otherNames = { [postedFileNames] in postedFileNames.names(of: $0) }
         services.isWebServer = LocalConnections.isWebServer
         if let path = settings.accessLog {
             let accessLog = AccessLog(at: path, alerts: alerts)

@@ -1,4 +1,5 @@
 import Allowance
+import CLinux
 import Catalogue
 import Console
 import Edge
@@ -28,7 +29,7 @@ struct NodeRunner {
     let currentNetwork: CurrentNetwork
     let card: OwnContactCard
     let locator: AddressLocator
-    let overlay: OverlayNode
+    let overlay: ParkedOverlay
     let limits: SendingLimits
     /// The bill when the node starts.
     let bill: Bill
@@ -57,6 +58,7 @@ struct NodeRunner {
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
     ) throws {
+        clinux_allocate_sparingly()
         self.settings = settings
         self.data = data
         self.goal = goal
@@ -68,6 +70,7 @@ struct NodeRunner {
 
         alerts = ActiveAlerts(logger: logger)
         alerts.warn(settings.warnings)
+        let survey = FolderSurvey(PieceFolder(reading: data.filesPath))
         database = try Database(at: data.databasePath)
         let damage = try database.setDamagedAside()
         if let sentence = damage.sentence(path: data.databasePath) { alerts.raise(.database, sentence) }
@@ -78,14 +81,18 @@ struct NodeRunner {
                     + "and post again the files that '\(program) list' does not show.")
         }
         identity = try Identity(in: data, database)
-        var restored = try database.load()
-        let stored = restored.holdings.filter { $0.isOwn || !$0.pieces.isEmpty }
-        folder = try PieceFolder(at: data.filesPath, holding: stored.map(\.file), database)
+        let restored = try database.load(withHoldings: false)
+        var samples: [FileID] = []
+        try database.visitHoldings { holding in
+            if holding.isOwn || !holding.pieces.isEmpty { samples.append(holding.file) }
+            return samples.count < FolderMark.sampleLimit
+        }
+        folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
-        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: logger)
+        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: logger, survey: survey)
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
-        try reconciliation.reconcile(&restored.holdings)
+        let (files, incomplete) = try reconciliation.restoreFiles(of: identity.nodeID)
 
         locator = try AddressLocator(settings.geo.map { .path($0) } ?? .auto(dataDirectory: settings.data))
         let addresses = try AdvertisedAddresses(
@@ -118,17 +125,18 @@ struct NodeRunner {
         if let sentence = ledger.state.period.warning(at: now) { alerts.raise(.clock, sentence) }
         var random = SystemRandomNumberGenerator()
         var generator = SeededGenerator(seed: random.next())
-        overlay = OverlayNode(
+        let initial = OverlayNode(
             membership: MembershipProtocol(
                 own: own, known: restored.news, statements: restored.statements, certificates: memberCertificates,
                 lastVersion: restored.lastVersion,
                 settings: MembershipProtocol.Settings(pulse: settings.pulse, followsBans: settings.followsBans),
                 generator: generator.split()),
             catalogue: FileCatalogue(
-                own: identity.nodeID, holdings: restored.holdings, withdrawals: restored.withdrawals,
+                own: identity.nodeID, restored: files, withdrawals: restored.withdrawals,
                 owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
                 policy: settings.policy, generator: generator.split()),
             ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, exchange: generator.split())
+        overlay = ParkedOverlay(initial)
         let inbox = inbox
         allowance = LockedAllowance(
             AllowanceMeter(limits: ledger.limits, spent: ledger.state.leased, durable: ledger.state.leased),
@@ -141,7 +149,8 @@ struct NodeRunner {
                 "The allowance record cannot be written to disk, so the node sends only the few bytes that are "
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
-        fileStore = FileStore(folder: folder, inbox: inbox, holdings: restored.holdings, logger: logger, alerts: alerts)
+        fileStore = FileStore(folder: folder, inbox: inbox, holdings: incomplete, logger: logger, alerts: alerts)
+        fileStore.manifests.follow(files.entries)
         postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
         withdrawnNames = FileNameHistory(try database.setting(FileNameHistory.withdrawn))
         privateLinks = PrivateLinks(try database.keptPrivateLinks())
@@ -191,7 +200,7 @@ struct NodeRunner {
         _ checks: [any Service], _ signals: SignalHandler
     ) async throws {
         let server = network.server
-        let driver = Driver(overlay: overlay, inbox: inbox, executor: executor(network), clock: clock)
+        let driver = Driver(parked: overlay, inbox: inbox, executor: executor(network), clock: clock)
         let shutdownDeadline = ShutdownDeadline()
         let publicService = PublicServerShutdown(
             server: server, allowance: allowance, inbox: inbox, writeQueue: writeQueue,
@@ -240,7 +249,7 @@ struct NodeRunner {
     /// if the setting `open` has changed since the last charter. So if a deputy opens or closes the network, a mere
     /// restart of the founder does not undo that.
     private func signCharter() {
-        let (rules, setting) = (overlay.membership.rules, settings.isOpen ? "yes" : "no")
+        let (rules, setting) = (overlay.initial.membership.rules, settings.isOpen ? "yes" : "no")
         let last = try? database.setting(Self.signedSetting)
         guard rules.founder == identity.nodeID, rules.foundersCharter == nil || last != setting,
             let charter = rules.draftCharter(

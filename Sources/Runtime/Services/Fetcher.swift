@@ -29,7 +29,9 @@ struct Fetcher: Sendable {
     ) async -> PieceFetchOutcome {
         let writer: PieceWriter
         do {
-            writer = try PieceWriter(folder, manifest, pieces: pieces) { [inbox, fileStore] in
+            writer = try PieceWriter(
+                folder, manifest, pieces: pieces, synchronizes: fileStore.savesProgress(of: manifest)
+            ) { [inbox, fileStore] in
                 fileStore.stored($0, of: manifest.file)
                 inbox.post(.file(.stored(id, $0)))
             }

@@ -31,39 +31,49 @@ final class FileStore: Sendable {
     }
 
     /// The manifests for verifying pieces of the files that are here or being fetched.
-    private let manifests: Mutex<[FileID: Manifest]>
+    let manifests = StoredManifests()
+    /// Files whose pieces have all arrived, and that wait to be made durable and checked.
+    private let arrived = Mutex<[Manifest]>([])
+    /// Each takes a file descriptor.
+    private static let filesPerSynchronisation = 128
 
+    /// - Parameter holdings: at least the incomplete ones.
     init(folder: PieceFolder, inbox: Inbox, holdings: [Holding], logger: Logger, alerts: ActiveAlerts) {
         self.folder = folder
         self.inbox = inbox
         self.logger = logger
         self.alerts = alerts
         damages = DamagedFileRegistry(holdings, alerts: alerts)
-        manifests = Mutex(
-            Dictionary(holdings.map { ($0.file, $0.manifest.value) }, uniquingKeysWith: { _, newer in newer }))
+        for holding in holdings { keep(holding.manifest.value) }
     }
 
     func manifest(of file: FileID) -> Manifest? {
-        manifests.withLock { $0[file] }
+        manifests[file]
     }
 
     /// All files that are here or being fetched, in ascending order.
-    var files: [FileID] { manifests.withLock { Array($0.keys) }.sorted() }
+    var files: [FileID] { manifests.files }
 
     private func keep(_ manifest: Manifest) {
-        manifests.withLock { $0[manifest.file] = manifest }
+        manifests[manifest.file] = manifest
     }
 
-    /// Moves a posted file to its final path. An earlier `discard` of the same file finishes
+    /// Moves posted files to their final paths. An earlier `discard` of the same file finishes
     /// first, since the queue is serial. A later `discard` deletes nothing until `release` is called.
-    func store(_ file: IngestedFile, as manifest: Verified<Manifest>) async throws {
-        claims.withLock { $0[manifest.value.file, default: Claim()].posts += 1 }
+    func store(_ files: [(file: IngestedFile, manifest: Verified<Manifest>)]) async throws {
+        for (_, manifest) in files { claims.withLock { $0[manifest.value.file, default: Claim()].posts += 1 } }
         try await queue.perform {
-            try file.commit(as: manifest.value.file)
-            self.keep(manifest.value)
-            self.damages.settle(manifest.value.file)
+            try self.folder.commit(files.map { ($0.file, $0.manifest.value.file) })
+            for (_, manifest) in files {
+                self.keep(manifest.value)
+                self.damages.settle(manifest.value.file)
+            }
         }
     }
+
+    /// Whether each step of a download is made durable. A new file of one piece has no progress to lose, so it is made
+    /// durable only in `complete`.
+    func savesProgress(of manifest: Manifest) -> Bool { manifest.pieces.count > 1 || damages[manifest.file] != nil }
 
     /// Call this after each `store`, when the file's record is on disk or the caller no longer waits for it.
     /// - Parameter isHeld: whether the overlay holds the file.
@@ -85,7 +95,8 @@ final class FileStore: Sendable {
         let refusal = damages[file]?.isOwn == true ? StorageError.Meaning.damage : .noRoom
         queue.async {
             self.attempt(.file(.noRoom(file)), when: refusal) { () throws(StorageError) in
-                try self.folder.prepare(file, length: manifest.geometry.length)
+                try self.folder.prepare(
+                    file, length: manifest.geometry.length, isDurable: self.savesProgress(of: manifest))
                 guard self.damages[file] != nil else { return self.inbox.post(.file(.prepared(file))) }
                 // Finds the pieces that are here, so that only the others are fetched.
                 self.rereading.async {
@@ -104,15 +115,38 @@ final class FileStore: Sendable {
 
     func complete(_ file: FileID) {
         guard let manifest = manifest(of: file) else { return inbox.post(.file(.damaged(file))) }
-        queue.async {
-            self.attempt(.file(.damaged(file)), when: .damage) { () throws(StorageError) in
-                let (digest, damaged) = try self.folder.examine(manifest)
-                guard damaged.isEmpty else {
-                    return damaged.forEach { self.damaged($0..<$0 + 1, of: manifest, isOwn: false) }
-                }
-                self.damages.settle(file)
-                self.inbox.post(.file(.completed(file, sha256: digest)))
+        arrived.withLock { $0.append(manifest) }
+        queue.async { self.completeArrived() }
+    }
+
+    private func completeArrived() {
+        let group = arrived.withLock { arrived in
+            defer { arrived.removeFirst(min(arrived.count, Self.filesPerSynchronisation)) }
+            return Array(arrived.prefix(Self.filesPerSynchronisation))
+        }
+        let unsaved = group.filter { $0.pieces.count <= 1 }.map(\.file)
+        var lost: [FileID] = []
+        do throws(StorageError) {
+            try folder.synchronize(unsaved)
+        } catch {
+            // A second attempt could succeed although the kernel has dropped the bytes.
+            alerts.raise(error)
+            lost = unsaved
+        }
+        for manifest in group {
+            if lost.contains(manifest.file) { inbox.post(.file(.damaged(manifest.file))) } else { examine(manifest) }
+        }
+    }
+
+    private func examine(_ manifest: Manifest) {
+        let file = manifest.file
+        attempt(.file(.damaged(file)), when: .damage) { () throws(StorageError) in
+            let (digest, damaged) = try self.folder.examine(manifest)
+            guard damaged.isEmpty else {
+                return damaged.forEach { self.damaged($0..<$0 + 1, of: manifest, isOwn: false) }
             }
+            self.damages.settle(file)
+            self.inbox.post(.file(.completed(file, sha256: digest)))
         }
     }
 
@@ -125,7 +159,7 @@ final class FileStore: Sendable {
         }
         guard !isClaimed else { return }
         damages.settle(file)
-        _ = manifests.withLock { $0.removeValue(forKey: file) }
+        manifests[file] = nil
         queue.async {
             self.attempt(nil, when: .damage) { () throws(StorageError) in try self.folder.discard(file) }
         }

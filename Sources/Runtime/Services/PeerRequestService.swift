@@ -35,7 +35,7 @@ struct PeerRequestService: EdgeBackend {
         switch request.value {
         case .prove(let nonce, _): proof(over: nonce)
         case .callBack(let card): await reach(request.part { _ in card }, for: asker).map(PeerAnswer.dialBack)
-        case .catalogue, .introduce, .rules, .audit: await machine(request, from: asker)
+        case .catalogue, .introduce, .rules, .audit, .batch: await machine(request, from: asker)
         }
     }
 

@@ -1,4 +1,5 @@
 import Allowance
+import CLinux
 import Catalogue
 import Edge
 import Membership
@@ -42,7 +43,8 @@ struct PeriodicTasks: Service {
     static let reviewInterval = Duration.seconds(1)
 
     /// Sends the overlay its first events. Call this before any other service starts.
-    func begin(_ overlay: OverlayNode) {
+    func begin(_ parked: ParkedOverlay) {
+        let overlay = parked.initial
         Self.check(folder, alerts)
         measure(held: overlay.catalogue.heldForOthers)
         // This time is unconfirmed. The first reading of `TrustedClock` will show whether it is right.
@@ -63,6 +65,7 @@ struct PeriodicTasks: Service {
             var bytesInBoth = BytesAtPeriodChange()
             if allowance.isSuspended(for: .clock) { allowance.settle(&bytesInBoth, .uncertain) }
             var dropped: UInt64 = 0
+            var isFirst = true
             var usage = allowance.usage
             while (try? await Task.sleep(for: min(Self.reviewInterval, next - .now))) != nil {
                 let moment = ContinuousClock.now
@@ -98,6 +101,8 @@ struct PeriodicTasks: Service {
                 Self.check(refused: await inbox.ask { $0.refusedFiles } ?? [], alerts)
                 inbox.post(.canAnswer(allowance.canAnswerRequests))
                 measure(held: held)
+                clinux_release_freed_memory()
+                if exchange(&isFirst, with: false) { clinux_release_program_pages() }
             }
         }
     }
@@ -237,8 +242,8 @@ extension LockedAllowance {
     /// that, and no bytes are leased for the next period until then.
     func end(by status: PeriodState) {
         guard let remaining = status.remaining else { return end(when: nil) }
-        let end = ContinuousClock.now + remaining
-        self.end { ContinuousClock.now >= end }
+        let (clock, end) = (SystemClock(), Instant.zero + min(remaining, .month * 1200))
+        self.end { clock.now >= end }
     }
 
     /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The hosting

@@ -283,17 +283,20 @@ extension VirtualNetwork {
     private mutating func checkTables(at run: Run) {
         guard let process = nodes[run.node].process else { return }
         // This runs at every event, so it does not copy the member table.
-        let settings = process.overlay.membership.settings
-        let (members, neighbours) = (
-            process.overlay.membership.memberCount, process.overlay.membership.neighbours.count
-        )
+        // With `inout`, the overlay is not copied after each event.
+        func sizes(in overlay: inout OverlayNode) -> (Int, Int) {
+            (overlay.membership.memberCount, overlay.membership.neighbours.count)
+        }
+        let (members, neighbours) = sizes(in: &process.overlay)
         let files = nodes[run.node].disk.holdings.count
         func check(_ table: String, _ count: Int, _ limit: Int) {
             guard count > limit else { return }
             judge(.tableBounds, at: run.node, "has \(count) \(table), of which there may be \(limit)")
         }
-        check("members", members, settings.memberLimit)
-        check("neighbours", neighbours, settings.viewLimit + settings.chooserLimit)
+        check("members", members, process.overlay.membership.settings.memberLimit)
+        check(
+            "neighbours", neighbours,
+            process.overlay.membership.settings.viewLimit + process.overlay.membership.settings.chooserLimit)
         check("files on disk", files, FileCatalogue.Limits().files)
     }
 }

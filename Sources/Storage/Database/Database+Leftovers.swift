@@ -5,15 +5,14 @@ public import Primitives
 // killed in between, bytes without a record remain. So the node lists a file as a leftover before it stores the bytes
 // or deletes the record. At the next start, the node can then distinguish leftovers from files whose records were lost.
 extension Database {
-    /// Notes a file as a leftover. Call this before its bytes are stored. If the node is killed before the file's
-    /// record is written, the next start removes the bytes.
-    public func noteLeftover(_ file: FileID) throws(StorageError) {
+    /// Notes files as leftovers. Call this before their bytes are stored. If the node is killed before a file's record is
+    /// written, the next start removes the bytes.
+    public func noteLeftovers(_ files: [FileID]) throws(StorageError) {
         try transaction { database in
             // A file that already has a record is not noted. Otherwise, if an attempt to post the file again failed,
             // the next start would remove its bytes.
-            let isRecorded = try Bool.fetchOne(
-                database, sql: "SELECT EXISTS (SELECT * FROM holdings WHERE file = ?)", arguments: [file.bytes.data])
-            if isRecorded != true { try database.noteLeftover(file) }
+            let sql = "INSERT OR IGNORE INTO leftovers (file) SELECT ?1 WHERE ?1 NOT IN (SELECT file FROM holdings)"
+            for file in files { try database.run(sql, [file.bytes.data]) }
         }
     }
 

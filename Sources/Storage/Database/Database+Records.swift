@@ -1,5 +1,5 @@
 public import Allowance
-import Catalogue
+public import Catalogue
 import Foundation
 import GRDB
 import Membership
@@ -36,7 +36,8 @@ extension Database {
 
     /// Loads everything that was written. Statements were verified before they were written, and are not verified
     /// again.
-    public func load() throws(StorageError) -> RestoredState {
+    /// - Parameter withHoldings: false if the caller reads them with `visitHoldings`.
+    public func load(withHoldings: Bool = true) throws(StorageError) -> RestoredState {
         let aside = try ledgerBackup.newest()
         return try read { database in
             let entry = try database.ledger()
@@ -44,11 +45,19 @@ extension Database {
             return RestoredState(
                 news: news.map { Verified(checked: $0) }, statements: try database.networkStatements(),
                 lastVersion: UInt64(try Int64.fetchOne(database, sql: "SELECT version FROM own_version") ?? 0),
-                holdings: try database.holdings(), withdrawals: try database.withdrawals(),
+                holdings: withHoldings ? try Array(database.holdings()) : [], withdrawals: try database.withdrawals(),
                 owed: try database.values("SELECT statement FROM owed_withdrawals ORDER BY file"),
                 denials: try database.denials(), misbehaviour: try database.misbehaviour(),
                 ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state,
                 ownDemand: try database.ownDemand())
+        }
+    }
+
+    /// Reads one holding after the other, until `body` returns false. `body` must not use the database.
+    public func visitHoldings(_ body: (Holding) throws(StorageError) -> Bool) throws(StorageError) {
+        try read { database in
+            let holdings = try database.holdings()
+            while let holding = try holdings.next(), try body(holding) {}
         }
     }
 }
@@ -236,11 +245,11 @@ extension GRDB::Database {
 
     /// Skips manifests that cannot be decoded because another version of Potluck wrote them. The bytes of these files
     /// are moved to `PieceFolder.orphansPath`.
-    fileprivate func holdings() throws -> [Holding] {
+    fileprivate func holdings() throws -> AnyCursor<Holding> {
         let rows = try Row.fetchCursor(
             self,
             sql: "SELECT manifest, is_own, pieces, sha256 FROM holdings LEFT JOIN progress USING (file) ORDER BY file")
-        return try Array(
+        return AnyCursor(
             rows.compactMap { row in
                 guard let manifest: Manifest = try? row.value(at: 0) else { return nil }
                 // If the list of pieces is missing or invalid, no piece counts as present until the file's bytes are
@@ -250,7 +259,7 @@ extension GRDB::Database {
                 }
                 return Holding(
                     manifest: Verified(checked: manifest), pieces: pieces ?? Bitfield(count: manifest.pieces.count),
-                    sha256: row[3] == nil ? nil : try row.bytes32(at: 3), isOwn: row[1])
+                    sha256: row.hasNull(atIndex: 3) ? nil : try row.bytes32(at: 3), isOwn: row[1])
             })
     }
 }

@@ -8,7 +8,7 @@ import Primitives
 /// their content, so a flipped bit on the disk would otherwise go unnoticed.
 enum RowChecksum {
     static let function = DatabaseFunction("row_sum", pure: true) { values in
-        var content = WireWriter()
+        var content = WireWriter(capacity: 512)
         for value in values { write(value, to: &content) }
         return SHA256.hash(data: content.bytes).withUnsafeBytes { Int64(bigEndian: $0.loadUnaligned(as: Int64.self)) }
     }

@@ -12,7 +12,8 @@ public struct FolderMark: Sendable {
     static let consentName = "start-empty"
     /// The mark is an empty folder whose name begins like this, so it is not counted among the files.
     private static let prefix = ".mark-"
-    private static let sampleLimit = 16
+    /// Further held files are not looked at.
+    public static let sampleLimit = 16
 
     /// Nil if no mark has been written yet.
     let text: String?

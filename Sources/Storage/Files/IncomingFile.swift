@@ -8,7 +8,7 @@ import Synchronization
 final class IncomingFile: Sendable {
 
     let file: OpenFile
-    private let folder: PieceFolder
+    let folder: PieceFolder
     private let path: String
     private let isPlaced = Mutex(false)
 
@@ -25,7 +25,7 @@ final class IncomingFile: Sendable {
         if !isPlaced.withLock({ $0 }) { unlink(path) }
     }
 
-    /// Moves the file to its final place. The move is durable on return. The file's content must be on the disk
+    /// Moves the file to its final place. The move is not durable yet. The file's content must be on the disk
     /// already. An existing file of the same name is replaced, since it can only hold all or part of the same content.
     func move(to id: FileID) throws(StorageError) {
         try isPlaced.withLock { isPlaced throws(StorageError) in
@@ -34,7 +34,6 @@ final class IncomingFile: Sendable {
             let destination = folder.path(of: id)
             guard rename(path, destination) == 0 else { throw StorageError(code: errno, path: destination) }
             isPlaced = true
-            try synchronizeDirectory(folder.folderPath(of: id))
         }
     }
 }

@@ -156,12 +156,12 @@ public struct IngestedFile: Sendable {
     public let digests: FileDigests
     /// The SHA-256 of the whole file.
     public let sha256: Bytes32
-    fileprivate let incoming: IncomingFile
+    let incoming: IncomingFile
 
     /// Moves the file to its final place, durably: from now on it can be opened.
     /// - Parameter file: the ID to store the file under; nil for the ID of its content.
     public func commit(as file: FileID? = nil) throws(StorageError) {
-        try incoming.move(to: file ?? digests.fileID)
+        try incoming.folder.commit([(self, file ?? digests.fileID)])
     }
 }
 

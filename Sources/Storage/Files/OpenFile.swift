@@ -83,6 +83,11 @@ final class OpenFile: Sendable {
         clinux_begin_writeback(descriptor, part.lowerBound, part.upperBound - part.lowerBound)
     }
 
+    func awaitWriteback() throws(StorageError) {
+        let code = clinux_await_writeback(descriptor)
+        guard code == 0 else { throw StorageError(code: code, path: path) }
+    }
+
     /// Tells the kernel that the file will be read once, from start to end.
     func expectSequentialRead() {
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_SEQUENTIAL)

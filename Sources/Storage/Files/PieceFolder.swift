@@ -41,7 +41,8 @@ public struct PieceFolder: LocalFileOpener {
     /// Reserves the disk space for a file: afterwards it has its full length, and writing its pieces cannot fail for
     /// lack of space. If the file exists with a wrong length, its bytes up to `length` are kept, since they may be the
     /// only copy.
-    public func prepare(_ file: FileID, length: ByteCount) throws(StorageError) {
+    /// - Parameter isDurable: if false, the caller has to call `synchronize` later.
+    public func prepare(_ file: FileID, length: ByteCount, isDurable: Bool = true) throws(StorageError) {
         try makeFolder(of: file)
         let path = path(of: file)
         let opened = try OpenFile(path, O_RDWR | O_CREAT)
@@ -55,8 +56,7 @@ public struct PieceFolder: LocalFileOpener {
             if old == .zero { unlink(path) } else { try? opened.truncate(to: old) }
             throw error
         }
-        try opened.synchronize()
-        try synchronizeDirectory(folderPath(of: file))
+        if isDurable { try synchronize([file]) }
     }
 
     /// Removes a file's bytes, if they exist. They can still be read through descriptors that are already open.
@@ -182,10 +182,10 @@ extension PieceFolder {
 
     func folderPath(of file: FileID) -> String { path + "/" + folderName(of: file) }
 
-    /// Creates the folder for a file, durably.
+    /// Creates the folder for a file.
     func makeFolder(of file: FileID) throws(StorageError) {
         try checkMounted()
-        if try makeDirectory(folderPath(of: file)) { try synchronizeDirectory(path) }
+        try makeDirectory(folderPath(of: file))
     }
 
     /// Opens the file; returns nil if the folder does not contain it.
@@ -197,7 +197,9 @@ extension PieceFolder {
         }
     }
 
-    private func folderName(of file: FileID) -> String { String(file.description.prefix(Self.prefixLength)) }
+    private func folderName(of file: FileID) -> String {
+        String(file.bytes.withUnsafeBytes { Base32.encode($0.prefix(2)) }.prefix(Self.prefixLength))
+    }
 }
 
 extension StorageError: FileOpenError {

@@ -37,6 +37,7 @@ public final class PieceWriter: Sendable {
     private let geometry: PieceGeometry
     private let hashes: [Bytes32]
     private let pieces: Range<Int>
+    private let synchronizes: Bool
     private let report: @Sendable (Range<Int>) -> Void
     private let queue = DispatchQueue(label: "potluck.pieces")
     private let state: Mutex<State>
@@ -45,8 +46,10 @@ public final class PieceWriter: Sendable {
     /// writer's own queue with each range of pieces that has become durable. Each range begins where the one before
     /// ended. Pieces that arrive while the disk is busy are reported together, so a slow disk leads to longer ranges
     /// and not to more calls.
+    /// - Parameter synchronizes: if false, pieces are reported before they are durable, and the caller has to call
+    ///   `PieceFolder.synchronize`.
     public init(
-        _ folder: PieceFolder, _ manifest: Manifest, pieces: Range<Int>,
+        _ folder: PieceFolder, _ manifest: Manifest, pieces: Range<Int>, synchronizes: Bool = true,
         durable: @escaping @Sendable (Range<Int>) -> Void
     ) throws(StorageError) {
         precondition(pieces.clamped(to: manifest.pieces.indices) == pieces, "the pieces belong to the file")
@@ -57,6 +60,7 @@ public final class PieceWriter: Sendable {
         hashes = manifest.pieces
         self.pieces = pieces
         report = durable
+        self.synchronizes = synchronizes
         state = Mutex(
             State(hasher: PieceHasher(geometry), next: pieces.lowerBound, durableEnd: pieces.lowerBound))
     }
@@ -115,7 +119,7 @@ public final class PieceWriter: Sendable {
         }
         do throws(StorageError) {
             try file.write(state.partial, at: offset)
-            file.beginWriteback(offset..<offset + Int64(state.partial.count))
+            if synchronizes { file.beginWriteback(offset..<offset + Int64(state.partial.count)) }
             state.next = piece + 1
         } catch {
             state.end = .failed(error)
@@ -132,7 +136,7 @@ public final class PieceWriter: Sendable {
             }
             guard let end else { return }
             do throws(StorageError) {
-                try file.synchronize()
+                if synchronizes { try file.synchronize() }
             } catch {
                 // Does not retry: the kernel may have dropped the data that it could not write, so a retry could
                 // succeed although the data is not on the disk.

@@ -96,7 +96,7 @@ struct HTTPClientQueue {
     /// The scheme, host and port, exactly as in the URL. They need no normalising, since a member's URL always comes
     /// from its contact card, and so always has the same spelling.
     private static func host(of url: String) -> String {
-        guard let scheme = url.firstRange(of: "://") else { return url }
-        return String(url[..<(url[scheme.upperBound...].firstIndex { "/?#".contains($0) } ?? url.endIndex)])
+        let host = url.utf8.drop { $0 != UInt8(ascii: "/") }.dropFirst(2).prefix { !"/?#".utf8.contains($0) }
+        return String(url[..<host.endIndex])
     }
 }

@@ -40,6 +40,13 @@ public final class StatementVerifier: Sendable {
         }
     }
 
+    /// Spares the check of a statement that this node has signed, for when members send it back.
+    public func noteSigned(_ verified: Verified<some Statement>) {
+        guard case .node(let signer) = verified.value.signer else { return }
+        let digest = SignatureCache.digest(of: verified.value.signedBytes, verified.value.signature, by: signer)
+        state.withLock { $0.seen.insert(digest) }
+    }
+
     /// Notes that a node is no longer in the member table. Its certificate may now be removed to make room.
     public func noteForgotten(_ id: NodeID) { state.withLock { _ = $0.store.members.remove(id) } }
 

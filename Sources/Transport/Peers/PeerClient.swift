@@ -126,7 +126,7 @@ public struct PeerClient: Sendable {
 
     private func verify(_ answer: PeerAnswer) -> Verified<PeerAnswer>? {
         switch answer {
-        case .catalogue, .proof, .dialBack, .rules: try? statementVerifier.verifyPartially(answer)
+        case .catalogue, .proof, .dialBack, .rules, .batch: try? statementVerifier.verifyPartially(answer)
         // This cannot fail, since `verifying` leaves only valid entries.
         case .table(let news): try? statementVerifier.verify(.table(statementVerifier.verifying(news).map(\.value)))
         }

@@ -3,13 +3,13 @@ internal import Primitives
 /// The nonces of signed requests that could still be replayed, grouped by the minute in which they were signed. The
 /// nonces of three or four minutes are kept at a time, and their number per minute is limited.
 struct NonceMemory {
-    /// The most nonces remembered per minute. Each takes 16 bytes plus the set's overhead.
+    /// The most nonces remembered per minute. Each takes 8 bytes plus the set's overhead.
     let limit: Int
     /// The most nonces of one signer per minute.
     let limitPerSigner: Int
 
     /// The nonce memory for requests from members. Members send many requests: a thousand to fetch a gigabyte in pieces
-    /// of a mebibyte. If an attack reaches the limit in every minute, the nonces take some 60 MB.
+    /// of a mebibyte. If an attack reaches the limit in every minute, the nonces take some 20 MB.
     static let members = NonceMemory(limit: 200_000, limitPerSigner: 50_000)
     /// The nonce memory for nodes that are not known to belong to this network. They send only a few requests, such as
     /// the one to join.
@@ -25,9 +25,16 @@ struct NonceMemory {
         var counts: [NodeID: Int] = [:]
     }
 
+    /// A hash with a key that only this process knows. A collision would only make a member send its request again.
     private struct Nonce: Hashable {
-        let signer: ShortID
-        let bytes: [UInt8]
+        let digest: Int
+
+        init(signer: ShortID, bytes: [UInt8]) {
+            var hasher = Hasher()
+            hasher.combine(signer)
+            hasher.combine(bytes)
+            digest = hasher.finalize()
+        }
     }
 
     /// The nonces of each minute. The key is the number of the minute since 1970.

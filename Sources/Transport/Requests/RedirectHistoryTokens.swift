@@ -1,11 +1,12 @@
 internal import Crypto
 internal import Foundation
 public import Primitives
+import Synchronization
 
 /// Makes and reads the tokens in the `via` parameter of redirects. A token lists the nodes to which a download was
 /// already redirected, so that no client is redirected in a circle, or more than twice. Only members can make and
 /// verify tokens. A token is ignored if it was altered, is for another file, or is more than a minute old.
-public struct RedirectHistoryTokens: Sendable {
+public final class RedirectHistoryTokens: Sendable {
     /// The maximum number of nodes in a token. No download is redirected more often than this.
     public static let limit = 2
     /// How long a token is valid. This is also the tolerated clock difference, as with signed requests.
@@ -14,22 +15,53 @@ public struct RedirectHistoryTokens: Sendable {
     private static let version: UInt8 = 1
     private static let tagLength = 16
 
-    private let key: SymmetricKey
+    /// Has the key already, and is copied for each token.
+    private let keyed: HMAC<SHA256>
+
+    private struct Recent {
+        let file: FileID
+        let node: ShortID
+        let issued: WallTime
+        let token: String
+    }
+
+    /// A crowd asks for the same few files, so a token is given out again. A new one replaces the one in its slot.
+    private let recent = Mutex<[Recent?]>([])
+    private static let recentLimit = 8_192
+    private static let reuseMilliseconds: Int64 = 5_000
 
     public init(networkKey: Bytes32) {
-        key = HKDF<SHA256>.deriveKey(
+        let key = HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: networkKey.array), info: Array("potluck via 1".utf8),
             outputByteCount: 32)
+        keyed = HMAC(key: key)
     }
 
     /// Returns a token for the `via` parameter: at most 60 lower-case letters and digits. The token lists only the last
     /// two nodes of `tried`.
     public func token(for file: FileID, tried: [ShortID], at now: WallTime) -> String {
-        var writer = WireWriter()
+        var writer = WireWriter(capacity: 24)
         writer.write(Self.version)
         writer.write(UInt32(truncatingIfNeeded: now.milliseconds / 1000))
         for id in tried.suffix(Self.limit) { writer.write(id) }
         return Base32.encode(writer.bytes + tag(of: writer.bytes, for: file))
+    }
+
+    /// The token for a client that is sent to `node` after `tried`.
+    public func token(for file: FileID, tried: [ShortID], then node: ShortID, at now: WallTime) -> String {
+        guard tried.isEmpty else { return token(for: file, tried: tried + [node], at: now) }
+        let slot = Int((file.bytes.words.0 ^ node.word) % UInt64(Self.recentLimit))
+        return recent.withLock { recent in
+            if recent.isEmpty { recent = Array(repeating: nil, count: Self.recentLimit) }
+            if let known = recent[slot], known.file == file, known.node == node,
+                (0..<Self.reuseMilliseconds).contains(now.milliseconds - known.issued.milliseconds)
+            {
+                return known.token
+            }
+            let token = token(for: file, tried: [node], at: now)
+            recent[slot] = Recent(file: file, node: node, issued: now, token: token)
+            return token
+        }
     }
 
     /// The nodes that were already tried. Empty if the token is not valid for this network, this file and this time.
@@ -58,7 +90,8 @@ public struct RedirectHistoryTokens: Sendable {
     }
 
     private func tag(of content: [UInt8], for file: FileID) -> [UInt8] {
-        let code = HMAC<SHA256>.authenticationCode(for: content + file.bytes.array, using: key)
-        return Array(Array(code).prefix(Self.tagLength))
+        var code = keyed
+        code.update(data: content + file.bytes.array)
+        return code.finalize().withUnsafeBytes { Array($0.prefix(Self.tagLength)) }
     }
 }

@@ -16,7 +16,7 @@ enum Secret {
     }
 
     /// Only this hash is stored, so that a backup cannot be used to sign in.
-    static func hash(_ secret: String) -> String { Base32.encode(SHA256.hash(data: Array(secret.utf8))) }
+    static func hash(_ secret: String) -> String { Base32.encode(Array(SHA256.hash(data: Array(secret.utf8)))) }
 
     /// The time that this takes does not show how much of a guess is right.
     static func isEqual(_ one: String, _ other: String) -> Bool { hash(one) == hash(other) }

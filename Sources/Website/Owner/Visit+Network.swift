@@ -45,10 +45,10 @@ extension Visit {
 
     /// Reported files come first.
     private func files(_ snapshot: NodeSnapshot) -> Markup {
-        let all = snapshot.files().filter { $0.standing == .offered && $0.copy.state != .none }
+        let list = snapshot.storedFileList()
         let reports = snapshot.facts.reports
-        let (files, pages) = paginate(all.filter { reports[$0.id] != nil } + all.filter { reports[$0.id] == nil })
-        let items: [Markup] = files.map { file in
+        let (files, pages) = paginate(list.ids.filter { reports[$0] != nil } + list.ids.filter { reports[$0] == nil })
+        let items: [Markup] = list.views(of: files).map { file in
             let publication = records.index.byFile[file.id]?.first
             let path = publication.map { "/-/files/\($0.id)" } ?? FileLink(file.link)?.pagePath
             let name: Markup =

@@ -18,11 +18,9 @@ extension Visit {
         var link = FileLink(node: "", file: publication.file, name: publication.name)
         link.account = publication.accountInLinks
         var path = link.path
-        // Programs such as `wget -N` and apt keep their file unless this one has a later date.
-        if let earlier = publication.stableName.flatMap({ records.index.earlierNamings[$0] }),
-            let posting = try? await site.node.recent().posting(here: publication.file), posting.postedAt <= earlier
-        {
-            path += (link.account == nil ? "?" : "&") + "since=\(publication.postedAt.milliseconds / 1000)"
+        let postedAt = try? await site.node.recent().posting(here: publication.file)?.postedAt
+        if let since = records.namedFile(publication).since(ifPostedAt: postedAt) {
+            path += (link.account == nil ? "?" : "&") + "since=\(since)"
         }
         return WebResponse(
             .found, fields: [("Location", path), ("Cache-Control", "no-cache"), ("Access-Control-Allow-Origin", "*")])
@@ -82,5 +80,14 @@ extension Visit {
     private func requestedChannel() throws(HTTPError) -> Channel {
         guard let channel = records.channels[parameters.joined(separator: "/")] else { throw .notFound }
         return channel
+    }
+}
+
+extension Records {
+    func namedFile(_ publication: Publication) -> NamedFile {
+        NamedFile(
+            publication.file, name: publication.name, account: publication.accountInLinks,
+            namedAt: publication.postedAt,
+            earlierNaming: publication.stableName.flatMap { index.earlierNamings[$0] })
     }
 }

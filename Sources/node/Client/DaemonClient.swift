@@ -13,8 +13,8 @@ struct DaemonClient: Sendable {
     private let socket: String
     private let httpClient: HTTPClient
 
-    /// The longest answer that is read: enough for a list of 10,000 members.
-    static let answerLimit = ByteCount.mebibytes(64)
+    /// The longest answer that is read: enough for the list of all files.
+    static let answerLimit = ByteCount.mebibytes(512)
     static let timeLimit = Duration.seconds(60)
     /// The time limit for POST requests. It is longer than `timeLimit`, because a request to join a network has to wait
     /// for another node's answer.
@@ -79,6 +79,55 @@ struct DaemonClient: Sendable {
             throw complaint(about: error)
         }
         return try value(of: answer)
+    }
+
+    /// Posts small files together. Returns nil if the node has refused them; then none was posted.
+    func post(_ files: [(source: PostSource, content: [UInt8])], _ postingOptions: [String: String]) async throws
+        -> [PostedView]?
+    {
+        let items = files.map {
+            PostBatch.Item(name: $0.source.name, type: $0.source.mediaType, length: $0.content.count)
+        }
+        var request = request("POST", AdminAPI.Path.postBatches, postingOptions)
+        request.body = try files.reduce(into: Array(JSONEncoder().encode(items)) + "\n".utf8) { $0 += $1.content }
+        request.timeLimit = nil
+        let answer = try await send(request)
+        return answer.status == 200 ? try value(of: answer) as [PostedView] : nil
+    }
+
+    /// A node of an older version cannot search, and lists all its files.
+    func files(matching search: FileSearch) async throws -> [FileView] {
+        if let found: [FileView] = try? await tell(AdminAPI.Path.fileSearch, search) { return found }
+        return try await ask(AdminAPI.Path.files)
+    }
+
+    /// The files among which to look for these names, links or beginnings of IDs. They are all files unless each text
+    /// matches exactly, since a similar name is then accepted or suggested.
+    func files(for texts: [String]) async throws -> [FileView] {
+        let ids = texts.map { FileLink.file(in: $0)?.description ?? $0.lowercased() }
+        let found = try await files(matching: FileSearch(names: texts + [texts.joined(separator: " ")], ids: ids))
+        let areExact = zip(texts, ids).allSatisfy { text, id in
+            found.contains {
+                $0.name.utf8.elementsEqual(text.utf8)
+                    || id.count >= ItemLookup.shortestPrefix && $0.id.description.hasPrefix(id)
+            }
+        }
+        guard areExact, found.count < FileSearch.resultLimit else { return try await ask(AdminAPI.Path.files) }
+        // Commands also mention other files of the same name.
+        return try await files(matching: FileSearch(names: found.map(\.name) + texts, ids: ids))
+    }
+
+    /// Prints an answer while it arrives. Returns false, and prints nothing, if the node does not know the path.
+    func print(_ path: String) async throws -> Bool {
+        var request = request("GET", path)
+        request.timeLimit = nil
+        do {
+            return try await httpClient.download(request, into: Terminal.print(bytes:)).status == 200
+        } catch .declined {
+            return true
+        } catch {
+            throw complaint(about: error)
+        }
     }
 
     // MARK: One exchange

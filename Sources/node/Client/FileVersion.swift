@@ -2,6 +2,7 @@ import CoreFoundation
 import Foundation
 import Glibc
 import Primitives
+import Synchronization
 
 /// Identifies a version of a file: writing to the file, or replacing it, changes at least one of these values.
 struct FileVersion: Equatable, Sendable {
@@ -64,7 +65,7 @@ enum WriterPresence {
     /// Tries to take a read lease on the file (fcntl(2)), which the system grants only if no program has the file open
     /// for writing. Releases the lease at once.
     init(of descriptor: Int32) {
-        guard let system = Self.fileSystem(of: descriptor), Self.localSystems.contains(system) else {
+        guard Self.isLocal(descriptor) else {
             self = .unknown
             return
         }
@@ -86,6 +87,18 @@ enum WriterPresence {
     private static let localSystems: Set<String> = [
         "ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "bcachefs", "zfs", "tmpfs", "overlay",
     ]
+
+    /// By device, since finding out takes longer than posting a small file.
+    private static let localDevices = Mutex<[UInt64?: Bool]>([:])
+
+    private static func isLocal(_ descriptor: Int32) -> Bool {
+        let device = FileVersion(descriptor: descriptor)?.device
+        return localDevices.withLock { known in
+            let isLocal = known[device] ?? fileSystem(of: descriptor).map(localSystems.contains) ?? false
+            known[device] = isLocal
+            return isLocal
+        }
+    }
 
     /// The name of the file system that an open file is on (proc(5): `mnt_id` in fdinfo, and mountinfo).
     private static func fileSystem(of descriptor: Int32) -> String? {

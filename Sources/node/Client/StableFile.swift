@@ -88,6 +88,12 @@ final class StableFile: Sendable {
     var descriptor: Int32 { handle.fileDescriptor }
     var length: ByteCount { version.length }
 
+    /// The whole content of a small file; nil if it has changed, or cannot be read.
+    func content() -> [UInt8]? {
+        var bytes = [UInt8](repeating: 0, count: Int(length.bytes))
+        return pread(descriptor, &bytes, bytes.count, 0) == bytes.count && bytes.withUnsafeBytes(accept) ? bytes : nil
+    }
+
     /// Takes the next bytes that were read. Returns false if the file has changed since it was opened.
     func accept(_ bytes: UnsafeRawBufferPointer) -> Bool {
         guard FileVersion(descriptor: descriptor) == version else { return false }

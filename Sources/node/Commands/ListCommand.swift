@@ -22,6 +22,7 @@ struct ListCommand: AsyncParsableCommand {
 
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
+        if commonOptions.json, try await daemon.print(AdminAPI.Path.printedFiles) { return }
         let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         let isShort = !commonOptions.json && files.contains { $0.isOffered && $0.replicas < $0.replicasWanted }
         let status: StatusView? = isShort ? try await daemon.ask(AdminAPI.Path.status) : nil

@@ -3,7 +3,6 @@ import ArgumentParser
 import Foundation
 import Operations
 import Primitives
-import Synchronization
 
 struct PostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -52,7 +51,9 @@ struct PostCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: ArgumentHelp("The files to share.", valueName: "file"), completion: .file())
-    var files: [String]
+    var words: [String]
+
+    var files: [String] { ManyArguments.split(words) }
 
     @Option(
         help: ArgumentHelp("How many other nodes should hold a copy. Default: the setting 'replicas'.", valueName: "n"))
@@ -135,59 +136,70 @@ struct PostCommand: AsyncParsableCommand {
         postingOptions["budget"] = try budget.map { "\(try Self.budget($0, forFilesUpTo: longest).bytes)" }
         let daemon = try data.daemon()
         let interrupt = InterruptHandler { "Nothing was posted; run the command again to share it." }
-        var known: [FileView] = try await daemon.ask(AdminAPI.Path.files)
-        try await estimate(sources, postingOptions, among: known, daemon)
-        let haveNamesakes = Set(sources.map(\.name)).count < sources.count
+        try await estimate(sources, postingOptions, daemon)
+        var sender = FileSender(
+            postingOptions: postingOptions, isPrivate: isPrivate, daemon: daemon, interrupt: interrupt)
         var posted: [PostedView] = []
         // A script needs the links of the posted files even if a later step fails.
         defer { if json, !posted.isEmpty { try? Terminal.printJSON(posted) } }
         var shortage: (any Error)?
-        for source in sources {
+        while posted.count < sources.count {
             let spentBefore = wait ? try await ReplicationWaiter.bytesSent(daemon) : .zero
-            let view = try await post(source, postingOptions, to: daemon, interrupt)
-            if !json { Terminal.print(view.link) }
-            posted.append(view)
-            if let stableName { posted[0].stableLink = try await assign(stableName, to: view, daemon) }
-            if let budget = view.budget {
-                Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
-            } else if budget != nil {
-                Terminal.remark("“\(view.name)” has no budget.")
-            }
-            if let earlier = view.earlier {
-                Terminal.remark(
-                    replace
-                        ? Self.sentences(replacing: earlier, view, option: daemon.option)
-                        : Self.sentences(earlier, view, asking: source.mediaType, option: daemon.option))
-                let detail: FileDetailView? = try? await daemon.ask("\(AdminAPI.Path.files)/\(view.id)")
-                if to == nil, let file = detail?.file, Self.hasCopies(file) {
-                    Terminal.remark("Other nodes already have copies, so nothing is sent now.")
-                }
-            } else if let expires = view.expires {
-                Terminal.remark("“\(view.name)” expires at \(HumanReadable.time(expires)).")
-            }
-            if let remark = Self.remark(onOtherLinksOf: view, option: daemon.option) { Terminal.remark(remark) }
-            if view.endedLinks != nil { known = try await daemon.ask(AdminAPI.Path.files) }
-            if let remark = Self.remark(onNamesakesOf: view, among: known, option: daemon.option) {
-                Terminal.remark(remark)
-            }
-            if haveNamesakes { known = try await daemon.ask(AdminAPI.Path.files) }
-            interrupt.now { [view, posted] in
+            let rest = sources[posted.count...]
+            let views = try await sender.postNext(of: rest)
+            posted += views
+            for view in views where !json { Terminal.print(view.link) }
+            if let stableName { posted[0].stableLink = try await assign(stableName, to: views[0], daemon) }
+            for (view, source) in zip(views, rest) { await remark(on: view, from: source, daemon) }
+            try await remark(onNamesakesOf: views, daemon)
+            interrupt.now { [view = views[views.count - 1], posted = json ? posted : []] in
                 if json { try? Terminal.printJSON(posted) }
                 return "“\(view.name)” is posted, and the node goes on making copies; "
                     + "`\(program) show\(daemon.option) \(view.link)` shows the progress."
             }
-            if posted.count == 1, let warning = await ReplicationWaiter.warning(daemon) { Terminal.remark(warning) }
+            if rest.startIndex == 0, let warning = await ReplicationWaiter.warning(daemon) { Terminal.remark(warning) }
             // After one shortage the exit status is settled, so further files are only posted.
-            if wait, shortage == nil {
+            for view in views where wait && shortage == nil {
                 let monitor = ReplicationWaiter(
                     file: view, spentBefore: spentBefore, isStrict: replicas != nil, daemon: daemon)
-                do { try await monitor.wait() } catch {
-
-                    shortage = error
-                }
+                do { try await monitor.wait() } catch { shortage = error }
             }
         }
         if let shortage { throw shortage }
+    }
+
+    private func remark(on view: PostedView, from source: PostSource, _ daemon: DaemonClient) async {
+        if let budget = view.budget {
+            Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
+        } else if budget != nil {
+            Terminal.remark("“\(view.name)” has no budget.")
+        }
+        if let earlier = view.earlier {
+            Terminal.remark(
+                replace
+                    ? Self.sentences(replacing: earlier, view, option: daemon.option)
+                    : Self.sentences(earlier, view, asking: source.mediaType, option: daemon.option))
+            let detail: FileDetailView? = try? await daemon.ask("\(AdminAPI.Path.files)/\(view.id)")
+            if to == nil, let file = detail?.file, Self.hasCopies(file) {
+                Terminal.remark("Other nodes already have copies, so nothing is sent now.")
+            }
+        } else if let expires = view.expires {
+            Terminal.remark("“\(view.name)” expires at \(HumanReadable.time(expires)).")
+        }
+        if let remark = Self.remark(onOtherLinksOf: view, option: daemon.option) { Terminal.remark(remark) }
+    }
+
+    private func remark(onNamesakesOf views: [PostedView], _ daemon: DaemonClient) async throws {
+        let known = try await daemon.files(matching: FileSearch(names: views.map(\.name)))
+        var later = Set(views.filter { $0.earlier == nil }.map(\.id))
+        for view in views {
+            later.remove(view.id)
+            let earlier = known.filter { ($0.name == view.name || $0.otherNames != nil) && !later.contains($0.id) }
+            let isCut = known.count == FileSearch.resultLimit
+            if let remark = Self.remark(onNamesakesOf: view, among: earlier, isCut: isCut, option: daemon.option) {
+                Terminal.remark(remark)
+            }
+        }
     }
 
     /// - Returns: the stable link.
@@ -243,13 +255,16 @@ struct PostCommand: AsyncParsableCommand {
 
     /// Refuses files for which there is no room, and prints what posting the files will cost.
     private func estimate(
-        _ sources: [PostSource], _ postingOptions: [String: String], among known: [FileView], _ daemon: DaemonClient
+        _ sources: [PostSource], _ postingOptions: [String: String], _ daemon: DaemonClient
     ) async throws {
         let total = sources.reduce(ByteCount.zero) { $0 + $1.length }
         var parameters = postingOptions
         parameters["length"] = "\(total.bytes)"
         // If a private file gets a new link, the nodes treat it as a new file.
-        let known = known.filter { ($0.isPrivate == true) == isPrivate && !(isPrivate && replace) }
+        let search = FileSearch(lengths: Array(Set(sources.map(\.length)).prefix(FileSearch.resultLimit)))
+        let known = try await daemon.files(matching: search).filter {
+            ($0.isPrivate == true) == isPrivate && !(isPrivate && replace)
+        }
         if sources.count == 1, !replace {
             parameters["earlier"] = known.first { $0.isPostedHere && $0.length == total }.map { "\($0.id)" }
         }
@@ -260,163 +275,9 @@ struct PostCommand: AsyncParsableCommand {
                     + "free some disk space first.")
         }
         let what = sources.count == 1 ? "“\(sources[0].name)”" : "\(sources.count) files"
-        let mayHaveCopies = sources.contains { source in
-            known.contains { $0.length == source.length && $0.replicas > 0 }
-        }
+        let copiedLengths = Set(known.filter { $0.replicas > 0 }.map(\.length))
+        let mayHaveCopies = sources.contains { copiedLengths.contains($0.length) }
         for line in Self.lines(estimate, of: what, mayHaveCopies: mayHaveCopies) { Terminal.remark(line) }
-    }
-
-    /// - Parameter mayHaveCopies: whether a known file of the same length has copies. The node can tell whether the two
-    ///   files are the same only after it has read the new one.
-    static func lines(_ estimate: EstimateView, of what: String, mayHaveCopies: Bool = false) -> [String] {
-        var lines = ["\(what): \(estimate.length) of the \(estimate.freeDisk) that can still be stored here."]
-        guard estimate.replicas > 0 else { return lines + ["No copies on other nodes."] }
-        let share = HumanReadable.percent(estimate.sentFromHere, of: estimate.share)
-        let all = estimate.replicas == 1 ? "" : " (\(estimate.copies) in all)"
-        lines.append(
-            "\(HumanReadable.count(estimate.replicas, "copy", "copies")) on other nodes\(all): "
-                + "about \(estimate.sentFromHere) sent from here"
-                + (estimate.share < BillingTerms.unlimited
-                    ? ", \(share) of this period's share of \(estimate.share)" : "")
-                + (mayHaveCopies ? ", unless they exist already." : "."))
-        if !estimate.fitsPeriod {
-            lines.append(
-                "Only \(estimate.remainingForReplication) is left for copies until "
-                    + "\(HumanReadable.time(estimate.dayEnds ?? estimate.periodEnds)), so some copies will have to wait."
-            )
-        }
-        if estimate.otherMembers < estimate.replicas {
-            lines.append(
-                "\(HumanReadable.count(estimate.otherMembers, "other member is", "other members are")) alive now, and "
-                    + "each can hold one copy; more copies follow when others join.")
-        }
-        return lines
-    }
-
-    /// Explains which links work and when the file expires, if the same content was already posted here.
-    /// - Parameter mediaType: the type that this command requested.
-    static func sentences(
-        _ earlier: EarlierPostView, _ view: PostedView, asking mediaType: String, option: String = ""
-    ) -> String {
-        let name = "“\(earlier.name.printable)”"
-        var sentences: [String] = []
-        if view.name == earlier.name {
-            sentences.append("\(name) was already posted here, and takes no extra space.")
-            if mediaType != earlier.mediaType { sentences.append("Its type stays \(earlier.mediaType).") }
-        } else {
-            sentences.append("This content was already posted here as \(name), and takes no extra space.")
-            sentences.append(
-                "\(earlier.link) works as well, and \(unposting(earlier.name, option)) ends all links to it.")
-        }
-        sentences.append(end(earlier))
-        if let listed = earlier.listed {
-            sentences.append(
-                "As before, only the nodes on a list may hold copies "
-                    + "(\(HumanReadable.count(listed, "other node", "other nodes"))); to allow every member, use --replace "
-                    + "without --to.")
-        }
-        if view.kept != nil { sentences.append("To change that, post it with --replace.") }
-        return sentences.joined(separator: " ")
-    }
-
-    /// Explains what replacing an earlier posting has changed.
-    static func sentences(replacing earlier: EarlierPostView, _ view: PostedView, option: String = "") -> String {
-        let (before, now) = ("“\(earlier.name.printable)”", "“\(view.name.printable)”")
-        let sentences =
-            view.name == earlier.name
-            ? ["This replaces the earlier settings of \(before); its link stays the same."]
-            : [
-                "This content was posted here as \(before) before, and is now called \(now).",
-                "\(earlier.link) works as well, and \(unposting(view.name, option)) ends all links to it.",
-            ]
-        return (sentences + [end(earlier)]).joined(separator: " ")
-    }
-
-    /// Whether the file has all the copies that are wanted or possible.
-    static func hasCopies(_ file: FileView) -> Bool {
-        file.replicas > 0 && file.replicas >= min(file.replicasWanted, file.replicasPossible ?? file.replicasWanted)
-    }
-
-    /// For a private file, says which earlier links have ended, or that its content still has a public link.
-    static func remark(onOtherLinksOf view: PostedView, option: String = "") -> String? {
-        if let link = view.openLink {
-            return "Everybody can still open the same content at \(link); `\(program) unpost\(option) \(link)` ends "
-                + "that."
-        }
-        return view.endedLinks.map { links in
-            "The earlier \(links.count == 1 ? "link" : "links") \(HumanReadable.list(links)) "
-                + (links.count == 1 ? "has ended." : "have ended.")
-        }
-    }
-
-    /// Points out earlier files with the same name: a changed file is a new file, and the old one stays online.
-    static func remark(onNamesakesOf view: PostedView, among files: [FileView], option: String = "") -> String? {
-        let others = files.filter {
-            $0.isPostedHere && $0.id != view.id && $0.link != view.openLink
-                && ($0.name == view.name || $0.otherNames?.contains(view.name) == true)
-        }
-        guard let other = others.first else { return nil }
-        guard others.count > 1 else {
-            return "Another file with this name (\(other.length), posted \(HumanReadable.time(other.postedAt))) is "
-                + "still online under its own link; `\(program) unpost\(option) \(other.letters)` withdraws it."
-        }
-        let ending =
-            others.count <= 5
-            ? "`\(program) unpost\(option) \(others.map(\.letters).joined(separator: " "))` withdraws them."
-            : "`\(program) list\(option)` shows them; withdraw each with `\(program) unpost\(option)` and the first letters of its ID."
-        return "\(others.count) other files with this name are still online under their own links; \(ending)"
-    }
-
-    private static func unposting(_ name: String, _ option: String) -> String {
-        "`\(program) unpost\(option) \(DataOption.quoted(name))`"
-    }
-
-    private static func end(_ earlier: EarlierPostView) -> String {
-        switch (earlier.expires.map { HumanReadable.time($0) }, earlier.expiresNow.map { HumanReadable.time($0) }) {
-        case (nil, nil): "It never expires, as before."
-        case (let before?, nil): "It no longer expires; before, it would have expired at \(before)."
-        case (let before?, let now?) where before == now: "It expires at \(now), as before."
-        case (let before?, let now?): "It now expires at \(now), not at \(before)."
-        case (nil, let now?): "It now expires at \(now); before, it never expired."
-        }
-    }
-
-    private func post(
-        _ source: PostSource, _ postingOptions: [String: String], to daemon: DaemonClient, _ interrupt: InterruptHandler
-    ) async throws -> PostedView {
-        var before: StableFile?
-        for _ in 0..<StableFile.attempts {
-            let file = try await StableFile.open(source, after: before) {
-                Terminal.remark("“\(source.name)” is being written to; waiting until it stops changing for a second.")
-            }
-            do {
-                return try await post(file, as: source, postingOptions, to: daemon, interrupt)
-            } catch is SourceChanged {
-                Terminal.remark("“\(source.name)” changed while it was read; it is read again when it stops changing.")
-                before = file
-            }
-        }
-        throw CommandError(StableFile.sentence(about: source, before?.version, FileVersion(path: source.path)))
-    }
-
-    /// Tries once to post the file. Throws `SourceChanged` if the file changes in the meantime.
-    private func post(
-        _ file: StableFile, as source: PostSource, _ postingOptions: [String: String], to daemon: DaemonClient,
-        _ interrupt: InterruptHandler
-    ) async throws -> PostedView {
-        let display = ProgressDisplay(source.name, total: file.length)
-        defer { display.end() }
-        let isHandedOver = Atomic(false)
-        interrupt.now {
-            display.end()
-            return isHandedOver.load(ordering: .relaxed)
-                ? "The node has received all of “\(source.name)” and may post it; `\(program) list\(daemon.option)` shows whether it did."
-                : "“\(source.name)” was not posted; run the command again to share it."
-        }
-        return try await daemon.post(file, as: source, postingOptions, isPrivate: isPrivate) { done in
-            display.update(done)
-            if done >= file.length { isHandedOver.store(true, ordering: .relaxed) }
-        }
     }
 }
 

@@ -37,7 +37,7 @@ struct PostSource: Equatable, Sendable {
         }
 
         self.path = path
-        self.name = name ?? URL(fileURLWithPath: path).lastPathComponent
+        self.name = name ?? URL(fileURLWithPath: path, isDirectory: false).lastPathComponent
         try FileNameCheck.check(self.name)
         self.mediaType = mediaType ?? MediaType.of(name: self.name)
         length = ByteCount(Int64(status.st_size))

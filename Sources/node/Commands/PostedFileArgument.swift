@@ -22,7 +22,7 @@ struct PostedFileArgument: ParsableArguments {
         if let file = FileLink.file(in: text) { return file }
         let daemon = try daemon()
         if let file = FileLink.file(in: try await StableNameLookup.resolve(text, at: daemon)) { return file }
-        let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
+        let files = try await daemon.files(for: [text])
         return try Self.file(named: text, among: files, option: daemon.option, preferring: \.isOffered).id
     }
 
@@ -38,7 +38,7 @@ struct PostedFileArgument: ParsableArguments {
         let known: (files: [FileView], status: StatusView)
         do {
             let daemon = try data.daemon()
-            known = try await (daemon.ask(AdminAPI.Path.files), daemon.ask(AdminAPI.Path.status))
+            known = try await (daemon.files(for: [text]), daemon.ask(AdminAPI.Path.status))
         } catch {
             throw CommandError(
                 "“\(text.excerpt)” is not a link, and without a running node, its name cannot be looked up; give the "

@@ -44,7 +44,7 @@ struct UnpostArguments: ParsableArguments {
     ) throws(CommandError) -> [String] {
         guard words.count > 1 else { return words }
         let whole = words.joined(separator: " ")
-        let isWhole = !PostedFileArgument.files(named: whole, among: files).isEmpty
+        let isWhole = !whole.contains("://") && !PostedFileArgument.files(named: whole, among: files).isEmpty
         let unknown = words.filter {
             FileLink.file(in: $0) == nil && PostedFileArgument.files(named: $0, among: files).isEmpty
         }

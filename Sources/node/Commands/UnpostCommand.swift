@@ -28,9 +28,9 @@ struct UnpostCommand: AsyncParsableCommand {
 
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
-        let known: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         var words: [String] = []
         for word in files.words { words.append(try await StableNameLookup.resolve(word, at: daemon)) }
+        let known = try await daemon.files(for: words)
         let meant = try UnpostArguments.posted(words, among: known, option: daemon.option)
         var withdrawn: [WithdrawnView] = []
         do {

@@ -33,9 +33,14 @@ enum Terminal {
 
     /// Prints a line of the result.
     static func print(_ line: String) {
-        if let problem = write(line.printable + "\n", to: STDOUT_FILENO) {
-            self.problem.store(problem, ordering: .relaxed)
-        }
+        _ = Array((line.printable + "\n").utf8).withUnsafeBytes(print(bytes:))
+    }
+
+    /// Prints a part of the result that has no control characters. Returns whether it was written.
+    static func print(bytes: UnsafeRawBufferPointer) -> Bool {
+        guard let problem = write(bytes, to: STDOUT_FILENO) else { return true }
+        self.problem.store(problem, ordering: .relaxed)
+        return false
     }
 
     /// Throws if a result could not be written. A closed pipe is no error, since the program that reads from it may
@@ -83,16 +88,19 @@ enum Terminal {
         write("\r" + DisplayWidth.pad(text.printable, to: columns, .left), to: STDERR_FILENO)
     }
 
+    private static func write(_ text: String, to descriptor: Int32) {
+        _ = Array(text.utf8).withUnsafeBytes { write($0, to: descriptor) }
+    }
+
     /// Returns nil if everything was written, otherwise the error number.
-    @discardableResult
-    private static func write(_ text: String, to descriptor: Int32) -> Int32? {
-        var bytes = Array(text.utf8)[...]
+    private static func write(_ all: UnsafeRawBufferPointer, to descriptor: Int32) -> Int32? {
+        var bytes = all
         while !bytes.isEmpty {
-            let count = bytes.withUnsafeBytes { Foundation.write(descriptor, $0.baseAddress, $0.count) }
+            let count = Foundation.write(descriptor, bytes.baseAddress, bytes.count)
             if count < 0, errno == EINTR { continue }
             // The stream may be closed. The command continues all the same.
             guard count > 0 else { return errno }
-            bytes = bytes.dropFirst(count)
+            bytes = UnsafeRawBufferPointer(rebasing: bytes[count...])
         }
         return nil
     }

@@ -209,3 +209,11 @@ struct DemandTests {
         }
     }
 }
+
+extension FileCatalogue {
+    fileprivate var unconfirmedCount: Int {
+        var count = 0
+        entries.summarise { if $1.state == .unconfirmed { count += 1 } }
+        return count
+    }
+}

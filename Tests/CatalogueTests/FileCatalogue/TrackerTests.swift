@@ -119,9 +119,9 @@ struct TrackerTests {
 
     @Test(
         arguments: [
-            (.notTracker, .seconds(60)), (.busy, .seconds(600)), (.policy, .seconds(600)), (.noDisk, .seconds(600)),
+            (.notTracker, .seconds(60)), (.busy, .seconds(5)), (.policy, .seconds(600)), (.noDisk, .seconds(600)),
         ] as [(CatalogueAnswer.Refusal, Duration)])
-    func `asks a member again after a minute that takes it for no tracker yet, and after ten that will not`(
+    func `asks again soon if a member is busy, after a minute if it is no tracker yet, and otherwise after ten`(
         refusal: CatalogueAnswer.Refusal, rest: Duration
     ) throws {
         let own = ranked(0..<2, for: manifest)[0]

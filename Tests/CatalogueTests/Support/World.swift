@@ -14,6 +14,7 @@ struct World: EventLoop {
         var brokenFetches = 0
         /// The nodes that send wrong pieces.
         var liars: [Int] = []
+        var limits = FileCatalogue.Limits()
     }
 
     struct Node {
@@ -65,7 +66,8 @@ struct World: EventLoop {
         var generator = SeededGenerator(seed: seed)
         nodes = (0..<count).map { number in
             Node(
-                harness: CatalogueHarness(own: Sample.node(UInt64(number)), generator: generator.split()),
+                harness: CatalogueHarness(
+                    own: Sample.node(UInt64(number)), limits: settings.limits, generator: generator.split()),
                 place: Place(latitude: 0, longitude: Double(number * 37 % 360 - 180)))
         }
         self.generator = generator
@@ -131,7 +133,7 @@ struct World: EventLoop {
     private mutating func restart(_ index: Int) {
         let holdings = nodes[index].disk.values.sorted { $0.file < $1.file }
         nodes[index].harness = CatalogueHarness(
-            own: nodes[index].id, holdings: holdings, generator: generator.split())
+            own: nodes[index].id, holdings: holdings, limits: settings.limits, generator: generator.split())
         nodes[index].isUp = true
         start(index)
         tellOthers(of: index, after: delay())

@@ -73,6 +73,7 @@ def many_files(program: str, folder: Path, figures: Figures) -> None:
         publisher, holder, *_ = network.nodes
         for node in publisher, holder:
             show_process(node, figures)
+        time.sleep(3)
         report_memory("memory of a new node", publisher, 48, figures)
         count = 0
         for step in [*(step for step in STEPS if step < most), most]:
@@ -80,6 +81,7 @@ def many_files(program: str, folder: Path, figures: Figures) -> None:
             os.sync()
             figures.heading(f"From {count:,} to {step:,} files")
             links, count = post_step(network, files, step, figures), step
+            time.sleep(10 if step >= 5_000 else 0)  # Nodes give freed memory back this often.
             for node in publisher, holder:
                 report_memory(f"memory of {node.name}", node, 128, figures)
             report_commands(publisher, count, figures)

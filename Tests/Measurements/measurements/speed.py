@@ -190,7 +190,7 @@ def downloads(node: Node, nginx: dict[str, Nginx], authority: Authority, folder:
             "--cacert", authority.certificate]  # fmt: skip
     for scheme, other in nginx.items():
         figures.heading(f"One download of {LENGTH >> 20:,} MiB over {scheme}")
-        urls = {node: link.replace("http:", f"{scheme}:"), other: other.url + file.name}
+        urls = {node: urlsplit(link)._replace(scheme=scheme).geturl(), other: other.url + file.name}
         speeds: dict[Node | Nginx, list[float]] = {node: [], other: []}
         costs: dict[Node | Nginx, list[float]] = {node: [], other: []}
         for turn in range(ROUNDS + 1):

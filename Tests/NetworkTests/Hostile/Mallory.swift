@@ -244,7 +244,7 @@ final class Mallory: Sendable {
         case .prove(let nonce, _):
             answer = .proof(identity.sign(URLProof(node: identity.nodeID, nonce: nonce, url: url)).value)
         case .introduce: answer = .table(statementVerifier.card(of: identity.nodeID).map { [.card($0)] } ?? [])
-        case .callBack: return .whole(status: 503, body: [])
+        case .callBack, .batch: return .whole(status: 503, body: [])
         case .rules: answer = .rules(.same)
         case .catalogue(.announce), .audit: answer = .catalogue(.noted)
         case .catalogue(.offer): answer = .catalogue(.declined(.busy))

@@ -35,7 +35,7 @@ import Testing
             mediaType: "a/b", sha256: file.sha256, audience: .network, replicas: 0,
             postedAt: WallTime(milliseconds: 1), expires: nil, sequence: 1)
         let manifest = Manifest(posting: try #require(posting), pieces: file.digests.pieces)
-        try await fileStore.store(file, as: Verified(checked: manifest))
+        try await fileStore.store([(file, Verified(checked: manifest))])
         return manifest.file
     }
 

@@ -38,7 +38,7 @@ import Testing
     /// Returns when the file store has done everything that it was asked for: it does one thing after the other.
     private func drain(_ fileStore: FileStore, _ folder: PieceFolder) async throws {
         let (file, manifest) = try await ingested(into: folder, [1, 2, 3])
-        try await fileStore.store(file, as: manifest)
+        try await fileStore.store([(file, manifest)])
     }
 
     @Test(arguments: 0..<30 as Range<UInt64>)
@@ -49,7 +49,7 @@ import Testing
             let id = manifest.value.file
             if Bool.random(using: &generator) { fileStore.prepare(manifest.value) }
             if Bool.random(using: &generator) { fileStore.discard(id) }
-            try await fileStore.store(file, as: manifest)
+            try await fileStore.store([(file, manifest)])
             // The overlay decided this before it heard of the posting, but it arrives late.
             if Bool.random(using: &generator) { fileStore.discard(id) }
             if Bool.random(using: &generator) { fileStore.prepare(manifest.value) }
@@ -64,7 +64,7 @@ import Testing
         try await withShelf { fileStore, folder in
             let (file, manifest) = try await ingested(into: folder)
             let id = manifest.value.file
-            try await fileStore.store(file, as: manifest)
+            try await fileStore.store([(file, manifest)])
             fileStore.discard(id)
             fileStore.release(id, isHeld: false)
             try await drain(fileStore, folder)
@@ -107,7 +107,7 @@ import Testing
             for holding in holdings[1..<4] { fileStore.discard(holding.file) }
             let (file, manifest) = try await ingested(into: folder, [UInt8](repeating: 4, count: 1000))
             #expect(manifest.value.file == holdings[4].file)
-            try await fileStore.store(file, as: manifest)
+            try await fileStore.store([(file, manifest)])
             fileStore.release(manifest.value.file, isHeld: true)
             #expect(
                 alerts.current.map(\.sentence) == [
@@ -136,7 +136,7 @@ import Testing
             // The disk itself is not at fault, so the file can be posted again at once.
             #expect(alerts.diskAlert == nil)
             let (again, manifest) = try await ingested(into: folder, [UInt8](repeating: 0, count: 1000))
-            try await fileStore.store(again, as: manifest)
+            try await fileStore.store([(again, manifest)])
             fileStore.release(file, isHeld: true)
             #expect(alerts.current.isEmpty)
         }

@@ -200,8 +200,7 @@ import Transport
             // Copies held for others are deleted, and not set aside for the operator to wonder about.
             let reconciliation = DiskReconciliation(
                 folder: try founder.folder, database: try founder.database, logger: Logger(label: "test"))
-            var holdings = try founder.database.load().holdings
-            try reconciliation.reconcile(&holdings)
+            _ = try reconciliation.restoreFiles(of: expected.nodeID)
             #expect(try founder.folder.files() == (step == 0 ? [file] : []))
             #expect(try !FileManager.default.fileExists(atPath: founder.folder.orphansPath))
             #expect(try founder.database.leftovers() == [])

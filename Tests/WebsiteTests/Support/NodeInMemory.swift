@@ -106,3 +106,9 @@ private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperation
     func restart() throws { throw absent }
     func renewIdentity() throws -> IdentityRenewalView { throw absent }
 }
+
+extension NodeInMemory {
+    func post(_ files: [(request: PostRequest, content: [UInt8])]) async throws -> [Verified<Manifest>] {
+        throw AdminError(.failed, "The website posts one file at a time.")
+    }
+}

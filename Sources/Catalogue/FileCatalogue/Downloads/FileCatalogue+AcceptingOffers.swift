@@ -142,7 +142,7 @@ extension FileCatalogue {
 
     mutating func askForManifest(_ file: FileID) {
         guard case .awaitingManifest? = downloads[file]?.stage, !downloads.discarding.contains(file) else { return }
-        let members = members
+        let (members, limits) = (members, limits)
         let step = downloads[file]?.manifestSearch.next(
             at: now, limit: limits.manifestQuestions, isAlive: { members.isAlive($0) })
         switch step {
@@ -230,7 +230,11 @@ extension FileCatalogue {
         // and start only now. So this node restarts the time-out within which they must say which pieces they have.
         if now >= download.began + Constants.manifestHedge { downloads[file]?.swarm.restart(at: now) }
         downloads[file]?.stage = .fetching
-        announce(file)
+        if download.swarm.geometry.count > 1 || downloads.order.count <= Constants.manyDownloads
+            || files[file]?.heard(from: own) != nil
+        {
+            announce(file)
+        }
         continueDownload(file)
     }
 

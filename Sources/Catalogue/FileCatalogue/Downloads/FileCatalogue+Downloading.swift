@@ -122,7 +122,8 @@ extension FileCatalogue {
         note(.wrongPiece, by: source, of: file)
         guard var liars = files[file]?.liars, !liars.contains(source) else { return }
         liars.insert(source, at: liars.partitioningIndex { $0 > source })
-        files[file]?.liars = Array(liars.prefix(limits.holders))
+        liars = Array(liars.prefix(limits.holders))
+        files[file]?.liars = liars
         markRouteChanged(file)
         if files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }
     }

@@ -13,6 +13,8 @@ struct ReplicaDownloads: Sendable {
 
     private let limits: FileCatalogue.Limits
     private var table: [FileID: ReplicaDownload] = [:]
+    /// The bytes still to be fetched for all of them.
+    private var missing = ByteCount.zero
     /// The files in the order they were accepted.
     private(set) var order: [FileID] = []
     private var fetches: [PieceFetchID: FileID] = [:]
@@ -31,26 +33,28 @@ struct ReplicaDownloads: Sendable {
     /// The download of a file, to be read or changed in place.
     subscript(file: FileID) -> ReplicaDownload? {
         get { table[file] }
-        _modify { yield &table[file] }
+        _modify {
+            var download = table.removeValue(forKey: file)
+            missing -= download?.missing ?? .zero
+            yield &download
+            missing += download?.missing ?? .zero
+            if let download { table[file] = download }
+        }
     }
 
     mutating func begin(_ download: ReplicaDownload, of file: FileID) {
-        table[file] = download
+        self[file] = download
         order.append(file)
     }
 
     mutating func end(_ file: FileID) {
-        guard table.removeValue(forKey: file) != nil else { return }
+        guard self[file].take() != nil else { return }
         order.removeAll { $0 == file }
     }
 
     /// The bytes still to be fetched for all accepted files other than `file`.
     func promised(beside file: FileID? = nil) -> ByteCount {
-        order.reduce(.zero) { sum, other in
-            guard other != file, let swarm = table[other]?.swarm else { return sum }
-            let missing = swarm.geometry.pieceSize * Int64(swarm.have.count - swarm.have.setCount)
-            return sum + min(missing, swarm.geometry.length)
-        }
+        missing - (file.flatMap { table[$0]?.missing } ?? .zero)
     }
 
     // MARK: Fetches
@@ -121,6 +125,10 @@ struct ReplicaDownload: Sendable {
         began = now
         restsUntil = now
         searchAt = now
+    }
+
+    fileprivate var missing: ByteCount {
+        min(swarm.geometry.pieceSize * Int64(swarm.have.count - swarm.have.setCount), swarm.geometry.length)
     }
 
     /// Whether the manifest has been missing for some time. Nothing can be fetched without it, so there is no use in

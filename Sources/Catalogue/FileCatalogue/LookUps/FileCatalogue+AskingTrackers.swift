@@ -12,6 +12,7 @@ extension FileCatalogue {
             }
             return lookUps.early.append(file)
         }
+        if files[file]?.revalidation == .notBegun { resumeAfterRestart(file) }
         if files[file]?.revalidation != nil {
             files[file]?.revalidation?.isWanted = true
         } else if snapshot(of: file) != nil {

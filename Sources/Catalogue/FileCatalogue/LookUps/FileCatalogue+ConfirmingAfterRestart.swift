@@ -15,6 +15,19 @@ internal import Primitives
 /// unless it knows of a withdrawal. A tracker that remembers a withdrawal sends it in response to this node's
 /// announcement. This node then gives the file up after all.
 extension FileCatalogue {
+    /// Does nothing if it was called for the file before, or if the file has arrived since the start.
+    mutating func resumeAfterRestart(_ file: FileID) {
+        guard let entry = files[file], let holding = entry.holding else { return }
+        if entry.revalidation == .notBegun {
+            files[file]?.revalidation = RestartRevalidation(waiting: [], began: now)
+            confirm(file)
+        } else if holding.isOwn, holding.isComplete {
+            if entry.ownVersion == 0 { announce(file) }
+        } else if holding.isOwn, downloads[file] == nil {
+            resume(holding)
+        }
+    }
+
     mutating func confirm(_ file: FileID) {
         let trackers = trackers(of: file).filter { $0 != own }
         guard !trackers.isEmpty else { return endRevalidation(file) }
@@ -91,7 +104,7 @@ extension FileCatalogue {
             return
         }
         // Stores the postings first, so that a file is not given up when only one of its publishers withdrew it.
-        let isAsked = Set(asked)
+        let (isAsked, limits) = (Set(asked), limits)
         for posting in postings where isAsked.contains(posting.file) {
             insert(answer.part { _ in posting }, into: posting.file)
         }

@@ -3,7 +3,9 @@ internal import Primitives
 
 /// The state of a file that this node held for another publisher before a restart. This node does not serve the file
 /// until a tracker has confirmed that the file is still offered.
-struct RestartRevalidation: Sendable {
+struct RestartRevalidation: Equatable, Sendable {
+    static let notBegun = RestartRevalidation(waiting: [], began: .zero)
+
     /// Trackers not asked yet, the next one at the end.
     var waiting: [NodeID]
     /// The number of questions queued or under way.

@@ -28,6 +28,13 @@ struct CopyOffers: Sendable {
     private(set) var all: [CopyOffer] = []
     /// When sending offers began to fail; nil if the last offer was sent.
     private var unsentSince: Instant?
+    /// When a member first declined because it was busy.
+    private var busySince: Instant?
+
+    var isBlank: Bool { all.isEmpty && unsentSince == nil && busySince == nil }
+
+    /// Whether a member may soon take a copy.
+    var areUnderWay: Bool { all.contains { $0.mayBecomeHolder || $0.refusal == .busy } }
 
     mutating func begin(_ member: NodeID, under posting: Posting, at now: Instant, isForReaders: Bool = false) {
         all.removeAll { $0.member == member && $0.publisher == posting.publisher }
@@ -66,7 +73,17 @@ struct CopyOffers: Sendable {
     }
 
     /// Removes the offers to a member that has become a holder or is gone.
-    mutating func remove(_ member: NodeID) { all.removeAll { $0.member == member } }
+    mutating func remove(_ member: NodeID) {
+        all.removeAll { $0.member == member }
+        if all.isEmpty { busySince = nil }
+    }
+
+    /// How long to wait for a member that fetches too many files. Small ones take seconds, so the pause begins short.
+    mutating func restAfterBusy(at now: Instant) -> Duration {
+        let since = busySince ?? now
+        busySince = since
+        return min(max(FileCatalogue.Constants.untriedRest, now - since), FileCatalogue.Constants.declinedRest)
+    }
 
     func concern(_ member: NodeID) -> Bool { all.contains { $0.member == member } }
 

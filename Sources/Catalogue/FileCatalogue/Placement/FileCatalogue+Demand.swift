@@ -10,6 +10,7 @@ extension FileCatalogue {
         guard let entry = files[report.file], entry.placement != nil,
             entry.heard(from: holder)?.isWhole ?? false, isBelieved(holder, of: entry)
         else { return }
+        let limits = limits
         files[report.file]?.placement?.demand.note(report, from: holder, at: now, limit: limits.holders)
         timers.add(.updateCopies(report.file), at: now)
     }

@@ -34,8 +34,10 @@ extension FileCatalogue {
     /// before it can no longer pay for that. If they cannot all fit, readers decide which get copies.
     mutating func rescueFiles(remaining: ByteCount) {
         let room = members.reduce(0.0) { $1.id != own && $1.isAlive ? $0 + Double($1.freeDisk.bytes) : $0 }
-        let alone = files.ids.compactMap { files[$0].flatMap(postingIfOnlyHere) }
-        let size = alone.reduce(0.0) { $0 + Double($1.length.bytes) }
+        let sample = files.sample(.postedHere, at: now)
+        let alone = sample.compactMap { files[$0].flatMap(postingIfOnlyHere) }
+        let size =
+            alone.reduce(0.0) { $0 + Double($1.length.bytes) } * (Double(files.ownCount) / Double(max(1, sample.count)))
         guard Double(remaining.bytes) < 2 * size, size <= room else { return }
         let due = alone.filter { files[$0.file]?.firstCopy.map { now - $0.at >= Self.rescuePause } ?? true }
         for posting in due.prefix(Self.filesPerRescue) {

@@ -30,13 +30,14 @@ extension FileCatalogue {
         let isEntitled = isWithinShare(posting)
         guard spaces.values.contains(where: { $0.size > (isEntitled ? publisherShare : needed) }) else { return }
         // A file that is still arriving cannot be given back yet, and an older one must not go in its place.
-        for file in files.ids {
+        let candidates = sampleOfCopies(freeing: missing)
+        for file in candidates {
             guard let holding = files[file]?.holding, !holding.isComplete, !holding.isOwn else { continue }
             let branch = members.quotaGroup(of: holding.manifest.value.posting.publisher)
             spaces[branch]?.files -= 1
             spaces[branch]?.size -= length(of: file)
         }
-        let copies = replaceableCopies { !sharesQuota($0.publisher, with: posting.publisher) }
+        let copies = replaceableCopies(among: candidates) { !sharesQuota($0.publisher, with: posting.publisher) }
         let borrowed = copies.sorted { ($0.reads, $1.posting.postedAt) < ($1.reads, $0.posting.postedAt) }.filter {
             copy in
             let branch = members.quotaGroup(of: copy.posting.publisher)
@@ -59,7 +60,7 @@ extension FileCatalogue {
                 missing, taken(by: posting.publisher, beside: posting.file).size + posting.length - publisherShare)
         }
         guard missing > .zero else { return }
-        let copies = replaceableCopies { $0.publisher == posting.publisher }
+        let copies = replaceableCopies(among: sampleOfCopies(freeing: missing)) { $0.publisher == posting.publisher }
             .sorted { ($0.isDuplicate ? 0 : 1, $0.reads) < ($1.isDuplicate ? 0 : 1, $1.reads) }
         let replaced = Self.first(of: copies, freeing: missing)
         guard replaced.allSatisfy({ $0.isDuplicate || Double(reads) >= 1.5 * $0.reads + 2 }) else { return }
@@ -91,8 +92,8 @@ extension FileCatalogue {
     }
 
     /// The copies that can go without the file being lost: its publisher has it, or a holder that ranks higher.
-    private func replaceableCopies(where isIncluded: (Posting) -> Bool) -> [Copy] {
-        files.ids.compactMap { file in
+    private func replaceableCopies(among candidates: [FileID], where isIncluded: (Posting) -> Bool) -> [Copy] {
+        candidates.compactMap { file in
             guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
                 entry.revalidation == nil, downloads[file] == nil, isIncluded(holding.manifest.value.posting)
             else { return nil }

@@ -28,6 +28,7 @@ extension FileCatalogue {
     /// different lengths or digests, the file is offered to only a few members at a time under each posting. If the
     /// lengths differ, a holder is asked to prove the true one.
     mutating func updateCopies(of file: FileID) {
+        defer { endTurnIfIdle(of: file) }
         guard let entry = files[file], var placement = entry.placement, clock.isRunning else { return }
         guard mainPosting(entry) != nil else { return recall(file) }
         if let nextCheckAt = placement.nextCheckAt, nextCheckAt <= now { placement.nextCheckAt = nil }
@@ -110,17 +111,19 @@ extension FileCatalogue {
         let dues = postings.flatMap { posting in filling.map { due($0, posting.value) } }
         if let due = dues.filter({ $0 > now }).min() { scheduleCopyCheck(file, at: due, unless: &placement) }
         guard placement.isShort else {
+            if hasManyFiles { placement.shortSince = nil }
             placement.nudgeAt = nil
             placement.takeoverAt = nil
             return false
         }
+        guard let entry = files[file], takeTurn(for: entry, isFirst: rank == 0, &placement) else { return false }
         // Ignores trackers that do not answer over HTTP: they were not told of the file, or cannot offer it.
         let before = trackers.prefix(rank).filter { tracker in
             let isAtWork = placement.toldBy.map { $0.member == tracker && now - $0.at < Constants.nudgeDelay } ?? false
             return isAtWork || !members.isUnresponsive(tracker, at: now)
         }
         if let first = before.first, !takesOver(file, from: first, rank: before.count, &placement) { return false }
-        let entry = files[file] ?? FileEntry(file: file)
+
         guard placement.notBefore <= now, holders.contains(where: { $0.isWhole && isBelieved($0.holder, of: entry) })
         else {
             // Without a reachable holder, there is nothing to copy from. The pause can be long, because the
@@ -227,6 +230,8 @@ extension FileCatalogue {
         // The member does not consider this node a tracker, because the two nodes have different lists of members for a
         // while. So the member is asked again soon.
         case .declined(.notTracker): stage = .resting(until: now + Constants.unansweredRest)
+        case .declined(.busy):
+            stage = .resting(until: now + (files[file]?.placement?.offers.restAfterBusy(at: now) ?? .zero))
         case .declined:
             if refusal == .publisherShare { noteDecline(member, with: file, of: publisher) }
             stage = .resting(until: now + Constants.declinedRest)

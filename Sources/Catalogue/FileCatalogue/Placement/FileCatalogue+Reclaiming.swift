@@ -10,12 +10,12 @@ extension FileCatalogue {
 
     mutating func countIdleCopies() {
         let isFillingUp = capacity.freeDisk < files.heldForOthers && capacity.freeDisk != capacity.freeWhenCounted
-        let pause = isFillingUp ? Self.countingPause : Self.longCountingPause
+        let pause = (isFillingUp ? Self.countingPause : Self.longCountingPause) * max(1, files.count / 10_000)
         guard capacity.idleCopiesCountedAt.map({ now - $0 >= pause }) ?? true else { return }
         capacity.idleCopiesCountedAt = now
         capacity.freeWhenCounted = capacity.freeDisk
         capacity.borrowed = borrowedSpace
-        capacity.idleCopies = files.ids.reduce(.zero) { isIdleCopy($1) ? $0 + length(of: $1) : $0 }
+        capacity.idleCopies = files.marked(.copy).reduce(.zero) { isIdleCopy($1) ? $0 + length(of: $1) : $0 }
     }
 
     /// The pauses between two counts. They are long, because copies become idle over days and each count goes through
@@ -27,7 +27,7 @@ extension FileCatalogue {
     /// - Parameter promised: the space reserved for files that are still being fetched.
     mutating func makeRoom(for length: ByteCount, promised: ByteCount) {
         guard capacity.freeDisk - promised < length else { return }
-        for file in idleCopies() {
+        for file in idleCopies(freeing: length) {
             guard capacity.freeDisk - promised < length else { return }
             giveUpIdleCopy(file)
         }
@@ -36,7 +36,7 @@ extension FileCatalogue {
     /// Gives up idle copies in the publisher's share of the disk until the posted file fits into that share.
     mutating func makeRoom(for posting: Posting) {
         guard !isWithinShare(posting) else { return }
-        for file in idleCopies()
+        for file in idleCopies(freeing: posting.length)
         where sharesQuota(files[file]?.holding?.manifest.value.posting.publisher, with: posting.publisher) {
             guard !isWithinShare(posting) else { return }
             giveUpIdleCopy(file)
@@ -55,9 +55,11 @@ extension FileCatalogue {
     }
 
     /// The idle copies, in ascending order of the bytes that readers took from them.
-    private func idleCopies() -> [FileID] {
-        files.ids.lazy.filter { isIdleCopy($0) }.map { ($0, files[$0]?.readership?.taken.amount(at: now) ?? 0) }
-            .sorted { ($0.1, $0.0) < ($1.1, $1.0) }.map(\.0)
+    private func idleCopies(freeing size: ByteCount) -> [FileID] {
+        sampleOfCopies(freeing: size).lazy.filter { isIdleCopy($0) }.map {
+            ($0, files[$0]?.readership?.taken.amount(at: now) ?? 0)
+        }
+        .sorted { ($0.1, $0.0) < ($1.1, $1.0) }.map(\.0)
     }
 
     /// Whether hardly any reader needs this copy and enough other copies will stay. A copy is assumed to stay only if
@@ -85,5 +87,11 @@ extension FileCatalogue {
 
     func length(of file: FileID) -> ByteCount {
         files[file]?.holding?.manifest.value.geometry.length ?? .zero
+    }
+
+    /// The copies to choose from when this much space is needed: all, or enough to take sixteen times that space.
+    func sampleOfCopies(freeing size: ByteCount) -> [FileID] {
+        let part = min(1, 16 * size.fraction(of: max(files.heldForOthers, ByteCount(1 as Int64))))
+        return files.sample(.copy, atLeast: Int(part * Double(files.count)), at: now)
     }
 }

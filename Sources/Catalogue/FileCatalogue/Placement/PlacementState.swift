@@ -5,7 +5,7 @@ struct PlacementState: Sendable {
     var offers = CopyOffers()
     var demand: ReaderDemand
     /// The file's number in the order in which this node began to track files.
-    let number: UInt64
+    var number: UInt64
     /// No offers are made before this time.
     var notBefore: Instant
     /// Whether the file may have holders that this node does not know, because the file was not new when this node
@@ -17,6 +17,8 @@ struct PlacementState: Sendable {
     var nextCheckAt: Instant?
     /// Whether there were fewer copies than wanted at the last check.
     var isShort = false
+    /// Whether the file waits in a `PlacementQueue`.
+    var isQueued = false
     /// The time since which too few members have been available to take a copy.
     var shortSince: Instant?
     /// If copies are still missing at this time, this node tells the file's first tracker what it knows of the file.

@@ -16,12 +16,12 @@ struct WithdrawalTable: Sendable {
 
     private let own: NodeID
     private let limits: FileCatalogue.Limits
-    private var tombstones = SortedFileDictionary<Tombstone>()
+    private var tombstones = FileTable<Tombstone>()
     private var counts: [NodeID: Int] = [:]
     private(set) var count = 0
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
-    var toSign = SortedFileDictionary<Withdrawal>()
+    var toSign = FileTable<Withdrawal>()
     /// For each withdrawal in `toSign`, the permitted holders of the withdrawn posting. These lists are kept only in
     /// memory. If the node restarts before it signs a withdrawal, any member may be told of that withdrawal.
     var audiencesToSign: [FileID: PermittedHolders] = [:]

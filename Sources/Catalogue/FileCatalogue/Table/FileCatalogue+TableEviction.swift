@@ -46,14 +46,17 @@ extension FileCatalogue {
 
     /// Counts the files of each publisher. This goes through the whole table.
     private func count() -> PublisherFileCounts {
-        var fileCounts = PublisherFileCounts(until: now + Constants.fileCountsLifetime, counts: [:], displaceable: [])
-        let entries = files.ids.compactMap { files[$0] }
+        let lifetime = Constants.fileCountsLifetime * max(1, files.count / 5_000)
+        var fileCounts = PublisherFileCounts(until: now + lifetime, counts: [:], displaceable: [])
+        let entries = files.ids.lazy.compactMap { files[$0] }
         for entry in entries {
             for posting in entry.postings { fileCounts.counts[posting.value.publisher, default: 0] += 1 }
         }
         // The publisher with the most files loses its latest ones first.
         fileCounts.displaceable = entries.filter { isDisplaceable($0) }
-            .map { (standing: fileCounts.standing(of: $0), number: $0.placement?.number ?? 0, file: $0.file) }
+            .map { [fileCounts] in
+                (standing: fileCounts.standing(of: $0), number: $0.placement?.number ?? 0, file: $0.file)
+            }
             .sorted { ($0.standing, $0.number) < ($1.standing, $1.number) }
             .map(\.file)
         return fileCounts

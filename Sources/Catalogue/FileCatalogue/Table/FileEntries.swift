@@ -1,0 +1,118 @@
+public import Primitives
+
+/// The entries of all known files, and what the router was last told of each. Entries that have not changed lately are
+/// packed; see Sources/Decisions/0053-Many-files.md. A copy of this value is cheap to make and to keep.
+public struct FileEntries: Sendable {
+    /// Has one of the two forms.
+    private struct Slot: Sendable {
+        var entry: FileEntry?
+        var packed: Packed?
+    }
+
+    private struct Packed: Sendable {
+        let fields: PackedFields
+        let summary: FileSummary
+        let marks: FileMarks
+        let seal: Verified<Bool>
+    }
+
+    private let own: NodeID
+    private var slots = FileTable<Slot>()
+    /// For all files that are not packed, including denied files without an entry.
+    private var availabilities = FileTable<FileAvailability>()
+    private var shared = SharedValues()
+
+    init(own: NodeID) { self.own = own }
+
+    var count: Int { slots.count }
+
+    /// The files that are on this disk at least in part, in ascending order.
+    public var stored: [FileID] { ids(.stored) }
+
+    public func isStored(_ file: FileID) -> Bool { slots[file].map(marks)?.contains(.stored) ?? false }
+
+    /// The manifest of a stored file.
+    public func manifest(of file: FileID) -> Manifest? { self[file]?.holding?.manifest.value }
+
+    /// Goes through all files in ascending order, without unpacking them.
+    public func summarise(_ body: (FileID, FileSummary) -> Void) {
+        slots.visit { file, slot in
+            let summary = slot.packed?.summary ?? slot.entry.map { FileSummary($0, availabilities[file], own: own) }
+            if let summary { body(file, summary) }
+        }
+    }
+
+    /// The files that have all of these marks, in ascending order.
+    func ids(_ wanted: FileMarks, after last: FileID? = nil, limit: Int = .max) -> [FileID] {
+        slots.ids(after: last, limit: limit) { wanted.isEmpty || marks(of: $1).isSuperset(of: wanted) }
+    }
+
+    subscript(file: FileID) -> FileEntry? {
+        guard let slot = slots[file] else { return nil }
+        return slot.entry ?? slot.packed.map { unpack(file, $0, .entry).entry }
+    }
+
+    func availability(of file: FileID) -> FileAvailability? {
+        availabilities[file] ?? slots[file]?.packed.flatMap { unpack(file, $0, .availability).availability }
+    }
+
+    /// The file must not be packed.
+    mutating func setAvailability(_ availability: FileAvailability?, of file: FileID) {
+        availabilities[file] = availability
+    }
+
+    /// Takes an entry out, so that it can change without being copied. `put` must follow.
+    mutating func take(_ file: FileID) -> (entry: FileEntry?, wasUnpacked: Bool) {
+        if let entry = slots[file]?.entry.take() { return (entry, true) }
+        guard let packed = slots[file]?.packed else { return (nil, false) }
+        let (entry, availability) = unpack(file, packed, .both)
+        availabilities[file] = availability
+        return (entry, false)
+    }
+
+    mutating func put(_ entry: FileEntry?, for file: FileID) { slots[file] = entry.map { Slot(entry: $0) } }
+
+    /// Entries without a posting stay as they are. They are forgotten soon.
+    mutating func pack(_ file: FileID) {
+        guard var entry = slots[file]?.entry, let seal = entry.postings.first?.part({ _ in true }) else { return }
+        slots[file]?.entry = nil
+        var availability = availabilities[file].take()
+        var writer = FieldWriter(exchange(&shared, with: SharedValues()))
+        entry.fields.packStatements(with: &writer, seal: seal)
+        if writer.packed(availability != nil), !writer.packed(availability == usualAvailability(of: entry)) {
+            writer.keep(&availability)
+        }
+        entry.fields.packProgress(with: &writer)
+        shared = writer.shared
+        slots[file]?.packed = Packed(
+            fields: writer.fields, summary: FileSummary(entry, availability, own: own), marks: FileMarks(entry),
+            seal: seal)
+    }
+
+    private enum Part { case entry, availability, both }
+
+    /// Only the wanted part of the result is complete.
+    private func unpack(_ file: FileID, _ packed: Packed, _ part: Part) -> (
+        entry: FileEntry, availability: FileAvailability?
+    ) {
+        var (entry, reader) = (FileEntry(file: file), FieldReader(packed.fields, shared))
+        var availability: FileAvailability?
+        entry.fields.packStatements(with: &reader, seal: packed.seal)
+        if reader.packed(false) {
+            if !reader.packed(false) {
+                reader.keep(&availability)
+            } else if part != .entry {
+                availability = usualAvailability(of: entry)
+            }
+        }
+        if part != .availability { entry.fields.packProgress(with: &reader) }
+        return (entry, availability)
+    }
+
+    private func usualAvailability(of entry: FileEntry) -> FileAvailability {
+        let posting = entry.postings[0].value
+        return .offered(entry.route(posting, audience: posting.audience, isBlocked: false) { $0 == own })
+    }
+
+    private func marks(of slot: Slot) -> FileMarks { slot.packed?.marks ?? slot.entry.map(FileMarks.init) ?? [] }
+}

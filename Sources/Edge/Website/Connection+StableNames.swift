@@ -1,0 +1,40 @@
+import Catalogue
+import Primitives
+import Routing
+
+extension Connection {
+    /// Sends a reader from a stable name straight to another holder. Returns false in all other cases: the website then
+    /// redirects to the file's link at this node, which has all the other answers.
+    func followStableName(hasWaited: Bool) -> Bool {
+        // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
+        guard head.method == .get, head.query == nil, head.has("user-agent"), !head.isSignedByNode,
+            let named = namedFile, let file = services.routing.file(named.file), file.publisher == services.own,
+            !file.id.isPrivate, services.budgets?.renewal(of: file.id, by: file.publisher) == nil,
+            !head.has("if-none-match"), !head.has("if-modified-since")
+        else { return false }
+        noteProxy()
+        let request = FileRequest(
+            file: file, range: head.rangeRequest(for: file.id, length: file.length.bytes), client: client,
+            link: RequestedLink(file.id, name: Array(named.name.utf8)), isResolved: hasWaited)
+        switch route(request).0 {
+        case .redirect(let node):
+            redirect(request, to: node, after: [], by: named.account, since: named.since(ifPostedAt: file.postedAt))
+        case .wait:
+            ask { [backend = services.backend] in
+                await backend.resolve(file.id)
+            } then: { connection, _ in
+                connection.answer(hasWaited: true)
+            }
+        case .serve, .notFound, .gone, .exhausted, .retry: return false
+        }
+        return true
+    }
+
+    private var namedFile: NamedFile? {
+        let slash = UInt8(ascii: "/")
+        guard let middle = decodedPath.firstIndex(of: slash), head.bytes[head.path].last != slash else { return nil }
+        return services.website?.file(
+            named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self),
+            of: String(decoding: decodedPath[..<middle], as: UTF8.self))
+    }
+}

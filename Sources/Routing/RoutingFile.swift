@@ -1,0 +1,119 @@
+public import Primitives
+
+/// A node that has announced that it holds a file, or is receiving it.
+public struct RoutingHolder: Hashable, Sendable {
+    public let id: NodeID
+    public let isComplete: Bool
+
+    public init(id: NodeID, isComplete: Bool) {
+        self.id = id
+        self.isComplete = isComplete
+    }
+}
+
+/// The router's data about a file.
+public struct RoutingFile: Equatable, Sendable {
+    public let id: FileID
+    public let length: ByteCount
+    public let name: String
+    private let digest: Bytes32
+    private let posted: WallTime
+    /// The router lets files with equal traits share them.
+    var shared: SharedTraits
+
+    public var mediaType: String { shared.traits.mediaType }
+    public var publisher: NodeID { shared.traits.publisher }
+    public var permittedServers: PermittedServers { shared.traits.permittedServers }
+    /// The other nodes that hold the file. An entry for this node is ignored, since `own` says what this node has.
+    public var holders: [RoutingHolder] { shared.traits.holders }
+    public var own: OwnCopy { shared.traits.own }
+    /// The SHA-256 of the whole file, if it was verified here.
+    public var sha256: Bytes32? { shared.traits.hasDigest ? digest : nil }
+    /// When the file was posted. The time comes from the posting, so `Last-Modified` is the same at all holders.
+    public var postedAt: WallTime? { shared.traits.hasDate ? posted : nil }
+    /// When the file expires; nil for never.
+    public var expires: WallTime? { shared.traits.expires }
+
+    /// What many files have in common.
+    struct Traits: Hashable, Sendable {
+        let mediaType: String
+        let publisher: NodeID
+        let permittedServers: PermittedServers
+        let holders: [RoutingHolder]
+        let own: OwnCopy
+        let expires: WallTime?
+        let hasDigest: Bool
+        let hasDate: Bool
+    }
+
+    final class SharedTraits: Hashable, Sendable, CustomDebugStringConvertible {
+        let traits: Traits
+
+        init(_ traits: Traits) { self.traits = traits }
+
+        var debugDescription: String { "\(traits)" }
+
+        static func == (left: SharedTraits, right: SharedTraits) -> Bool { left.traits == right.traits }
+
+        func hash(into hasher: inout Hasher) { hasher.combine(traits) }
+    }
+
+    /// The nodes that the publisher permits to serve the file to ordinary browsers. The publisher itself is always
+    /// permitted.
+    public enum PermittedServers: Hashable, Sendable {
+        case network
+        case named([NodeID])
+    }
+
+    /// The part of the file that this node has.
+    public enum OwnCopy: Hashable, Sendable {
+        case none
+        /// `has`: the byte ranges that are here and verified, ascending and not adjacent.
+        case filling(pieceSize: ByteCount, has: [Range<Int64>])
+        case complete
+    }
+
+    public init(
+        id: FileID, length: ByteCount, name: String, mediaType: String, publisher: NodeID,
+        permittedServers: PermittedServers,
+        holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil, expires: WallTime? = nil
+    ) {
+        self.id = id
+        self.length = length
+        self.name = name
+        digest = sha256 ?? .zero
+        posted = postedAt ?? .latest
+        shared = SharedTraits(
+            Traits(
+                mediaType: mediaType, publisher: publisher, permittedServers: permittedServers, holders: holders,
+                own: own, expires: expires, hasDigest: sha256 != nil, hasDate: postedAt != nil))
+    }
+
+    /// Whether the publisher permits this node to hold and serve the file.
+    public func isPermitted(_ node: NodeID) -> Bool {
+        switch permittedServers {
+        case .network: true
+        case .named(let nodes): node == publisher || nodes.contains(node)
+        }
+    }
+}
+
+extension RoutingFile.OwnCopy {
+    /// Whether every byte of the range is here. An empty range is covered by any copy, even one without bytes yet.
+    public func covers(_ range: Range<Int64>) -> Bool {
+        switch self {
+        case .none: return false
+        case .complete: return true
+        case .filling(_, let has):
+            if range.isEmpty { return true }
+            var low = 0
+            var high = has.count
+            while low < high {
+                let middle = (low + high) / 2
+                if has[middle].upperBound <= range.lowerBound { low = middle + 1 } else { high = middle }
+            }
+            return low < has.count && has[low].lowerBound <= range.lowerBound
+                && range.upperBound <= has[low].upperBound
+        }
+    }
+}
