@@ -36,6 +36,7 @@ LENGTH = 20_000
 REPLICAS = 2
 # Ten thousand take 17 GB of memory.
 SIZES = [10, 100, 1_000]
+HOURS = 2
 TOPOLOGY = """
 name: Members
 days: 1
@@ -211,14 +212,13 @@ def power_cut(program: str, folder: Path, figures: Figures) -> None:
 
 
 def members(program: str, folder: Path, figures: Figures) -> None:
-    figures.title("Scale: what each simulated member costs, without files, sockets or disks")
-    # One member shows what the simulator itself takes, and the first half hour what it takes to meet.
-    _, base = simulate(program, folder, 1, 0.5)
+    figures.title(f"Scale: what each simulated member costs in its first {HOURS} hours, in which it meets all others")
+    # One member shows what the simulator itself takes.
+    _, base = simulate(program, folder, 1, HOURS)
     for size in SIZES:
-        meeting, _ = simulate(program, folder, size, 0.5)
-        processor, memory = simulate(program, folder, size, 2.5)
-        hourly, own = (processor - meeting) / 2 / size, (memory - base) / size
-        figures.figure(f"{size:,} members", f"processor {hourly * 1e3:.1f} ms an hour, memory {own / 1024:,.0f} KiB")
+        processor, memory = simulate(program, folder, size, HOURS)
+        each, own = processor / size, (memory - base) / size
+        figures.figure(f"{size:,} members", f"processor {each * 1e3:.0f} ms, memory {own / 1024:,.0f} KiB")
 
 
 def simulate(program: str, folder: Path, count: int, hours: float) -> tuple[float, int]:
