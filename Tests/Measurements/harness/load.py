@@ -122,8 +122,7 @@ def report(name: str, results: list[Run], figures: Figures) -> float:
 
 @contextmanager
 def only_redirects(node: Node, figures: Figures) -> Iterator[None]:
-    """wrk does not tell a file from a redirect, but the node's allowance does. Members' audits look like readers."""
+    """wrk does not tell a file from a redirect, but the node's allowance does."""
     before = node.spent("serving")
     yield
-    files, members = round((node.spent("serving") - before) / LENGTH), len(node.ask("peers"))
-    figures.promise("  files sent beside the redirects", str(files), "at most one for each member", files <= members)
+    figures.expect("  readers who got the file instead of a redirect", round((node.spent("serving") - before) / LENGTH), 0)
