@@ -1,10 +1,22 @@
 """What a measurement prints, and what it stops at."""
 
 import statistics
+from dataclasses import dataclass
 
 
 class Broken(Exception):
     """What was to be measured did not come about: one sentence that says what."""
+
+
+@dataclass(frozen=True)
+class Quantity:
+    """What a number means, and its aim if it has one."""
+
+    name: str
+    unit: str = ""
+    digits: int = 2
+    least: float | None = None
+    most: float | None = None
 
 
 class Figures:
@@ -32,10 +44,22 @@ class Figures:
         self.row(name, value, f"aim: {aimed}", "reached" if is_reached else "not reached")
 
     def aim_at_least(self, name: str, ratio: float, least: float) -> None:
-        self.aim(name, f"{ratio:.2f}", f"at least {least}", ratio >= least)
+        self.measured(Quantity(name, least=least), ratio)
 
     def aim_at_most(self, name: str, value: float, most: float, unit: str = "", digits: int = 2) -> None:
-        self.aim(name, f"{value:.{digits}f} {unit}", f"at most {most} {unit}", value <= most)
+        self.measured(Quantity(name, unit, digits, most=most), value)
+
+    def number(self, name: str, value: float, unit: str = "", digits: int = 2) -> None:
+        self.measured(Quantity(name, unit, digits), value)
+
+    def measured(self, quantity: Quantity, value: float, remark: str = "") -> None:
+        text = " ".join(filter(None, [f"{value:.{quantity.digits}f}", quantity.unit, remark]))
+        if quantity.least is not None:
+            self.aim(quantity.name, text, f"at least {quantity.least}", value >= quantity.least)
+        elif quantity.most is not None:
+            self.aim(quantity.name, text, f"at most {quantity.most} {quantity.unit}", value <= quantity.most)
+        else:
+            self.figure(quantity.name, text)
 
     def row(self, name: str, value: str, wanted: str, verdict: str) -> None:
         print(f"  {name:<54} {value:<28} {wanted:<22} {verdict}", flush=True)

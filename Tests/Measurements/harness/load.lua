@@ -1,6 +1,13 @@
 -- Makes wrk send the requests of a file in turn; each line has a path and a reader's address. The requests are
--- prepared, and the responses are not read here, since wrk shares the cores with the server.
+-- prepared, since wrk shares the cores with the server.
 local requests, last = {}, 0
+local threads = {}
+-- The number of responses that are not redirects. It is global, so that `done` can get it from each thread.
+others = 0
+
+function setup(thread)
+    threads[#threads + 1] = thread
+end
 
 function init(arguments)
     local file, agent, connection = arguments[1], arguments[2], arguments[3]
@@ -18,8 +25,13 @@ function request()
     return requests[last]
 end
 
+function response(status)
+    if status ~= 302 then others = others + 1 end
+end
+
 function done(summary, latency)
     local failures = 0
     for _, count in pairs(summary.errors) do failures = failures + count end
-    print(string.format("%d %d %d %d", summary.requests, failures, summary.duration, latency:percentile(99)))
+    for _, thread in ipairs(threads) do others = others + thread:get("others") end
+    print(string.format("%d %d %d %d %d", summary.requests, failures, others, summary.duration, latency:percentile(99)))
 end

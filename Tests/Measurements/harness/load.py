@@ -7,8 +7,7 @@ import signal
 import statistics
 import subprocess
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -40,6 +39,7 @@ class Run:
     p99: float
     processor: float
     failures: int
+    not_redirected: int
 
 
 def publish(network: Network, folder: Path, count: int) -> dict[str, Path]:
@@ -103,10 +103,10 @@ class Load:
             report = wrk.stdout.read()
         if wrk.returncode != 0:
             raise Broken(f"wrk ended with status {wrk.returncode}")
-        count, failures, microseconds, p99 = map(int, report.splitlines()[-1].split())
+        count, failures, others, microseconds, p99 = map(int, report.splitlines()[-1].split())
         if count == 0:
             raise Broken(f"no request was answered: {report}")
-        return Run(count / microseconds * 1e6, p99 / 1e6, (server.processor() - before) / count, failures)
+        return Run(count / microseconds * 1e6, p99 / 1e6, (server.processor() - before) / count, failures, others)
 
 
 def report(name: str, results: list[Run], figures: Figures) -> float:
@@ -115,14 +115,12 @@ def report(name: str, results: list[Run], figures: Figures) -> float:
     p99 = statistics.median(run.p99 for run in results)
     processor = statistics.median(run.processor for run in results)
     figures.figure(name, f"{runs(rates, 'a second', 0)}, p99 {p99 * 1e3:.2f} ms, processor {processor * 1e6:.1f} µs each")
-    if failures := sum(run.failures for run in results):
-        figures.expect("  requests that failed or were refused", failures, 0)
+    expect_redirects(results, figures)
     return statistics.median(rates)
 
 
-@contextmanager
-def only_redirects(node: Node, figures: Figures) -> Iterator[None]:
-    """wrk does not tell a file from a redirect, but the node's allowance does."""
-    before = node.spent("serving")
-    yield
-    figures.expect("  readers who got the file instead of a redirect", round((node.spent("serving") - before) / LENGTH), 0)
+def expect_redirects(results: list[Run], figures: Figures) -> None:
+    """wrk counts these. The node's allowance cannot tell, since it counts members' audits as downloads too."""
+    if failures := sum(run.failures for run in results):
+        figures.expect("  requests that failed or were refused", failures, 0)
+    figures.expect("  responses that were not redirects", sum(run.not_redirected for run in results), 0)

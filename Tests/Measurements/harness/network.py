@@ -123,10 +123,13 @@ class Node:
         with (self.data / "node.yaml").open("a") as file:
             file.write(f"\nacme: {{directory: '{directory}', email: you@example.org}}\n")
 
+    def initialise(self) -> None:
+        self.succeed("init", *self.settings)
+
     def create(self) -> None:
         """Creates the node, if there is none, and keeps it from asking a certificate authority."""
         if not self.data.exists():
-            self.succeed("init", *self.settings)
+            self.initialise()
         file = self.data / "node.yaml"
         if "\nacme:" not in (text := file.read_text()):
             file.write_text(f"{text}\nacme: {{agree: false}}\n")
@@ -160,11 +163,19 @@ class Node:
             self.process.wait()
         self.process = None
 
+    @property
+    def pid(self) -> int:
+        return self.process.pid
+
+    def check_running(self) -> None:
+        if self.process.poll() is not None:
+            raise Broken(f"{self.name} ended by itself: {self.log.read_text(errors='replace')[-500:]}")
+
     def processor(self) -> float:
-        return processor_time(self.process.pid)
+        return processor_time(self.pid)
 
     def memory(self) -> "Memory":
-        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        status = Path(f"/proc/{self.pid}/status").read_text()
         return Memory(*(int(re.search(rf"{name}:\s+(\d+) kB", status)[1]) << 10 for name in Memory.NAMES))
 
     # Its commands
@@ -190,8 +201,7 @@ class Node:
             raise Broken(f"node {arguments[0]} --json at {self.name} answers no JSON: {answer[:80]!r}") from None
 
     def is_up(self) -> bool:
-        if self.process.poll() is not None:
-            raise Broken(f"{self.name} ended by itself: {self.log.read_text(errors='replace')[-500:]}")
+        self.check_running()
         return self.command("status").returncode == 0
 
     def troubles(self, kind: str) -> list[str]:
@@ -253,7 +263,7 @@ class Network(AbstractContextManager):
 
     def grow(self) -> None:
         founder, *others = self.nodes
-        founder.succeed("init", *founder.settings)
+        founder.initialise()
         founder.start()
         until(self.patience, founder.is_up, "the founder answers")
         if others:

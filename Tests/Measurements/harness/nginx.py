@@ -4,6 +4,7 @@ import subprocess
 from contextlib import AbstractContextManager
 from pathlib import Path
 
+from . import package
 from .network import ENVIRONMENT, free_ports, processor_time, until
 from .tools import output
 
@@ -51,7 +52,10 @@ class Nginx(AbstractContextManager):
             )
         )
         command = ["nginx", "-p", folder, "-e", folder / "error.log", "-c", configuration]
-        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        # Linux may divide processor time among sessions of processes. A service has its own, so nginx gets one too.
+        self.process = subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=package.is_installed()
+        )
         probe = ["curl", "--disable", "--silent", "--insecure", "--output", "/dev/null", self.url]
         try:
             until(10, lambda: subprocess.run(probe, check=False, env=ENVIRONMENT).returncode == 0, "nginx answers")

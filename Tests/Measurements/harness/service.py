@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from . import package
 from .figures import Broken, Figures
 from .network import ENVIRONMENT, ROOT, Network, Node, Plan
 
@@ -31,6 +32,14 @@ class Service(Node):
         super().launch([*restrict, *command], invite)
 
 
+def publisher_kind() -> type[Node]:
+    return package.PackagedNode if package.is_installed() else Service
+
+
+def make_node(program: str, plan: Plan, folder: Path, port: int) -> Node:
+    return (publisher_kind() if plan == PUBLISHER else Service)(program, plan, folder, port)
+
+
 def plans(count: int) -> list[Plan]:
     """The publisher, and members all over the world."""
     others = [Plan(f"member-{number}", COUNTRIES[number % len(COUNTRIES)], ALLOWANCE) for number in range(count - 1)]
@@ -39,7 +48,8 @@ def plans(count: int) -> list[Plan]:
 
 def show_process(node: Node, figures: Figures) -> None:
     """For profilers."""
-    figures.note(f"{node.name}: pid {node.process.pid}, {node.url}, {node.data}")
+    unit = f" ({package.UNIT})" if isinstance(node, package.PackagedNode) else ""
+    figures.note(f"{node.name}{unit}: pid {node.pid}, {node.url}, {node.data}")
 
 
 def random_files(parent: Path, count: int, length: int) -> list[Path]:

@@ -1,21 +1,29 @@
 """How the cost of a node grows with the number of files and members."""
 
 import http.client
+import itertools
 import json
 import os
 import random
+import statistics
 import subprocess
+import threading
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from harness import load
 from harness.disks import Disk
-from harness.figures import Broken, Figures, mebibytes, seconds
+from harness.figures import Broken, Figures
+from harness.geography import CountryTable
 from harness.network import ENVIRONMENT, Folder, Network, Node, until
+from harness.series import repeat
 from harness.service import (
     FILES_PER_COMMAND,
     Service,
+    make_node,
     plans,
     post_all,
     random_files,
@@ -29,11 +37,20 @@ PARTS = ["files", "busy", "power"]
 SLOW_PARTS = ["limit", "members"]
 # Replaces the number of files in each part.
 FILES: int | None = None
+RUNS = 1
 STEPS = 100, 500, 2_500, 5_000, 20_000, 100_000
 POSTED = 10_000
 LIMIT = 250_000
 LENGTH = 20_000
+# A file of several pieces.
+LARGE_LENGTH = 5_000_000
 REPLICAS = 2
+# The holders announce their last copies within this time.
+ANNOUNCING_SECONDS = 2
+# Nodes give freed memory back this often.
+TRIMMING_SECONDS = 10
+# How long the publisher is watched after a ban.
+BAN_SECONDS = 10
 # Ten thousand take 17 GB of memory.
 SIZES = [10, 100, 1_000]
 HOURS = 2
@@ -57,11 +74,19 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
                 figures.broken(reason)
 
 
-def serves(node: Node, link: str, file: Path) -> bool:
+def serves(node: Node, link: str, file: Path, query: str = "") -> bool:
     try:
-        return Visitor(node).request("GET", urlsplit(link).path).body == file.read_bytes()
+        return Visitor(node).request("GET", urlsplit(link).path + query).body == file.read_bytes()
     except (OSError, http.client.HTTPException):
         return False
+
+
+def new_network(program: str, folder: Path, run: int) -> Network:
+    """The data of earlier runs stays until the end, since deleting it would keep the disk busy."""
+    path = folder / str(run)
+    path.mkdir()
+    os.sync()
+    return Network(program, plans(1 + REPLICAS), path, make_node)
 
 
 # Many files
@@ -69,26 +94,43 @@ def serves(node: Node, link: str, file: Path) -> bool:
 
 def many_files(program: str, folder: Path, figures: Figures) -> None:
     figures.title(f"Scale: files of {LENGTH // 1000} kB with {REPLICAS} copies")
-    most = FILES or STEPS[-1]
-    with Network(program, plans(1 + REPLICAS), folder, Service) as network:
-        publisher, holder, *_ = network.nodes
-        for node in publisher, holder:
-            show_process(node, figures)
-        time.sleep(3)
-        report_memory("memory of a new node", publisher, 48, figures)
-        count = 0
-        for step in [*(step for step in STEPS if step < most), most]:
-            files = random_files(folder, step - count, LENGTH)
-            os.sync()
-            figures.heading(f"From {count:,} to {step:,} files")
-            links, count = post_step(network, files, step, figures), step
-            time.sleep(10 if step >= 5_000 else 0)  # Nodes give freed memory back this often.
+    files, [large] = random_files(folder, FILES or STEPS[-1], LENGTH), random_files(folder, 1, LARGE_LENGTH)
+    # They are near the first holder.
+    readers = CountryTable().neighbourhoods(plans(2)[1].country, 2_000)
+
+    def run(number: int, figures: Figures) -> None:
+        with new_network(program, folder, number) as network:
+            publisher, holder, other = network.nodes
             for node in publisher, holder:
-                report_memory(f"memory of {node.name}", node, 128, figures)
-            report_commands(publisher, count, figures)
-        figures.heading(f"Restarts with {count:,} files")
+                show_process(node, figures)
+            time.sleep(3)
+            report_memory("memory of a new node", publisher, 48, figures)
+            large_link, _, spent = publisher.post(large, REPLICAS)
+            figures.number("a first file of several pieces, until it is copied", spent, "s")
+            last_link = post_steps(network, files, figures)
+            figures.heading(f"Restarts with {len(files):,} files")
+            for node in publisher, holder:
+                restart(node, last_link, files[-1], figures)
+                is_right = serves(node, large_link, large, "?direct")
+                figures.expect("it serves the file of several pieces", is_right, True)
+            figures.heading(f"The publisher bans a holder of {len(files):,} files; the next {BAN_SECONDS} s")
+            ban(publisher, other, large_link, readers, figures)
+
+    repeat(RUNS, run, figures)
+
+
+def post_steps(network: Network, files: list[Path], figures: Figures) -> str:
+    """Returns the last link. The publisher has one file already."""
+    publisher, holder, *_ = network.nodes
+    for start, end in itertools.pairwise([0, *(step for step in STEPS if step < len(files)), len(files)]):
+        os.sync()
+        figures.heading(f"From {start:,} to {end:,} files")
+        links = post_step(network, files[start:end], end + 1, figures)
+        time.sleep(TRIMMING_SECONDS if end >= 5_000 else 0)
         for node in publisher, holder:
-            restart(node, links[-1], files[-1], figures)
+            report_memory(f"memory of {node.name}", node, 128, figures)
+        report_commands(publisher, end + 1, figures)
+    return links[-1]
 
 
 def post_step(network: Network, files: list[Path], total: int, figures: Figures) -> list[str]:
@@ -104,19 +146,20 @@ def post_step(network: Network, files: list[Path], total: int, figures: Figures)
     figures.expect("  links", len(set(links)), len(files))
     wait_for_copies(network, total * REPLICAS)
     figures.aim_at_most("  until its copies are complete", each(time.monotonic() - started) * 1e3, 3, "ms")
-    time.sleep(2)  # The holders announce their last copies.
+    time.sleep(ANNOUNCING_SECONDS)
     for node, before in used.items():
-        figures.figure(f"  processor of {node.name}", f"{each(node.processor() - before) * 1e3:.2f} ms")
+        figures.number(f"  processor of {node.name}", each(node.processor() - before) * 1e3, "ms")
     kilobytes = {node: each(node.spent("overlay") - before) / 1e3 for node, before in sent.items()}
     figures.aim_at_most("  messages of the publisher", kilobytes[publisher], 2, "kB")
-    figures.figure("  messages of all nodes", f"{sum(kilobytes.values()):.2f} kB")
+    figures.number("  messages of all nodes", sum(kilobytes.values()), "kB")
     return links
 
 
 def report_memory(name: str, node: Node, most_mebibytes: int, figures: Figures) -> None:
     memory = node.memory()
     figures.aim_at_most(name, memory.resident / (1 << 20), most_mebibytes, "MiB", digits=1)
-    figures.figure("  without the program; resident at most so far", f"{mebibytes(memory.own)}; {mebibytes(memory.most)}")
+    figures.number("  without the program", memory.own / (1 << 20), "MiB", digits=1)
+    figures.number("  resident at most so far", memory.most / (1 << 20), "MiB", digits=1)
 
 
 def report_commands(node: Node, count: int, figures: Figures) -> None:
@@ -131,24 +174,66 @@ def report_commands(node: Node, count: int, figures: Figures) -> None:
     figures.aim_at_most("list --json", time.monotonic() - started, 1, "s")
     figures.aim_at_most("  until its first byte", first, 0.2, "s")
     figures.expect("  files", len(json.loads(text)), count)
-    figures.figure("  memory afterwards", str(node.memory()))
-    figures.figure("status", seconds(timed(node.program, "status", "--data", node.data)))
+    report_memory("memory after the list", node, 128, figures)
+    figures.number("status", time_status(node), "s")
+
+
+def time_status(node: Node) -> float:
+    return timed(node.program, "status", "--data", node.data)
 
 
 def restart(node: Node, link: str, file: Path, figures: Figures) -> None:
+    started = time.monotonic()
     node.stop()
+    stopped = time.monotonic()
+    figures.number(f"{node.name} stops in", stopped - started, "s")
     node.start()
     show_process(node, figures)
-    spent = until(300, lambda: serves(node, link, file), f"{node.name} serves again")
-    figures.aim_at_most(f"{node.name} serves after", spent, 5, "s")
+    until(300, lambda: serves(node, link, file), f"{node.name} serves again")
+    figures.aim_at_most(f"{node.name} serves after", time.monotonic() - stopped, 5, "s")
     time.sleep(5)
-    report_memory("  memory 5 s later", node, 128, figures)
+    report_memory("memory 5 s later", node, 128, figures)
+
+
+def ban(node: Node, member: Node, link: str, readers: list[str], figures: Figures) -> None:
+    addresses, is_over = itertools.cycle(readers), threading.Event()
+    statuses: list[int] = []
+
+    def request() -> int:
+        try:
+            return Visitor(node, {"X-Forwarded-For": next(addresses)}).request("HEAD", urlsplit(link).path).status
+        except (OSError, http.client.HTTPException) as error:
+            raise Broken(f"{node.name} does not answer a reader: {error}") from None
+
+    def time_redirect() -> float:
+        started = time.monotonic()
+        statuses.append(request())
+        return time.monotonic() - started
+
+    def worst(probe: Callable[[], float], pause: float) -> float:
+        longest = probe()
+        while not is_over.wait(pause):
+            longest = max(longest, probe())
+        return longest
+
+    figures.number("before it, waiting for a redirect", until(120, lambda: request() == 302, "a redirect"), "s")
+    with ThreadPoolExecutor() as pool:
+        try:
+            status, redirect = pool.submit(worst, lambda: time_status(node), 0.2), pool.submit(worst, time_redirect, 0.01)
+            figures.number("ban", timed(node.program, "ban", member.name, "--data", node.data), "s")
+            time.sleep(BAN_SECONDS)
+        finally:
+            is_over.set()
+    node.check_running()
+    figures.number("status, at worst", status.result(), "s")
+    figures.number("a redirect, at worst", redirect.result() * 1e3, "ms", digits=1)
+    figures.number("  responses that were not redirects", len(statuses) - statuses.count(302), digits=0)
 
 
 def limit(program: str, folder: Path, figures: Figures) -> None:
     count = FILES or LIMIT
     figures.title(f"Scale: {count:,} tiny files on one node, and one more")
-    with Network(program, plans(1), folder, Service) as network:
+    with Network(program, plans(1), folder, make_node) as network:
         [node] = network.nodes
         show_process(node, figures)
         for start in range(0, count, FILES_PER_COMMAND):
@@ -171,18 +256,32 @@ def limit(program: str, folder: Path, figures: Figures) -> None:
 def busy(program: str, folder: Path, figures: Figures) -> None:
     files = random_files(folder, FILES or POSTED, LENGTH)
     figures.title(f"Scale: redirects during a post of {len(files):,} files; all nodes and the readers share the cores")
-    with Network(program, plans(1 + REPLICAS), folder, Service) as network:
-        node = network.nodes[0]
-        show_process(node, figures)
-        links = list(load.publish(network, folder, 50))
-        requests = load.Load(folder / "links", load.redirected_readers(network, links))
-        os.sync()
-        with load.only_redirects(node, figures):
-            before = load.report("before", [requests.run(node) for _ in range(load.ROUNDS)], figures)
+
+    def run(number: int, figures: Figures) -> None:
+        with new_network(program, folder, number) as network:
+            node = network.nodes[0]
+            show_process(node, figures)
+            links = list(load.publish(network, folder, 50))
+            requests = load.Load(folder / "links", load.redirected_readers(network, links))
+            os.sync()
+            before = report_load("before", [requests.run(node) for _ in range(load.ROUNDS)], figures)
             started = time.monotonic()
-            run = requests.run(node, during=lambda: list(post_all(node, files, REPLICAS)))
-            during = load.report(f"during the post, for {seconds(time.monotonic() - started)}", [run], figures)
+            result = requests.run(node, during=lambda: list(post_all(node, files, REPLICAS)))
+            figures.number("the post", time.monotonic() - started, "s")
+            during = report_load("during the post", [result], figures)
             figures.aim_at_least("  of the rate before", during / before, 0.8)
+
+    repeat(RUNS, run, figures)
+
+
+def report_load(name: str, results: list[load.Run], figures: Figures) -> float:
+    """Prints each median in a row of its own, and returns that of the rates."""
+    rate = statistics.median(run.rate for run in results)
+    figures.number(name, rate, "a second", digits=0)
+    figures.number("  99th percentile", statistics.median(run.p99 for run in results) * 1e3, "ms")
+    figures.number("  processor for each", statistics.median(run.processor for run in results) * 1e6, "µs", digits=1)
+    load.expect_redirects(results, figures)
+    return rate
 
 
 def power_cut(program: str, folder: Path, figures: Figures) -> None:

@@ -14,10 +14,10 @@ from harness import load
 from harness.authorities import Authority
 from harness.clients import download
 from harness.figures import Figures, runs, seconds
-from harness.load import ROUNDS, TLS_VARIABLES, Load, only_redirects
+from harness.load import ROUNDS, TLS_VARIABLES, Load
 from harness.network import Folder, Network, Node, Plan, allow_descriptors, sha256
 from harness.nginx import Nginx
-from harness.service import PUBLISHER, Service, plans, show_process
+from harness.service import PUBLISHER, Service, plans, publisher_kind, show_process
 from harness.tools import require, timed
 from harness.visitors import secure_nodes
 
@@ -45,13 +45,13 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     require("nginx", "wrk", "systemd-analyze")
     figures.title(f"Speed: medians of {ROUNDS} runs, in turn with nginx")
     authority = Authority(folder.folder("certificates"))
-    kind = secure_nodes(authority, Service)
+    publisher, member = (secure_nodes(authority, kind) for kind in (publisher_kind(), Service))
     # Members start much faster without a real table of countries.
     table = folder.folder("countries")
     (table / "geoip").write_text("16777216,16777471,AU\n")
 
     def make(program: str, plan: Plan, path: Path, port: int) -> Node:
-        node = kind(program, plan, path, port)
+        node = (publisher if plan == PUBLISHER else member)(program, plan, path, port)
         node.pulse = "10s"  # All members share the cores.
         if plan != PUBLISHER:
             node.geo = str(table)
@@ -59,7 +59,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
 
     with (
         Nginx(folder.path, folder.folder("nginx-http")) as plain,
-        Nginx(folder.path, folder.folder("nginx-https"), kind.credentials) as secure,
+        Nginx(folder.path, folder.folder("nginx-https"), publisher.credentials) as secure,
     ):
         nginx = {"http": plain, "https": secure}
         if set(PARTS) - {"download"}:
@@ -92,23 +92,21 @@ def redirects(network: Network, nginx: dict[str, Nginx], authority: Authority, f
         stable_names(network, nginx["http"], dict(list(files.items())[:NAMES]), folder, figures)
     if "idle" in PARTS:
         figures.heading("Redirects over http, beside idle connections")
-        with only_redirects(node, figures):
-            for count in IDLE:
-                beside_idle(count, links, node, figures)
+        for count in IDLE:
+            beside_idle(count, links, node, figures)
     figures.expect("members alive at the end", node.ask("status")["members"]["alive"] + 1, MEMBERS)
 
 
 def compare(requests: Load, node: Node, nginx: Nginx, scheme: str, connection: str, figures: Figures) -> None:
-    with only_redirects(node, figures):
-        ours, theirs = [], []
-        for _ in range(ROUNDS):
-            ours.append(requests.run(node, scheme, connection))
-            theirs.append(requests.run(nginx, scheme, connection))
-        ratio = load.report("the node", ours, figures) / load.report("nginx", theirs, figures)
-        figures.aim_at_least("  the node against nginx", ratio, LEAST_REDIRECTING)
-        # wrk may be too slow to keep nginx busy, which flatters the node.
-        our_cost, their_cost = (statistics.median(run.processor for run in each) for each in (ours, theirs))
-        figures.aim_at_least("  in the same processor time", their_cost / our_cost, LEAST_REDIRECTING)
+    ours, theirs = [], []
+    for _ in range(ROUNDS):
+        ours.append(requests.run(node, scheme, connection))
+        theirs.append(requests.run(nginx, scheme, connection))
+    ratio = load.report("the node", ours, figures) / load.report("nginx", theirs, figures)
+    figures.aim_at_least("  the node against nginx", ratio, LEAST_REDIRECTING)
+    # wrk may be too slow to keep nginx busy, which flatters the node.
+    our_cost, their_cost = (statistics.median(run.processor for run in each) for each in (ours, theirs))
+    figures.aim_at_least("  in the same processor time", their_cost / our_cost, LEAST_REDIRECTING)
 
 
 def full_handshakes(
