@@ -32,9 +32,10 @@ from harness.service import (
 )
 from harness.tools import require, timed
 from harness.visitors import Visitor
+from measurements.many_members import table
 
 PARTS = ["files", "busy", "power"]
-SLOW_PARTS = ["limit", "members"]
+SLOW_PARTS = ["limit", "members", "table"]
 # Replaces the number of files in each part.
 FILES: int | None = None
 RUNS = 1
@@ -65,7 +66,7 @@ links: {{jitter: 5ms, loss: 0.5 %}}
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     require("wrk", "systemd-analyze")
-    parts = {"members": members, "files": many_files, "busy": busy, "power": power_cut, "limit": limit}
+    parts = {"members": members, "table": table, "files": many_files, "busy": busy, "power": power_cut, "limit": limit}
     for name, part in parts.items():
         if name in PARTS:
             try:
