@@ -12,10 +12,18 @@ struct ClientReservation {
     var bytes: ClientQuotas.Reservation?
     /// Set if the client is a member.
     var copy: CopyGrant?
+    /// What the response had sent when it was last counted.
+    var counted: Int64 = 0
+
+    /// Reserved bytes are counted whenever the response has grown by this part. Counting each slice is slow.
+    private static let countingDivisor: Int64 = 16
 
     /// Counts what was sent, and extends the reservation as `ClientQuotas.slide` does.
     mutating func extend(sent: Int64, next: Int64, ahead: Int64, _ shared: SharedServerState) -> Bool {
         guard var bytes else { return true }
+        let uncounted = sent - counted
+        guard uncounted >= counted / Self.countingDivisor || bytes.held < uncounted + ahead else { return true }
+        counted = sent
         defer { self.bytes = bytes }
         return shared.quotas.slide(&bytes, sent: sent, next: next, ahead: ahead, shared.allowanceState)
     }

@@ -10,10 +10,15 @@ struct ClientSocketOptions {
     private static let limitedBuffer: CInt = 64 << 10
 
     private let channel: any Channel
+    /// Valid only while the channel is active. Asking the channel each time would take longer than the system calls.
+    private let descriptor: NIOBSDSocket.Handle?
     private var hasLimitedBuffer = false
 
     init(_ channel: any Channel) {
         self.channel = channel
+        descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+            $0
+        }
     }
 
     /// Bytes that the channel has not yet passed to the socket.
@@ -78,6 +83,7 @@ struct ClientSocketOptions {
     }
 
     private func withDescriptor(_ body: (NIOBSDSocket.Handle) -> Void) {
+        if let descriptor, channel.isActive { return body(descriptor) }
         try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self, body)
     }
 }
