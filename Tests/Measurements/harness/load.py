@@ -92,6 +92,7 @@ class Load:
             "wrk", "--threads", "1", "--connections", str(CONNECTIONS), "--duration", "1h", "--timeout", "10s",
             "--script", Path(__file__).with_name("load.lua"), f"{scheme}://127.0.0.1:{server.port}",
             "--", self.file, f"Reader/{secrets.token_hex(4)}", connection,
+            "unread" if isinstance(server, Nginx) else "read",
         ]  # fmt: skip
         with subprocess.Popen(command, env=ENVIRONMENT | TLS_VARIABLES, stdout=subprocess.PIPE, text=True) as wrk:
             try:
