@@ -56,7 +56,7 @@ struct StatusReader: StatusOperations {
         facts.withdrawnNames = withdrawnNames.all.compactMapValues(\.last)
         (facts.rate, facts.dayEnds) = (settings.rate, overlay.ledger.state.day?.period.ends)
         facts.history = NodeHistory(
-            hadMembers: !statementVerifier.certificates.isEmpty, leftNetworks: leftNetworks,
+            hadMembers: statementVerifier.hasCertificates, leftNetworks: leftNetworks,
             postedFileNames: postedFileNames.all, ends: withdrawnNames.ends)
         facts.secureURL = secureAddress.url
         facts.networkURL = networkName?.url

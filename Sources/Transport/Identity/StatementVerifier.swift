@@ -83,6 +83,8 @@ public final class StatementVerifier: Sendable {
         state.withLock { $0.store.certificates.values.sorted { $0.subject < $1.subject } }
     }
 
+    public var hasCertificates: Bool { state.withLock { !$0.store.certificates.isEmpty } }
+
     /// How many statements `verifying` and `verifyPartially` have dropped so far.
     public var rejections: Int { state.withLock(\.rejections) }
 
