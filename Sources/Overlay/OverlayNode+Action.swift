@@ -15,6 +15,7 @@ extension OverlayNode {
         case send(Envelope, to: NodeID)
         /// Send the request over HTTP. The event `.answered` or `.failed` follows.
         case call(CallID, PeerRequest, to: NodeID)
+        /// Send the answer `withPieceHashes` from the disk.
         case answer(IncomingRequestID, PeerAnswer)
         /// Ask the member to prove that the URL on its card is its own. The event `.proved` always follows.
         case prove(NodeID)
@@ -27,6 +28,8 @@ extension OverlayNode {
 
         /// Reserve disk space for the file. The event `.prepared` or `.noRoom` follows.
         case prepare(Manifest)
+        /// Like `prepare`, with the manifest that is stored already.
+        case reopen(FileID)
         /// Get pieces from a holder, verify and store them. The event `.fetchEnded` follows.
         case fetch(PieceFetchID, FileID, pieces: Range<Int>, from: NodeID)
         /// Compute the SHA-256 of the whole file. The event `.completed` or `.damaged` follows.

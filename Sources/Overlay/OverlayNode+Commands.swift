@@ -44,18 +44,27 @@ extension OverlayNode {
         for case .sign(.withdrawal(let draft)) in actions[start...] where command == .withdraw(draft.file) {
             return unsignedCommands.append((draft, id))
         }
-        answer(command, id, into: &actions)
+        switch command {
+        case .deny(.publisher, _), .publish: delayedAnswers.append(answer(to: command, id))
+        case .deny(.file, _), .post, .withdraw: actions.append(answer(to: command, id))
+        }
+    }
+
+    mutating func releaseAnswers(into actions: inout [Action]) {
+        guard !delayedAnswers.isEmpty, !catalogue.isCatchingUp else { return }
+        actions += delayedAnswers
+        delayedAnswers = []
     }
 
     mutating func answerCommand(waitingFor signed: Withdrawal, into actions: inout [Action]) {
         let index = unsignedCommands.firstIndex { $0.draft.file == signed.file && $0.draft.sequence == signed.sequence }
         guard let index else { return }
         let id = unsignedCommands.remove(at: index).id
-        answer(.withdraw(signed.file), id, into: &actions)
+        actions.append(answer(to: .withdraw(signed.file), id))
     }
 
-    private func answer(_ command: OperatorCommand, _ id: IncomingRequestID, into actions: inout [Action]) {
-        actions.append(.persist([], then: [.commandEnded(id, isCarriedOut: hasCarriedOut(command))]))
+    private func answer(to command: OperatorCommand, _ id: IncomingRequestID) -> Action {
+        .persist([], then: [.commandEnded(id, isCarriedOut: hasCarriedOut(command))])
     }
 
     private static func inOneTransaction(_ actions: ArraySlice<Action>) -> [Action] {

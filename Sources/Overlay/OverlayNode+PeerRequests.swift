@@ -51,6 +51,9 @@ extension OverlayNode {
                 }
             }
             size += answers[index].wireCount
+            if case .manifest(let manifest) = answers[index] {
+                size += manifest.geometry.count * MemoryLayout<Bytes32>.size
+            }
         }
         let answer = Action.answer(id, .batch(answers))
         actions.append(awaitsDisk ? .persist([], then: [answer]) : answer)
@@ -92,7 +95,8 @@ extension OverlayNode {
             failed(call, proofs.entries[member]?.isBusy == true ? .refused(status: 503) : .untried, at: now)
         case .fetch(let fetch, _, _, _): catalogue.handle(.fetchEnded(fetch, .failed), at: now, into: &catalogueActions)
         case .audit: _ = endAudit(.inconclusive, at: now)
-        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .complete, .discard, .proveBlock, .extend,
+        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .complete, .discard, .proveBlock,
+            .extend,
             .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only requests to members wait for a proof")
         }

@@ -42,6 +42,8 @@ public struct OverlayNode: Sendable {
     var awaitedFiles: [AwaitedFile] = []
     /// Commands that wait for the signature of their withdrawal.
     var unsignedCommands: [(draft: Withdrawal, id: IncomingRequestID)] = []
+    /// The answers to commands that have yet to reach some of many files.
+    var delayedAnswers: [Action] = []
 
     // Membership, catalogue and ledger append their actions to one list each. All lists are empty between events.
     var membershipActions: [MembershipProtocol.Action] = []
@@ -216,6 +218,7 @@ public struct OverlayNode: Sendable {
         publishWithheld(into: &actions)
         exchange?.origin = .here
         actions += last
+        releaseAnswers(into: &actions)
     }
 
     // MARK: Passing decisions on
@@ -324,6 +327,8 @@ public struct OverlayNode: Sendable {
             actions.append(.sign(.withdrawal(withdrawal)))
         case .prepare(let manifest):
             actions.append(.prepare(manifest))
+        case .reopen(let file):
+            actions.append(.reopen(file))
         case .fetch(let id, let file, let pieces, let holder):
             reach(holder, .fetch(id, file, pieces: pieces, from: holder), at: now, into: &actions)
         case .check(let member, let moment):

@@ -210,3 +210,24 @@ extension PeerAnswer: PartiallyVerifiable {
         }
     }
 }
+
+extension PeerAnswer {
+    /// Whether `withPieceHashes` has anything to read.
+    public var hasManifests: Bool {
+        var isFound = false
+        _ = withPieceHashes { _ in
+            isFound = true
+            return nil
+        }
+        return isFound
+    }
+
+    /// Completes an answer of the overlay, whose manifests lack their piece hashes.
+    public func withPieceHashes(_ stored: (FileID) -> [Bytes32]?) -> PeerAnswer {
+        switch self {
+        case .catalogue(let answer): .catalogue(answer.withPieceHashes(stored))
+        case .batch(let answers): .batch(answers.map { $0.withPieceHashes(stored) })
+        case .table, .proof, .dialBack, .rules: self
+        }
+    }
+}

@@ -30,15 +30,19 @@ struct DiskReconciliation {
 
     /// Reads the records of all files, and corrects them by what is on the disk.
     func restoreFiles(of own: NodeID) throws -> (files: KnownFiles, incomplete: [Holding]) {
-        var (files, incomplete) = (KnownFiles(own: own), [Holding]())
+        var (batch, incomplete) = ([Holding](), [Holding]())
+        let table = FileTableBuilder(own: own)
         let lengths = survey?.take()
         try database.visitHoldings { stored throws(StorageError) in
             var holding = stored
             try check(&holding, length: lengths?[holding.file])
-            files.restore(holding)
+            batch.append(holding)
+            if batch.count == FileTableBuilder.batchSize { table.add(exchange(&batch, with: [])) }
             if !holding.isComplete { incomplete.append(holding) }
             return true
         }
+        table.add(batch)
+        let files = table.finish()
         if (try? folder.checkMounted()) != nil { try clear(lengths?.ids ?? folder.files(), keeping: files.entries) }
         return (files, incomplete)
     }
@@ -78,6 +82,31 @@ struct DiskReconciliation {
         }
         if !leftovers.isEmpty { try database.forgetLeftovers() }
     }
+}
+
+/// Builds the table of files on another thread, while the next records are being read.
+private final class FileTableBuilder: Sendable {
+    static let batchSize = 256
+
+    private let files: Mutex<KnownFiles>
+    private let queue = DispatchQueue(label: "potluck.restoring")
+    /// Bounds the manifests in memory.
+    private let room = DispatchSemaphore(value: 4)
+
+    init(own: NodeID) { files = Mutex(KnownFiles(own: own)) }
+
+    func add(_ holdings: [Holding]) {
+        room.wait()
+        queue.async {
+            self.files.withLock { files in
+                for holding in holdings { files.restore(holding) }
+                files.packIfMany()
+            }
+            self.room.signal()
+        }
+    }
+
+    func finish() -> KnownFiles { queue.sync { files.withLock { $0 } } }
 }
 
 /// Reads the lengths of all files on another thread, while the database is being opened and checked.

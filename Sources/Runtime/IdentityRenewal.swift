@@ -84,10 +84,9 @@ struct IdentityRenewal: Sendable {
         var changes = restored.owed.map { StoredCatalogueChange.withdrawalToSignRemoved($0.file) }
         let earlier = ownWithdrawals(in: restored)
         for holding in postedFiles(in: restored) {
-            let (posting, pieces) = (holding.manifest.value.posting, holding.manifest.value.pieces)
+            let posting = holding.manifest.value.posting
             let signed = new.sign(posting.draft(bySuccessor: new.nodeID))
-            let manifest = signed.part { Manifest(posting: $0, pieces: pieces) }
-            let renewed = Holding(manifest: manifest, pieces: holding.pieces, sha256: holding.sha256, isOwn: true)
+            let renewed = holding.under(signed, isOwn: true)
             let others = (earlier[holding.file]?.audiences ?? []).filter { $0 != posting.audience }
             let withdrawal = RememberedWithdrawal(
                 old.sign(Withdrawal(forGood: posting, at: now)), isEffective: true,

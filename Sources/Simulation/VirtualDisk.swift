@@ -137,6 +137,10 @@ struct VirtualDisk {
             holdings[holding.file] = holding
             if holding.isOwn { accepted[holding.file] = holding.manifest.value.posting.sequence }
             if hasWhole(holding.file) { heldOnce.insert(holding.file) }
+        case .holding(.posting(let posting, let isOwn)):
+            if let known = holdings[posting.value.file] {
+                apply(.holding(.holding(known.under(posting, isOwn: isOwn))))
+            }
         case .holding(.pieces(let file, let pieces)): holdings[file]?.pieces = pieces
         case .holding(.complete(let file, let sha256)):
             holdings[file]?.sha256 = sha256

@@ -22,6 +22,9 @@ extension VirtualNetwork {
         let then = nodes[run.node].disk.finish(isRefused: isFull)
         observe(records, writtenBy: run.node)
         accept(records.compactMap { if case .holding(.holding(let holding)) = $0 { holding } else { nil } })
+        for case .holding(.posting(let posting, isOwn: true)) in records {
+            checkers.audiences.accepted(posting.value, at: now)
+        }
         checkGivenUp(at: run.node)
         if isFull {
             schedule(.writeAgain(run), after: Self.retryDelay)

@@ -27,10 +27,12 @@ extension VirtualNetwork {
             if nodes[run.node].disk.persist(records, then: then) { write(run) }
         case .send(let envelope, let receiver): send(envelope, from: run, to: receiver)
         case .call(let id, let request, let receiver): call(request, id, from: run, to: receiver)
-        case .answer(let request, let answer): self.answer(request, answer, from: run)
+        case .answer(let request, let answer):
+            self.answer(request, answer.withPieceHashes { manifest(of: $0, at: run.node)?.pieces }, from: run)
         case .prove(let member): prove(member, from: run)
         case .sign(let draft): schedule(.event(.signed(lie(draft, at: run.node).signed), run))
         case .prepare(let manifest): prepare(manifest, at: run)
+        case .reopen(let file): if let manifest = manifest(of: file, at: run.node) { prepare(manifest, at: run) }
         case .fetch(let id, let file, let pieces, let holder):
             checkHonest(holder, by: run.node)
             fetch(id, file, pieces, by: run, from: holder)

@@ -86,6 +86,21 @@ private typealias Database = Storage::Database
         #expect(try database.load().holdings == [good])
     }
 
+    @Test func `damaged piece hashes are never read, and a new posting does not hide the damage`() throws {
+        let (good, bad) = (holding(of: bytes(600_000)), holding(of: bytes(700_000), name: "a damaged file"))
+        try make([.holding(.holding(good)), .holding(.holding(bad))])
+        try flip(Array("a damaged file".utf8), at: 3)
+        let database = try Database(at: path)
+        let reader = try PieceHashReader(database)
+        let renamed = [600_000, 700_000, 5].map { holding(of: bytes($0), name: "renamed", isOwn: true) }
+        try database.write(renamed.map { .holding(.posting($0.manifest.part(\.posting), isOwn: true)) })
+        #expect(try reader.hashes(of: good.file) == good.manifest.value.pieces)
+        #expect(throws: StorageError.self) { try reader.hashes(of: bad.file) }
+        #expect(try reader.hashes(of: renamed[2].file) == nil)
+        #expect(try database.setDamagedAside().holdings == [bad.file])
+        #expect(try database.load().holdings == [renamed[0]])
+    }
+
     @Test func `a bit of what is here of a file has it read again`() throws {
         var file = holding(of: bytes(1000), pieces: 0..<1, isOwn: true)
         file.sha256 = Bytes32(0xABCD_EF01_2345_6789, 2, 3, 4)

@@ -165,9 +165,9 @@ extension FileCatalogue {
         /// Timers are set only for postings and withdrawals that end within this time. Those that end later get their
         /// timers after a later reading of the wall clock.
         public static let expiryTimerReach = Duration.seconds(60)
-        /// When the table of files is full, this node counts the files of each publisher. The result is used for this
-        /// time, because counting goes through the whole table.
-        public static let fileCountsLifetime = Duration.seconds(1)
+        /// When the table of files is full, this node ranks the files that it may forget. The ranking is used
+        /// for this time.
+        public static let evictionRankingLifetime = Duration.seconds(1)
         /// The shortest pause between two checks for expired postings, even if postings expire more often.
         public static let expiryCheckPause = Duration.seconds(1)
         /// After a restart, this node asks trackers whether a file is still offered. This is the longest pause before a
@@ -202,6 +202,8 @@ extension FileCatalogue {
         public static let renewalPatiencePerFile = Duration.milliseconds(5)
         /// The time from one step of a sweep to the next.
         public static let stepPause = Duration.milliseconds(100)
+        /// The pause instead if somebody waits for the sweep. It lets other events in.
+        public static let urgentPause = Duration.milliseconds(1)
         /// The pause instead while a member has not taken the messages of the last steps.
         public static let backlogPause = Duration.milliseconds(500)
         /// A node that fetches more files than this at once announces those of one piece only when they are complete.

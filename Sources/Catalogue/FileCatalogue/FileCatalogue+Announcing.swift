@@ -10,10 +10,11 @@ extension FileCatalogue {
             manifest: manifest, pieces: Bitfield(count: manifest.value.geometry.count, full: true), sha256: sha256,
             isOwn: true)
         let replaced = ownPosting(of: file)
+        latestPosts = latestPosts.suffix(limits.announced - 1) + [file]
         downloads.end(file)
         keepPermanently(file)
         files[file]?.revalidation = nil
-        files[file]?.holding = holding
+        files[file]?.holding = StoredCopy(holding)
         files[file]?.isUnsaved = true
         prove(manifest.value)
         refuseFalseDigests(about: file, sha256: sha256)
@@ -55,7 +56,7 @@ extension FileCatalogue {
             switch leaving?.stage {
             case nil: state = .complete
             case .handingOver: state = .leaving
-            case .sayingGoodbye, .gone: state = .gone
+            case .sayingGoodbye, .counting, .gone: state = .gone
             }
         case .some: state = .filling
         case .none: state = .gone

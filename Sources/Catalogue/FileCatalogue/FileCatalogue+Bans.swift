@@ -9,13 +9,14 @@ extension FileCatalogue {
         rules.revoked = Set(revoked)
         // `start` reviews all files anyway.
         guard !changed.isEmpty, clock.isRunning else { return }
-        for file in files.ids {
-            let postings = files[file]?.postings ?? []
-            guard postings.contains(where: { changed.contains($0.value.publisher) }) else { continue }
-            review(file)
-            // The trackers may know another publisher, such as the successor of a revoked key.
-            if files[file].map(isBanned) ?? false { files[file]?.awaitsTrackers = true }
-        }
+        sweep(.bans(changed))
+    }
+
+    mutating func followBans(of publishers: Set<NodeID>, for file: FileID) {
+        guard files[file]?.postings.contains(where: { publishers.contains($0.value.publisher) }) == true else { return }
+        review(file)
+        // The trackers may know another publisher, such as the successor of a revoked key.
+        if files[file].map(isBanned) ?? false { files[file]?.awaitsTrackers = true }
     }
 
     /// Called when other members accept this node's requests again. This node announces its files again with higher

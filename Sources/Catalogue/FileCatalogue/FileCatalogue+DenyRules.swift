@@ -9,21 +9,21 @@ extension FileCatalogue {
         guard earlier != reason, earlier != nil || rules.denials.count < limits.denials else { return }
         rules.denials[denial] = reason
         turn.actions.append(.persist([.denial(denial, reason: reason)], then: []))
-        for file in concerned(by: denial) { review(file) }
+        reviewFiles(of: denial)
         if earlier == .legal || reason == .legal { announceOwnFile(of: denial) }
     }
 
     mutating func allow(_ denial: DenyRule) {
         guard let reason = rules.denials.removeValue(forKey: denial) else { return }
         turn.actions.append(.persist([.denialLifted(denial)], then: []))
-        for file in concerned(by: denial) { markRouteChanged(file) }
+        reviewFiles(of: denial)
         if reason == .legal { announceOwnFile(of: denial) }
     }
 
-    private func concerned(by denial: DenyRule) -> [FileID] {
+    private mutating func reviewFiles(of denial: DenyRule) {
         switch denial {
-        case .file(let file): [file]
-        case .publisher(let id): files.ids.filter { files[$0]?.isPublisher(id) ?? false }
+        case .file(let file): review(file)
+        case .publisher(let id): sweep(.denial(publisher: id))
         }
     }
 

@@ -98,11 +98,14 @@ extension FileCatalogue {
         /// Check whether this member answers over HTTP. Skip the check if it has answered since the given time. The
         /// result is reported by the event `member`.
         case check(NodeID, unlessHeardSince: Instant)
+        /// Send the answer `withPieceHashes` from the disk.
         case answer(IncomingRequestID, CatalogueAnswer)
         case sign(HolderAnnouncement)
         case signWithdrawal(Withdrawal)
         /// Reserve disk space for the file.
         case prepare(Manifest)
+        /// Like `prepare`, with the manifest that is stored already.
+        case reopen(FileID)
         /// Fetch these pieces, verify and write each, and report them by `stored` as they arrive.
         case fetch(PieceFetchID, FileID, pieces: Range<Int>, from: NodeID)
         /// Make the file durable and compute the SHA-256 of the whole file.

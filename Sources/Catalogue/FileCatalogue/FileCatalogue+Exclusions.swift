@@ -27,7 +27,7 @@ extension FileCatalogue {
 
     /// Updates routes and copy counts when a member's exclusion for its own wrong bytes begins or ends.
     mutating func exclusionChanged(of member: NodeID) {
-        for file in files.ids where files[file]?.heard(from: member) != nil { markRouteChanged(file) }
+        sweep(.exclusion(of: member))
         recount(member)
         findInvitersOfLiars()
     }
@@ -47,10 +47,13 @@ extension FileCatalogue {
         guard inviters != invitersOfLiars else { return }
         for inviter in inviters.subtracting(invitersOfLiars).sorted() { turn.actions.append(.invitedLiars(inviter)) }
         invitersOfLiars = inviters
-        for file in files.ids {
-            markRouteChanged(file)
-            if files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }
-        }
+        sweep(.exclusion(of: nil))
+    }
+
+    mutating func followExclusion(of member: NodeID?, for file: FileID) {
+        if let member, files[file]?.heard(from: member) == nil { return }
+        markRouteChanged(file)
+        if member == nil, files[file]?.placement != nil { timers.add(.updateCopies(file), at: now) }
     }
 
     /// The copies that can be audited: other members' complete copies of files that this node has too. Only files for

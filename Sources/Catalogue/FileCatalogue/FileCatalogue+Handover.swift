@@ -1,3 +1,4 @@
+internal import DequeModule
 internal import OrderedCollections
 internal import Primitives
 
@@ -9,17 +10,18 @@ extension FileCatalogue {
             case handingOver(until: Instant)
             /// This node tells the trackers that it no longer holds files. It leaves at this time at the latest.
             case sayingGoodbye(until: Instant)
+            /// This node counts the files that no other member has.
+            case counting
             case gone
         }
 
         var stage: Stage
         /// The number of complete files that this node held when it began to leave.
-        let files: Int
+        var files = 0
         /// The files that did not have enough other holders when last checked. The next one to check comes first.
-        var left: [FileID]
+        var left: Deque<FileID> = []
         var successors: [NodeID: Successor] = [:]
-        /// The files of which no other member has a complete copy. `nil` until the handover has ended.
-        var alone: [FileID]?
+        var alone = HandoverProgress.Alone(count: 0, own: 0, ownFiles: [])
     }
 
     /// A member that says it has some of the same files as this node. It counts as their holder only once it has
@@ -31,17 +33,26 @@ extension FileCatalogue {
 
     mutating func leave(by deadline: Instant) {
         guard leaving == nil, clock.isRunning else { return }
-        // Incomplete copies are given up at once, because no other node relies on them.
-        for file in files.ids {
-            if let holding = files[file]?.holding { if !holding.isComplete { giveUp(file) } } else { abandon(file) }
-        }
-        let held = files.marked(.stored)
-        leaving = Leaving(stage: .handingOver(until: deadline), files: held.count, left: held)
-        for file in held where files[file]?.revalidation == nil { announce(file) }
+        leaving = Leaving(stage: .handingOver(until: deadline))
+        sweep(.leave)
         timers.add(.leave, at: now)
     }
 
+    mutating func beginHandover(of file: FileID) {
+        // Incomplete copies are given up at once, because no other node relies on them.
+        guard let entry = files[file], let holding = entry.holding else { return abandon(file) }
+        guard holding.isComplete else {
+            // What is left of a damaged file that was posted here may exist nowhere else.
+            if !holding.isOwn { giveUp(file) }
+            return
+        }
+        leaving?.files += 1
+        leaving?.left.append(file)
+        if entry.revalidation == nil { announce(file) }
+    }
+
     mutating func goOnLeaving() {
+        guard !isCatchingUp else { return timers.add(.leave, at: now + Constants.leavingPause) }
         switch leaving?.stage {
         case .handingOver(let deadline):
             checkHandover()
@@ -54,40 +65,43 @@ extension FileCatalogue {
             if now < deadline, outboxes.values.contains(where: { $0.count > 0 || $0.isUnderWay }) {
                 timers.add(.leave, at: min(deadline, now + Constants.leavingPause))
             } else {
-                settleAlone()
-                leaving?.stage = .gone
-                turn.actions.append(.left)
+                leaving?.stage = .counting
+                sweep(.filesLeftAlone)
+                goOnLeaving()
             }
+        case .counting:
+            leaving?.stage = .gone
+            turn.actions.append(.left)
         case .gone, nil: break
         }
     }
 
     private mutating func sayGoodbye() {
-        let held = files.marked(.stored)
-        let handedOver = Set(held.filter { isHandedOver($0) })
+        let holdsNothing = files.ownCount == 0 && files.occupied.isEmpty
         leaving?.stage = .sayingGoodbye(until: now + Constants.goodbyePatience)
-        for file in held {
-            // A copy of another publisher's file is deleted if another member has taken it over. The other copies stay
-            // on this disk, in case the node comes back.
-            if handedOver.contains(file), files[file]?.holding?.isOwn == false { giveUp(file) } else { announce(file) }
-        }
+        sweep(.goodbye)
         // This node leaves when its outboxes are empty. But announcements enter the outboxes only after they are
         // signed, so the first check is delayed.
-        timers.add(.leave, at: held.isEmpty ? now : now + Constants.leavingPause)
+        timers.add(.leave, at: holdsNothing ? now : now + Constants.leavingPause)
     }
 
-    /// Lists the files of which no other member has a complete copy. Copies that other members took over are already
+    /// A copy of another publisher's file is deleted if another member has taken it over. The other copies stay on this
+    /// disk, in case the node comes back.
+    mutating func endHandover(of file: FileID) {
+        leaving?.stage = .sayingGoodbye(until: now + Constants.goodbyePatience)
+        if files[file]?.holding?.isOwn == false, isHandedOver(file) { giveUp(file) } else { announce(file) }
+    }
+
+    /// Counts a file of which no other member has a complete copy. Copies that other members took over are already
     /// deleted. Files posted here stay on this node's disk. Such a file may have no other holder, because its posting
     /// may forbid other holders or ask for no copies.
-    private mutating func settleAlone() {
-        let alone = files.ids.filter { file in
-            guard let entry = files[file], entry.holding != nil else { return false }
-            return !successors(to: entry).contains { successor in
-                let isDoubted = leaving?.successors[successor].map { $0.heard == nil } ?? false
-                return isBelieved(successor, of: entry) && !isDoubted
-            }
+    mutating func countIfAlone(_ file: FileID) {
+        guard let entry = files[file], let isOwn = entry.holding?.isOwn else { return }
+        let isElsewhere = successors(to: entry).contains { successor in
+            let isDoubted = leaving?.successors[successor].map { $0.heard == nil } ?? false
+            return isBelieved(successor, of: entry) && !isDoubted
         }
-        leaving?.alone = alone
+        if !isElsewhere { leaving?.alone.add(file, isOwn: isOwn) }
     }
 
     /// The number of complete files that do not have enough other holders yet.
@@ -160,6 +174,6 @@ extension FileCatalogue {
         leaving?.successors[id]?.heard = isThere ? now : nil
         guard !isThere, successor.heard != nil, case .handingOver? = leaving?.stage else { return }
         let held = files.marked(.stored)
-        leaving?.left = held
+        leaving?.left = Deque(held)
     }
 }

@@ -27,8 +27,7 @@ extension FileCatalogue {
             // it tracks. So this node announces them again.
             sweep(.restart(of: facts.id))
             handOffTrackedFiles(concerning: facts.id)
-            // The member might have been updated to a version that can track private files.
-            for file in files.ids where file.isPrivate { tellTrackers(of: file, onlyNew: true) }
+
         }
     }
 
@@ -73,7 +72,9 @@ extension FileCatalogue {
     private mutating func livenessChanged(of id: NodeID, isAlive: Bool) {
         if !isAlive { outboxes[id] = nil }
         guard clock.isRunning else { return }
-        followWithdrawals(id)
+        // Its outbox was dropped, which the last sweep has not noted for all withdrawals.
+        if isAlive, sweeps[.withdrawals(concerning: id)] != nil { withdrawals.forgetTelling(id) }
+        sweep(.withdrawals(concerning: id))
         handOffTrackedFiles(concerning: id)
         // For the files that the last sweep has not reached, it would look as if the member had never been away.
         if isAlive, sweeps[.liveness(of: id)] != nil { sweep(.restart(of: id)) }

@@ -15,7 +15,7 @@ extension FileCatalogue {
             guard asker == offer.posting.publisher else { return answer(id, .declined(.notTracker)) }
             answer(id, consider(request.part { _ in offer }, from: asker, reads: Int(reads)))
         case .manifest(let file):
-            answer(id, manifest(of: file, for: asker).map { .manifest($0) } ?? .unknown)
+            answer(id, posting(of: file, for: asker).map { .manifest(Manifest(posting: $0, pieces: [])) } ?? .unknown)
             if isUnsaved(file) { awaitDisk() }
         case .pieces(let file):
             if !audience(of: file).permits(asker) {
@@ -36,18 +36,17 @@ extension FileCatalogue {
     }
 
     /// This node's copy of the file; nil while this node waits for a tracker to confirm that the file is still offered.
-    private func servable(_ file: FileID) -> Holding? {
+    private func servable(_ file: FileID) -> StoredCopy? {
         files[file].flatMap { $0.revalidation == nil ? $0.holding : nil }
     }
 
-    /// The manifest of a file that this node can serve, with a posting that the asker is allowed to see.
-    private func manifest(of file: FileID, for asker: NodeID) -> Manifest? {
-        guard let manifest = servable(file)?.manifest.value else { return nil }
-        if manifest.posting.isVisible(to: asker) { return manifest }
-        let other = files[file]?.postings.first { other in
-            other.value.isVisible(to: asker) && ContentClaim(other.value) == ContentClaim(manifest.posting)
+    /// A posting of a file that this node can serve, which the asker is allowed to see.
+    private func posting(of file: FileID, for asker: NodeID) -> Posting? {
+        guard let held = servable(file)?.posting.value else { return nil }
+        if held.isVisible(to: asker) { return held }
+        return files[file]?.postings.map(\.value).first {
+            $0.isVisible(to: asker) && ContentClaim($0) == ContentClaim(held)
         }
-        return other.map { Manifest(posting: $0.value, pieces: manifest.pieces) }
     }
 
     private mutating func answer(_ id: IncomingRequestID, _ answer: CatalogueAnswer) {

@@ -28,7 +28,7 @@ extension FileCatalogue {
     /// first. That posting is probably by the original publisher, because others can post the file only later. Postings
     /// that were proved to state a wrong length are no longer in the list. `nil` if no posting is valid.
     func mainPosting(_ entry: FileEntry) -> Verified<Posting>? {
-        if let holding = entry.holding { return holding.manifest.part(\.posting) }
+        if let holding = entry.holding { return holding.posting }
         return inForce(entry).first
     }
 
@@ -62,7 +62,7 @@ extension FileCatalogue {
         markRouteChanged(file)
         guard clock.isRunning, let entry = files[file] else { return }
         if var holding = entry.holding {
-            let known = holding.manifest.value.posting
+            let known = holding.posting.value
             let postingToHold = postingToHold(entry, preferring: known.publisher)
             guard postingToHold != nil || mayKeepCopy(entry) else {
                 if !awaitSuccessor(of: file) { giveUp(file) }
@@ -70,12 +70,9 @@ extension FileCatalogue {
             }
             if entry.awaitsSuccessorUntil != nil { files[file]?.awaitsSuccessorUntil = nil }
             if let postingToHold, postingToHold.value != known {
-                let pieces = holding.manifest.value.pieces
-                holding = Holding(
-                    manifest: postingToHold.part { Manifest(posting: $0, pieces: pieces) }, pieces: holding.pieces,
-                    sha256: holding.sha256, isOwn: postingToHold.value.publisher == own)
+                (holding.posting, holding.isOwn) = (postingToHold, postingToHold.value.publisher == own)
                 files[file]?.holding = holding
-                turn.actions.append(.persist([.holding(holding)], then: []))
+                turn.actions.append(.persist([.posting(postingToHold, isOwn: holding.isOwn)], then: []))
             }
         } else if downloads[file] != nil, postingToHold(entry, preferring: nil) == nil {
             abandon(file)

@@ -1,3 +1,4 @@
+internal import DequeModule
 public import Primitives
 
 /// Read access to the catalogue.
@@ -86,25 +87,19 @@ extension FileCatalogue {
     /// The progress of handing over files, while this node is leaving.
     public var handover: HandoverProgress? {
         leaving.map { leaving in
-            let alone = leaving.alone.map { alone in
-                let own = alone.filter { files[$0]?.holding?.isOwn == true }
-                return HandoverProgress.Alone(
-                    count: alone.count, own: own.count, ownFiles: Array(own.prefix(HandoverProgress.namedFiles)))
-            }
+            let alone: HandoverProgress.Alone? = if case .gone = leaving.stage { leaving.alone } else { nil }
             return HandoverProgress(
                 left: notHandedOver, of: leaving.files, leftFiles: Array(leaving.left.prefix(3)), alone: alone)
         }
     }
 
-    /// Whether a file that was posted here in this range of time still waits for its first copy. This is so if its
+    /// Whether one of the latest files was posted in this range of time, and still waits for its first copy. This is so if its
     /// posting asks for copies and no other holder is known.
     public func isWaitingForCopies(postedIn time: Range<WallTime>) -> Bool {
-        var recent: [FileID] = []
-        entries.summarise { if $1.state == .own, time.contains($1.postedAt) { recent.append($0) } }
-        return recent.contains { file in
+        latestPosts.contains { file in
             guard let entry = files[file], let holding = entry.holding, holding.isOwn else { return false }
-            let posting = holding.manifest.value.posting
-            return posting.replicas > 0
+            let posting = holding.posting.value
+            return time.contains(posting.postedAt) && posting.replicas > 0
                 && entry.holders.allSatisfy { $0.holder == own }
         }
     }

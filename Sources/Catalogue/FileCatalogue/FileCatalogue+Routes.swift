@@ -44,7 +44,7 @@ extension FileCatalogue {
         }
         let shown = inForce.filter { $0.value.publisher == own || !rules.isDenied($0.value) }
         guard let first = shown.first else { return .ended(.denied(rules.reason(against: inForce))) }
-        let posting = entry.holding.map(\.manifest.value.posting) ?? first.value
+        let posting = entry.holding.map(\.posting.value) ?? first.value
         return .offered(
             entry.route(posting, audience: Self.audience(of: shown), isBlocked: rules.isBlocked(file)) {
                 $0 == own || isExcluded($0)

@@ -14,7 +14,7 @@ extension FileCatalogue {
             return true
         }
         // Ignores a posting with another key hash than the file held here, whose piece hashes prove its key hash right.
-        if let holding = entry.holding, holding.manifest.value.posting.keyHash != posting.value.keyHash { return true }
+        if let holding = entry.holding, holding.posting.value.keyHash != posting.value.keyHash { return true }
         if let known = entry.holding?.sha256, known != posting.value.sha256, posting.value.publisher != own {
             refuse(posting.value)
             return true

@@ -7,7 +7,7 @@ extension FileCatalogue {
     /// node does not serve the copy, and asks the trackers for a posting by the publisher's successor.
     mutating func awaitSuccessor(of file: FileID) -> Bool {
         guard let entry = files[file], let holding = entry.holding, !holding.isOwn, !rules.isDenied(file),
-            hasSuccessor(holding.manifest.value.posting.publisher, for: entry)
+            hasSuccessor(holding.posting.value.publisher, for: entry)
         else { return false }
         if let end = entry.awaitsSuccessorUntil { return now < end }
         files[file]?.awaitsSuccessorUntil = now + Constants.successionPatience

@@ -30,6 +30,8 @@ public struct FileCatalogue: Sendable {
     /// After a restart, the files about which this node must still ask each tracker.
     var inquiries: [NodeID: ConfirmationQueue] = [:]
     var leaving: Leaving?
+    /// The files that were posted here last, at most `Limits.announced`.
+    var latestPosts: [FileID] = []
     var clock = ExpiryClock()
     var timers = TimerQueue()
     /// In how many routes each member has a complete copy.
@@ -83,7 +85,7 @@ public struct FileCatalogue: Sendable {
         for draft in owed where draft.publisher == own { self.withdrawals.toSign[draft.file] = draft }
         for holding in holdings { files.restore(holding) }
         for withdrawal in withdrawals {
-            let held = files[withdrawal.file]?.holding?.manifest.value.posting
+            let held = files[withdrawal.file]?.holding?.posting.value
             let isHeld = held.map { withdrawal.statement.value.voids($0) } ?? false
             _ = self.withdrawals.insert(
                 RememberedWithdrawal(

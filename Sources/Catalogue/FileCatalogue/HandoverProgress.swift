@@ -13,16 +13,23 @@ public struct HandoverProgress: Equatable, Sendable {
 
     /// Files of which no other member has a complete copy.
     public struct Alone: Equatable, Sendable {
-        public let count: Int
+        public private(set) var count: Int
         /// The number of these files that were posted here. They stay on this node's disk.
-        public let own: Int
+        public private(set) var own: Int
         /// The first few of the files counted by `own`.
-        public let ownFiles: [FileID]
+        public private(set) var ownFiles: [FileID]
 
         public init(count: Int, own: Int, ownFiles: [FileID]) {
             self.count = count
             self.own = own
             self.ownFiles = ownFiles
+        }
+
+        mutating func add(_ file: FileID, isOwn: Bool) {
+            count += 1
+            guard isOwn else { return }
+            own += 1
+            if ownFiles.count < HandoverProgress.namedFiles { ownFiles.append(file) }
         }
     }
 

@@ -18,14 +18,23 @@ public struct Holding: Equatable, Sendable {
     }
 
     public var file: FileID { manifest.value.file }
+
+    /// The same copy under another posting of the file.
+    public func under(_ posting: Verified<Posting>, isOwn: Bool) -> Holding {
+        Holding(
+            manifest: posting.part { Manifest(posting: $0, pieces: manifest.value.pieces) }, pieces: pieces,
+            sha256: sha256, isOwn: isOwn)
+    }
     /// Whether all pieces are here and the file was checked as a whole.
     public var isComplete: Bool { pieces.isFull && sha256 != nil }
 }
 
 /// A change to the catalogue's data on disk. The changes in one `persist` action are written in one transaction.
 public enum StoredCatalogueChange: Equatable, Sendable {
-    /// Stores a new copy, or replaces the posting of an existing copy.
+    /// Stores a copy, or replaces it.
     case holding(Holding)
+    /// Replaces the posting of a stored copy.
+    case posting(Verified<Posting>, isOwn: Bool)
     case pieces(FileID, Bitfield)
     case complete(FileID, sha256: Bytes32)
     case removed(FileID)

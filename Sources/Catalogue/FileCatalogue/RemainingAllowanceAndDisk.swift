@@ -17,6 +17,8 @@ struct RemainingAllowanceAndDisk: Sendable {
     var forOthers = ByteCount.zero
     /// The disk space taken by copies that hardly any reader needs.
     var idleCopies = ByteCount.zero
+    /// While they are being counted again.
+    var idleCopiesSoFar = ByteCount.zero
     /// The disk space that publishers take beyond their shares.
     var borrowed = ByteCount.zero
     var idleCopiesCountedAt: Instant?

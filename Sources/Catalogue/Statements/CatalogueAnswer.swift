@@ -126,3 +126,12 @@ extension CatalogueAnswer: StatementContainer {
         }
     }
 }
+
+extension CatalogueAnswer {
+    /// Completes an answer of the catalogue, whose manifests lack their piece hashes.
+    /// - Parameter stored: reads a file's hashes from the disk.
+    public func withPieceHashes(_ stored: (FileID) -> [Bytes32]?) -> CatalogueAnswer {
+        guard case .manifest(let manifest) = self else { return self }
+        return stored(manifest.file).map { .manifest(Manifest(posting: manifest.posting, pieces: $0)) } ?? .unknown
+    }
+}

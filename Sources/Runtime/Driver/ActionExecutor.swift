@@ -58,6 +58,8 @@ struct ActionExecutor: Sendable {
             statementVerifier.ban(nodes)
         case .prepare(let manifest):
             fileStore.prepare(manifest)
+        case .reopen(let file):
+            fileStore.reopen(file)
         case .fetch(let id, let file, let pieces, let holder):
             fetcher.fetch(id, file, pieces: pieces, from: cards[holder] ?? statementVerifier.card(of: holder))
         case .complete(let file):

@@ -71,6 +71,7 @@ struct PendingWrites {
         case forgotten(ShortID, generation: Int)
         case statement(NetworkStatement.Key)
         case holding(FileID)
+        case posting(FileID)
         case pieces(FileID)
         case complete(FileID)
         case removed(FileID)
@@ -97,6 +98,7 @@ struct PendingWrites {
                 case .departure: self = .news(subject, kind: 4, issuer: nil, generation: generation)
                 }
             case .holding(.holding(let holding)): self = .holding(holding.file)
+            case .holding(.posting(let posting, _)): self = .posting(posting.value.file)
             case .holding(.pieces(let file, _)): self = .pieces(file)
             case .holding(.complete(let file, _)): self = .complete(file)
             case .holding(.removed(let file)): self = .removed(file)

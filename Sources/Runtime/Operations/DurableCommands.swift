@@ -1,3 +1,4 @@
+import Catalogue
 import Operations
 import Overlay
 
@@ -11,7 +12,8 @@ struct DurableCommands: Sendable {
 
     /// - Parameter what: the past participle for messages.
     func perform(_ command: OperatorCommand, _ what: String = "noted") async throws(AdminError) {
-        guard await inbox.perform(command, within: Self.diskPatience) != true else { return }
+        let patience = await inbox.ask { $0.catalogue.catchUpPatience } ?? .zero
+        guard await inbox.perform(command, within: Self.diskPatience + patience) != true else { return }
         guard await inbox.ask({ $0.hasCarriedOut(command) }) == true else {
             throw AdminError(.failed, "This was not \(what): the node is stopping or too busy; try again.")
         }

@@ -17,10 +17,7 @@ struct Leaver: Sendable {
         try leaving.close()
         do {
             if currentNetwork.membership.certificate == nil {
-                let posted = await inbox.ask { overlay in
-                    let catalogue = overlay.catalogue
-                    return catalogue.entries.stored.count(where: catalogue.isPosted)
-                }
+                let posted = await inbox.ask { $0.catalogue }.map { $0.entries.stored.count(where: $0.isPosted) }
                 try LeavingGate.checkNothingPosted(posted ?? 0)
             }
             try await remember(SystemClock.wallTime + limit)
@@ -28,7 +25,8 @@ struct Leaver: Sendable {
             leaving.open()
             throw error
         }
-        try await leaving.wait(atMost: limit) { inbox.post(.file(.leave(by: clock.now + limit))) }
+        let patience = await inbox.ask { $0.catalogue.catchUpPatience } ?? .zero
+        try await leaving.wait(atMost: limit + patience) { inbox.post(.file(.leave(by: clock.now + limit))) }
         let handover = await inbox.ask { $0.catalogue.handover }
         return (handover ?? nil) ?? HandoverProgress(left: 0, of: 0)
     }

@@ -54,13 +54,14 @@ extension NodeRunner {
                 alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
             },
             unreadable: { [fileStore, routing, identity] file, error in
-                fileStore.unreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
+                let isOwn = routing.file(file)?.publisher == identity.nodeID
+                Task { await fileStore.readingManifests { fileStore.unreadable(file, error, isOwn: isOwn) } }
             },
             reportProxies: { [alerts] in alerts.raise($0) },
             untilAffordable: { [owner = self.limits, allowance] size in
                 owner.pause(until: size, allowance.usage, at: SystemClock.wallTime)
             },
-            verification: CachingPieceVerifier { [fileStore] in fileStore.manifest(of: $0) })
+            verification: CachingPieceVerifier(manifest: fileStore.manifestIfStored))
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
         services.website = website
         services.downloads = website

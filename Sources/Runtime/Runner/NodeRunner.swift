@@ -149,7 +149,9 @@ struct NodeRunner {
                 "The allowance record cannot be written to disk, so the node sends only the few bytes that are "
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
-        fileStore = FileStore(folder: folder, inbox: inbox, holdings: incomplete, logger: logger, alerts: alerts)
+        fileStore = FileStore(
+            folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), logger: logger,
+            alerts: alerts)
         fileStore.manifests.follow(files.entries)
         postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
         withdrawnNames = FileNameHistory(try database.setting(FileNameHistory.withdrawn))

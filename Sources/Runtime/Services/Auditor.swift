@@ -18,9 +18,11 @@ struct Auditor: Sendable {
 
     /// Posts `.blockProved` to the inbox.
     func prove(block: Int, of file: FileID) {
-        guard let manifest = fileStore.manifest(of: file) else { return inbox.post(.blockProved(nil)) }
+
         // A damaged piece is not reported here, since the node finds and repairs the damage before it sends the piece.
-        queue.async { inbox.post(.blockProved(try? folder.proof(ofBlock: block, of: manifest))) }
+        queue.async {
+            inbox.post(.blockProved(fileStore.manifest(of: file).flatMap { try? folder.proof(ofBlock: block, of: $0) }))
+        }
     }
 
     /// Posts `.audited` to the inbox.

@@ -15,10 +15,10 @@ struct Fetcher: Sendable {
 
     /// Posts `.stored` to the inbox for each range of pieces that became durable, and `.fetchEnded` at the end.
     func fetch(_ id: PieceFetchID, _ file: FileID, pieces: Range<Int>, from card: ContactCard?) {
-        guard let manifest = fileStore.manifest(of: file), let card else {
-            return inbox.post(.fetchEnded(id, .failed))
-        }
         Task {
+            guard let card, let manifest = await fileStore.readingManifests({ fileStore.manifest(of: file) }) else {
+                return inbox.post(.fetchEnded(id, .failed))
+            }
             let outcome = await run(id, manifest, pieces: pieces, from: card)
             inbox.post(.fetchEnded(id, outcome))
         }

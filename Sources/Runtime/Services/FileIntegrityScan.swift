@@ -78,7 +78,9 @@ struct FileIntegrityScan: Service {
     /// Reads the pieces of a complete file, with pauses. Returns false if the node stops.
     private func scan(_ file: FileID, from progress: inout ScanProgress) async -> Bool {
         defer { progress.file = file }
-        guard let manifest = fileStore.manifest(of: file), await isWhole(file) else { return !Task.isCancelled }
+        guard await isWhole(file), let manifest = await Self.queue.perform({ fileStore.manifest(of: file) }) else {
+            return !Task.isCancelled
+        }
         var next = 0
         while next < manifest.pieces.count {
             let began = ContinuousClock.now

@@ -24,6 +24,8 @@ final class FileStore: Sendable {
     /// Files that are being posted.
     private let claims = Mutex<[FileID: Claim]>([:])
 
+    private struct UnreadableManifest: Error {}
+
     private struct Claim {
         var posts = 0
         /// Whether the overlay wanted to delete the file while it was being posted.
@@ -31,31 +33,65 @@ final class FileStore: Sendable {
     }
 
     /// The manifests for verifying pieces of the files that are here or being fetched.
-    let manifests = StoredManifests()
+    let manifests: StoredManifests
+    private let reading = DispatchQueue(label: "potluck.manifests")
+    /// Files whose hashes are being computed again, or could not be lately.
+    private let recovering = Mutex<Set<FileID>>([])
     /// Files whose pieces have all arrived, and that wait to be made durable and checked.
     private let arrived = Mutex<[Manifest]>([])
     /// Each takes a file descriptor.
     private static let filesPerSynchronisation = 128
 
     /// - Parameter holdings: at least the incomplete ones.
-    init(folder: PieceFolder, inbox: Inbox, holdings: [Holding], logger: Logger, alerts: ActiveAlerts) {
+    init(
+        folder: PieceFolder, inbox: Inbox, holdings: [Holding], hashes: PieceHashReader? = nil, logger: Logger,
+        alerts: ActiveAlerts
+    ) {
         self.folder = folder
         self.inbox = inbox
         self.logger = logger
         self.alerts = alerts
+        manifests = StoredManifests(hashes)
         damages = DamagedFileRegistry(holdings, alerts: alerts)
         for holding in holdings { keep(holding.manifest.value) }
     }
 
-    func manifest(of file: FileID) -> Manifest? {
-        manifests[file]
+    /// Nil if the file is not here, or its hashes cannot be read now. May wait for the disk.
+    func manifest(of file: FileID) -> Manifest? { try? manifestIfStored(file) }
+
+    /// Nil if the file is not here. If its hashes cannot be read, throws, and has them computed again.
+    func manifestIfStored(_ file: FileID) throws -> Manifest? {
+        do { return try manifests.manifest(of: file) } catch {
+            if error.meaning != .damage { alerts.raise(error) }
+            if recovering.withLock({ $0.insert(file).inserted }) { rereading.async { self.recoverHashes(of: file) } }
+            throw UnreadableManifest()
+        }
+    }
+
+    private func recoverHashes(of file: FileID) {
+        let pause = manifests.recover(file, from: folder) ? .zero : Self.lastReread
+        rereading.asyncAfter(deadline: .now() + .nanoseconds(Int(pause.wholeNanoseconds))) {
+            self.recovering.withLock { _ = $0.remove(file) }
+        }
+    }
+
+    /// Lets a task use `manifest(of:)` without blocking its thread.
+    func readingManifests<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
+        await reading.perform(body)
+    }
+
+    /// Tries again while the hashes cannot be read.
+    private func withManifest(of file: FileID, _ body: @escaping @Sendable (Manifest?) -> Void) {
+        do { body(try manifestIfStored(file)) } catch {
+            reading.asyncAfter(deadline: .now() + Self.retryDelay) { self.withManifest(of: file, body) }
+        }
     }
 
     /// All files that are here or being fetched, in ascending order.
     var files: [FileID] { manifests.files }
 
     private func keep(_ manifest: Manifest) {
-        manifests[manifest.file] = manifest
+        manifests.set(manifest, of: manifest.file)
     }
 
     /// Moves posted files to their final paths. An earlier `discard` of the same file finishes
@@ -108,15 +144,21 @@ final class FileStore: Sendable {
         }
     }
 
+    func reopen(_ file: FileID) {
+        withManifest(of: file) { if let manifest = $0 { self.prepare(manifest) } }
+    }
+
     /// Records pieces that have arrived and are on disk.
     func stored(_ pieces: Range<Int>, of file: FileID) {
         damages.repair(pieces, of: file)
     }
 
     func complete(_ file: FileID) {
-        guard let manifest = manifest(of: file) else { return inbox.post(.file(.damaged(file))) }
-        arrived.withLock { $0.append(manifest) }
-        queue.async { self.completeArrived() }
+        withManifest(of: file) { [self] manifest in
+            guard let manifest else { return inbox.post(.file(.damaged(file))) }
+            arrived.withLock { $0.append(manifest) }
+            queue.async { self.completeArrived() }
+        }
     }
 
     private func completeArrived() {
@@ -159,7 +201,7 @@ final class FileStore: Sendable {
         }
         guard !isClaimed else { return }
         damages.settle(file)
-        manifests[file] = nil
+        manifests.set(nil, of: file)
         queue.async {
             self.attempt(nil, when: .damage) { () throws(StorageError) in try self.folder.discard(file) }
         }
@@ -171,6 +213,8 @@ final class FileStore: Sendable {
     /// other holders. A file that was posted here may exist nowhere else, so it is also read again later, in case the
     /// disk recovers or somebody restores the file.
     func unreadable(_ file: FileID, _ error: any Error, isOwn: Bool) {
+        // The file itself is not at fault.
+        guard !(error is UnreadableManifest) else { return }
         if let damage = error as? DamagedPiece {
             if let cause = damage.cause as? StorageError { alerts.raise(cause) }
             guard let manifest = manifest(of: file) else { return }
@@ -187,7 +231,8 @@ final class FileStore: Sendable {
                 "The file \(file) cannot be read from the disk without errors; check the disk"
                     + (isOwn ? ", and post the file again." : "; it is fetched again."))
         }
-        guard let manifest = manifest(of: file) else { return inbox.post(.file(.damaged(file))) }
+        guard manifests.contains(file) else { return inbox.post(.file(.damaged(file))) }
+        guard let manifest = manifest(of: file) else { return }
         if isOwn { damages.noteUnreadable(file, name: manifest.posting.name) }
         damaged(manifest.pieces.indices, of: manifest, isOwn: isOwn, isTold: false)
     }
@@ -195,8 +240,8 @@ final class FileStore: Sendable {
     /// Records pieces that do not match the manifest.
     func damaged(_ pieces: Range<Int>, of manifest: Manifest, isOwn: Bool, isTold: Bool = true) {
         let file = manifest.file
-        // If there is no manifest, the file was deleted meanwhile.
-        guard self.manifest(of: file) != nil else { return }
+        // The file may have been deleted meanwhile.
+        guard manifests.contains(file) else { return }
         let isNews = damages.note(pieces, of: manifest, isOwn: isOwn, isTold: isTold)
         if isTold, isNews {
             logger.warning(

@@ -61,9 +61,11 @@ struct PeerRequestService: EdgeBackend {
 
     private func machine(_ request: Verified<PeerRequest>, from asker: NodeID) async -> PeerAnswer? {
         let id = IncomingRequestID(answers.newNumber())
-        return await answers.value(for: id, within: Self.answerLimit) {
+        let answer = await answers.value(for: id, within: Self.answerLimit) {
             inbox.post(.asked(request, from: asker, id))
         }
+        guard let answer, answer.hasManifests else { return answer }
+        return await fileStore.readingManifests { answer.withPieceHashes { fileStore.manifest(of: $0)?.pieces } }
     }
 
     func deliver(_ answer: PeerAnswer, to request: IncomingRequestID) {
@@ -84,7 +86,7 @@ struct PeerRequestService: EdgeBackend {
     }
 
     func manifest(of file: FileID) async -> Manifest? {
-        fileStore.manifest(of: file)
+        await fileStore.readingManifests { fileStore.manifest(of: file) }
     }
 
     func keep(_ report: FileReport, by member: NodeID) async -> Bool {

@@ -38,7 +38,7 @@ extension VirtualNetwork {
         case .route(.file(let file)):
             checkOffer(of: file.id, at: run)
             judge(.restrictedFiles, at: run.node, checkers.audiences.check(knowing: file.id, nodes[run.node].id))
-        case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .fetch, .complete, .endPeriod,
+        case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .reopen, .fetch, .complete, .endPeriod,
             .proveBlock, .audit, .changeLimits, .resolved, .left, .commandEnded, .notice:
             break
         }

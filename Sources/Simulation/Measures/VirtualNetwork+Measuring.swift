@@ -20,7 +20,8 @@ extension VirtualNetwork {
             let subject = measures.index(of: vote.subject)
             let isLive = subject.map { nodes[$0].isUp && canReach($0, from: run.node) } ?? false
             measures.noteFailureVote(vote, isLive: isLive, at: now)
-        case .persist, .send, .call, .answer, .prove, .sign, .learn, .ban, .prepare, .fetch, .complete, .discard,
+        case .persist, .send, .call, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .fetch, .complete,
+            .discard,
             .proveBlock, .audit, .extend, .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left,
             .commandEnded, .notice:
             break
@@ -48,6 +49,7 @@ extension VirtualNetwork {
             switch record {
             case .holding(.complete(let file, _)), .holding(.pieces(let file, _)): observe(file, at: node)
             case .holding(.holding(let holding)): observe(holding.file, at: node)
+            case .holding(.posting(let posting, _)): observe(posting.value.file, at: node)
             case .holding(.removed(let file)): measures.copying.removed(file, at: node, when: now)
             case .member, .holding, .ledger, .ownDemand: break
             }

@@ -38,6 +38,7 @@ extension WireWriter {
             tag(18)
             for banned in nodes { write(banned.node) }
         case .prepare(let manifest): tag(8) { $0.write(manifest) }
+        case .reopen(let file): tag(48) { $0.write(file) }
         case .fetch(let id, let file, let pieces, let holder):
             tag(9, id.number)
             write(pieces, of: file)
@@ -109,6 +110,7 @@ extension WireWriter {
             write(holding.manifest.value)
             write(holding.pieces)
             write(holding.sha256)
+        case .posting(let posting, let isOwn): tag(19, isOwn ? 1 : 0) { $0.write(posting.value) }
         case .pieces(let file, let pieces):
             tag(6)
             write(file)

@@ -17,7 +17,7 @@ extension Row {
     func value<Value: WireCodable>(at index: Int) throws -> Value {
         try withUnsafeData(atIndex: index) { data in
             guard let data else { throw WireError.truncated }
-            return try Value(wireBytes: data)
+            return try Value(wireBytes: data.withUnsafeBytes { [UInt8]($0) })
         }
     }
 

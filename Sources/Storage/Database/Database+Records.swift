@@ -124,6 +124,11 @@ extension GRDB::Database {
             try upsert(.holdings, [file, holding.manifest.value.wireData, holding.isOwn])
             try upsert(.progress, [file, holding.pieces.wireData, holding.sha256?.data])
             try run("DELETE FROM leftovers WHERE file = ?", [file])
+        case .posting(let posting, let isOwn):
+            // A damaged row stays as it is, so that it gets no valid checksum.
+            guard case .intact(let pieces) = try pieceHashes(of: posting.value.file) else { return }
+            let manifest = Manifest(posting: posting.value, pieces: pieces)
+            try upsert(.holdings, [manifest.file.bytes.data, manifest.wireData, isOwn])
         case .pieces(let file, let pieces):
             // Does nothing if the file has been removed since its pieces were fetched.
             try run(

@@ -62,7 +62,7 @@ public struct Database: Sendable {
     /// large transaction.
     private static let logLength = ByteCount.mebibytes(6)
 
-    private static var configuration: Configuration {
+    static var configuration: Configuration {
         var configuration = Configuration()
         configuration.label = "potluck.database"
         configuration.busyMode = .timeout(patienceSeconds)

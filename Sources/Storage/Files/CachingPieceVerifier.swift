@@ -94,7 +94,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     /// leave the page cache before the try ends. After this many tries, the bytes are sent nevertheless.
     private static let tries = 2
 
-    private let manifest: @Sendable (FileID) -> Manifest?
+    private let manifest: @Sendable (FileID) throws -> Manifest?
     private let records = Mutex<[FileID: Record]>([:])
     /// The pieces that threads are hashing now. Another thread that needs the same piece waits.
     private let underWay = Mutex<[PieceKey: DispatchGroup]>([:])
@@ -105,7 +105,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private typealias PieceKey = PartHashes.PieceKey
 
     /// - Parameter manifest: returns the manifest of a file that is here.
-    public init(manifest: @escaping @Sendable (FileID) -> Manifest?) {
+    public init(manifest: @escaping @Sendable (FileID) throws -> Manifest?) {
         self.manifest = manifest
     }
 
@@ -123,7 +123,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     public func verify(
         _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
     ) throws {
-        guard let manifest = manifest(file) else {
+        guard let manifest = try manifest(file) else {
             // The file has no manifest any more, since it is being removed. Its bytes are sent without being verified.
             return clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
         }

@@ -81,7 +81,7 @@ struct DisputeTests {
         try fetching(lie, from: origin, &bench)
         let first = bench.tell(.completed(manifest.file, sha256: truth))
         #expect(first.records == [.pieces(manifest.file, Bitfield(count: 4))])
-        #expect(first.contains(.prepare(manifest)))
+        #expect(first.contains(.reopen(manifest.file)))
         bench.ask(.announce([complete(origin)], []), from: origin)
         try fetch(&bench, bench.tell(.prepared(manifest.file)))
         let second = bench.tell(.completed(manifest.file, sha256: truth))

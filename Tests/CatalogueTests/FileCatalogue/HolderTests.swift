@@ -69,7 +69,9 @@ struct HolderTests {
     func `answers for what it holds, and for nothing else`() {
         var bench = CatalogueHarness(own: Sample.node(50), members: [])
         bench.tell(.posted(.believed(manifest), sha256: .zero))
-        #expect(bench.answer(.manifest(manifest.file), from: Sample.node(1)) == .manifest(manifest))
+        #expect(
+            bench.answer(.manifest(manifest.file), from: Sample.node(1))?.withPieceHashes { _ in manifest.pieces }
+                == .manifest(manifest))
         #expect(bench.answer(.pieces(manifest.file), from: Sample.node(1)) == .pieces(Bitfield(count: 4, full: true)))
         #expect(bench.answer(.lookUp(manifest.file), from: Sample.node(1)) == .found([manifest.posting], []))
         let other = Sample.manifest(length: .mebibytes(1), publisher: Sample.node(50), seed: 2).file
@@ -84,7 +86,7 @@ struct HolderTests {
         for _ in 0..<2 {
             let actions = bench.tell(.damaged(manifest.file))
             #expect(actions.contains(.persist([.pieces(manifest.file, Bitfield(count: 4))], then: [])))
-            #expect(actions.contains(.prepare(manifest)))
+            #expect(actions.contains(.reopen(manifest.file)))
         }
         let last = bench.tell(.damaged(manifest.file))
         #expect(last.contains(.persist([.removed(manifest.file)], then: [.discard(manifest.file)])))
@@ -94,7 +96,7 @@ struct HolderTests {
     func `never gives up what was posted here, since its bytes may be the only ones`() {
         var bench = CatalogueHarness(own: Sample.node(50), members: [])
         bench.tell(.posted(.believed(manifest), sha256: .zero))
-        for _ in 0..<10 { #expect(bench.tell(.damaged(manifest.file)).contains(.prepare(manifest))) }
+        for _ in 0..<10 { #expect(bench.tell(.damaged(manifest.file)).contains(.reopen(manifest.file))) }
         #expect(bench.catalogue.holds(manifest.file))
     }
 }

@@ -99,4 +99,58 @@ import Testing
         #expect(node.catalogue.routes.count == 50)
         #expect(node.catalogue.nextDeadline ?? .zero > .zero + .seconds(1000))
     }
+
+    /// A node without members that holds 55 files of node 1, and visits ten in a step.
+    private func holder(isOwn: Bool = false) -> CatalogueHarness {
+        var limits = FileCatalogue.Limits()
+        limits.filesPerStep = 10
+        var node = CatalogueHarness(
+            own: Sample.node(isOwn ? 1 : 0), members: [],
+            holdings: Self.archive(55, by: 1).map { $0.holding(isOwn: isOwn) }, limits: limits)
+        node.wait(.seconds(60))
+        #expect(node.catalogue.routes.count == 55)
+        return node
+    }
+
+    @Test(arguments: [FileCatalogue.Event.ban([Sample.node(1)]), .file(.deny(.publisher(Sample.node(1))))])
+    func `a ban or denial takes steps, and reaches all files without a pause`(event: FileCatalogue.Event) {
+        var node = holder()
+        node.tell(event)
+        #expect(node.catalogue.routes.count == 45 && node.catalogue.isCatchingUp)
+        node.wait(.milliseconds(10))
+        #expect(node.catalogue.routes.isEmpty && node.catalogue.entries.stored.isEmpty && !node.catalogue.isCatchingUp)
+    }
+
+    @Test func `leaving takes steps, and counts every file even if the time is up`() {
+        var node = holder(isOwn: true)
+        let first = node.tell(.leave(by: node.now))
+        #expect(first.count { if case .sign = $0 { true } else { false } } == 10)
+        #expect(node.wait(.seconds(5)).count { $0 == .left } == 1)
+        let named = Array(node.catalogue.entries.stored.prefix(HandoverProgress.namedFiles))
+        #expect(node.catalogue.handover?.alone == HandoverProgress.Alone(count: 55, own: 55, ownFiles: named))
+        #expect(node.catalogue.handover?.of == 55)
+    }
+
+    @Test func `a full table is shared evenly, although only samples are looked at`() {
+        var limits = FileCatalogue.Limits()
+        (limits.filesPerStep, limits.files) = (8, 100)
+        var node = CatalogueHarness(own: Sample.node(0), members: [], limits: limits)
+        for manifest in Self.archive(10, by: 1) + Self.archive(90, by: 2) + Self.archive(40, by: 3) {
+            node.announce(manifest.posting, by: manifest.posting.publisher)
+        }
+        let publishers = node.catalogue.routes.map(\.posting.publisher)
+        #expect([1, 2, 3].map { number in publishers.count { $0 == Sample.node(number) } } == [10, 50, 40])
+    }
+
+    @Test func `after a restart, a reader's file does not wait for the confirmation of all others`() throws {
+        let archive = Self.archive(3 * UInt64(CatalogueRequest.confirmLimit), by: 1)
+        var node = CatalogueHarness(own: Sample.node(0), holdings: archive.map { $0.holding() })
+        node.tell(.member(Sample.facts(Sample.node(1))))
+        let first = try #require(node.tell(.start(Sample.wall)).calls.first)
+        let wanted = try #require(archive.map(\.file).max())
+        node.tell(.wanted(wanted))
+        let second = try #require(
+            node.tell(.answered(first.id, .believed(.confirmed([], [], unknown: [])))).calls.first)
+        #expect(node.tell(.answered(second.id, .believed(.confirmed([], [], unknown: [])))).outcomes == [.settled])
+    }
 }

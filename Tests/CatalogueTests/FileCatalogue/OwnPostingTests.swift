@@ -175,6 +175,7 @@ struct OwnPostingTests {
         for record in records {
             switch record {
             case .holding(let new): holding = new
+            case .posting(let posting, let isOwn): holding = holding?.under(posting, isOwn: isOwn)
             case .withdrawal(let new): withdrawal = new
             case .withdrawalToSign(let new): owed = new
             case .withdrawalToSignRemoved: owed = nil

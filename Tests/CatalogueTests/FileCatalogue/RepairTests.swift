@@ -34,7 +34,7 @@ struct RepairTests {
         var actions = bench.tell(.checked(manifest.file, 2..<3, isSound: false))
         #expect(routes(actions) == [.filling(without2)])
         #expect(actions.contains(.persist([.pieces(manifest.file, without2)], then: [])))
-        #expect(actions.contains(.prepare(manifest)))
+        #expect(actions.contains(.reopen(manifest.file)))
         actions = bench.tell(.prepared(manifest.file))
         let fetches = actions.fetches
         #expect(fetches.map(\.pieces) == [2..<3])
@@ -97,5 +97,14 @@ struct RepairTests {
 
     private func routes(_ actions: [FileCatalogue.Action]) -> [FileRoute.OwnCopy] {
         actions.compactMap { if case .route(let route) = $0 { route.own } else { nil } }
+    }
+
+    @Test func `leaving keeps a damaged file that was posted here`() {
+        let posted = Sample.manifest(length: .mebibytes(1), publisher: Sample.node(0))
+        var node = CatalogueHarness(own: Sample.node(0), members: [], holdings: [posted.holding(isOwn: true)])
+        node.tell(.checked(posted.file, 0..<1, isSound: false))
+        let actions = node.tell(.leave(by: node.now)) + node.wait(.seconds(5))
+        #expect(actions.contains(.left) && !actions.records.contains(.removed(posted.file)))
+        #expect(node.catalogue.handover?.alone?.ownFiles == [posted.file])
     }
 }

@@ -168,6 +168,7 @@ struct World: EventLoop {
                     world.ask(request, from: world.nodes[index].id, at: target, for: (id, run))
                 }
             case .answer(let request, let answer):
+                let answer = answer.withPieceHashes { nodes[index].disk[$0]?.manifest.value.pieces }
                 guard let call = calls.removeValue(forKey: request) else { continue }
                 if isLucky(settings.lostCalls) {
                     schedule(.answered(call.id, .believed(answer)), for: call.caller, after: delay())
@@ -178,6 +179,7 @@ struct World: EventLoop {
             case .signWithdrawal(let draft):
                 schedule(.withdrawalSigned(.believed(draft)), for: run, after: .microseconds(50))
             case .prepare(let manifest): schedule(.file(.prepared(manifest.file)), for: run, after: .milliseconds(1))
+            case .reopen(let file): schedule(.file(.prepared(file)), for: run, after: .milliseconds(1))
             case .fetch(let fetch, let file, let pieces, let from):
                 guard let source = nodes.firstIndex(where: { $0.id == from }) else { continue }
                 let transfer = Transfer(fetch: fetch, file: file, pieces: pieces, receiver: run)
@@ -210,6 +212,8 @@ struct World: EventLoop {
     private mutating func write(_ record: StoredCatalogueChange, at index: Int) {
         switch record {
         case .holding(let holding): nodes[index].disk[holding.file] = holding
+        case .posting(let posting, let isOwn):
+            nodes[index].disk[posting.value.file] = nodes[index].disk[posting.value.file]?.under(posting, isOwn: isOwn)
         case .pieces(let file, let pieces): nodes[index].disk[file]?.pieces = pieces
         case .complete(let file, let sha256): nodes[index].disk[file]?.sha256 = sha256
         case .removed(let file): nodes[index].disk[file] = nil

@@ -42,6 +42,7 @@ struct HostileScenario {
     var epoch: UInt32 = 0
     var mentions: [UInt32] = []
     var requests: UInt64 = 0
+    var storedHashes: [FileID: [Bytes32]] = [:]
     var hasLeft = false
 
     static let membershipSettings: MembershipProtocol.Settings = {
@@ -161,7 +162,11 @@ struct HostileScenario {
 
     private mutating func perform(_ action: OverlayNode.Action) throws {
         switch action {
-        case .persist(_, let then): for action in then { try perform(action) }
+        case .persist(let records, let then):
+            for case .holding(.holding(let holding)) in records {
+                storedHashes[holding.file] = holding.manifest.value.pieces
+            }
+            for action in then { try perform(action) }
         case .send(let envelope, let receiver):
             let bytes = envelope.wireBytes
             try claim(bytes.count <= Envelope.limit, "a datagram of \(bytes.count) bytes")
@@ -177,6 +182,7 @@ struct HostileScenario {
             try claim(!calls.contains { $0.id == id }, "two calls of one number")
             calls.append((id, request))
         case .answer(_, let answer):
+            let answer = answer.withPieceHashes { storedHashes[$0] }
             try claim(
                 (try? PeerAnswer(wireBytes: answer.wireBytes)) == answer, "an answer that others cannot read: \(answer)"
             )
@@ -186,6 +192,7 @@ struct HostileScenario {
             try claim(source != Self.own, "a fetch from itself")
             fetches.append((id, file, pieces))
         case .prepare(let manifest): preparing.append(manifest.file)
+        case .reopen(let file): preparing.append(file)
         case .complete(let file): completing.append(file)
         case .discard(let file): discarding.append(file)
         case .prove(let member): proving.append(member)

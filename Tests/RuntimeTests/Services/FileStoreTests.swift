@@ -35,6 +35,32 @@ import Testing
         return (file, Verified(checked: manifest))
     }
 
+    @Test func `manifests come from the database or from an intact file, until it is removed`() async throws {
+        try await withShelf { _, folder in
+            let (file, manifest) = try await ingested(into: folder)
+            let holding = Holding(
+                manifest: manifest, pieces: Bitfield(count: 2, full: true), sha256: file.sha256, isOwn: true)
+            let database = try Database(at: folder.path + "/potluck.sqlite")
+            let manifests = StoredManifests(try PieceHashReader(database))
+            var files = KnownFiles(own: NodeID(.zero))
+            files.restore(holding)
+            manifests.follow(files.entries)
+            #expect(throws: StorageError.self) { try manifests.manifest(of: holding.file) }
+            let withoutDatabase = StoredManifests(nil)
+            withoutDatabase.follow(files.entries)
+            try folder.prepare(holding.file, length: file.digests.length)
+            #expect(!withoutDatabase.recover(holding.file, from: folder))
+            try folder.commit([(file, holding.file)])
+            #expect(withoutDatabase.recover(holding.file, from: folder))
+            #expect(try withoutDatabase.manifest(of: holding.file) == manifest.value)
+            try database.write([.holding(.holding(holding))])
+            #expect(try manifests.manifest(of: holding.file) == manifest.value)
+            manifests.set(nil, of: holding.file)
+            manifests.follow(files.entries)
+            #expect(try manifests.manifest(of: holding.file) == nil)
+        }
+    }
+
     /// Returns when the file store has done everything that it was asked for: it does one thing after the other.
     private func drain(_ fileStore: FileStore, _ folder: PieceFolder) async throws {
         let (file, manifest) = try await ingested(into: folder, [1, 2, 3])

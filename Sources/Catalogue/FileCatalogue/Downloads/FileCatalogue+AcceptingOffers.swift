@@ -193,7 +193,7 @@ extension FileCatalogue {
         let holding = Holding(
             manifest: verified, pieces: Bitfield(count: manifest.geometry.count), sha256: nil,
             isOwn: postingToHold.value.publisher == own)
-        files[file]?.holding = holding
+        files[file]?.holding = StoredCopy(holding)
         downloads[file]?.stage = .preparing
         markRouteChanged(file)
         turn.actions.append(.persist([.holding(holding)], then: [.prepare(verified.value)]))
@@ -213,15 +213,15 @@ extension FileCatalogue {
     }
 
     /// Continues a download after a restart, or starts again after the copy turned out to be damaged.
-    mutating func resume(_ holding: Holding) {
+    mutating func resume(_ holding: StoredCopy) {
         let file = holding.file
         var swarm = SwarmDownload(
-            own: own, group: [own], geometry: holding.manifest.value.geometry, have: holding.pieces, at: now)
+            own: own, group: [own], geometry: holding.posting.value.geometry, have: holding.pieces, at: now)
         for heard in files[file]?.holders ?? [] { swarm.add(heard.holder, isWhole: heard.isWhole, at: now) }
         var download = ReplicaDownload(stage: .preparing, swarm: swarm, at: now)
         download.saved = holding.pieces.setCount
         downloads.begin(download, of: file)
-        turn.actions.append(.prepare(holding.manifest.value))
+        turn.actions.append(.reopen(file))
     }
 
     mutating func prepared(_ file: FileID) {

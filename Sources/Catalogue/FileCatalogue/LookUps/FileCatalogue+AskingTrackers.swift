@@ -15,6 +15,7 @@ extension FileCatalogue {
         if files[file]?.revalidation == .notBegun { resumeAfterRestart(file) }
         if files[file]?.revalidation != nil {
             files[file]?.revalidation?.isWanted = true
+            for tracker in inquiries.keys.sorted() { inquiries[tracker]?.hurry(file) }
         } else if snapshot(of: file) != nil {
             markRouteChanged(file)
             resolve(file)

@@ -53,6 +53,7 @@ extension FileCatalogue {
             files[file]?.revalidation?.underWay += 1
             files[file]?.revalidation?.asked[tracker, default: 0] += 1
             inquiries[tracker, default: ConfirmationQueue()].files.append(file)
+            if revalidation.isWanted { inquiries[tracker]?.hurry(file) }
             turn.inquired.append(tracker)
         } else if revalidation.underWay > 0 {
             return

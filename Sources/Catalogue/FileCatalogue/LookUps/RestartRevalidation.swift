@@ -39,4 +39,10 @@ struct RestartRevalidation: Equatable, Sendable {
 struct ConfirmationQueue: Sendable {
     var files: OrderedSet<FileID> = []
     var isUnderWay = false
+
+    /// Puts a waiting file into the next request, because a reader wants it.
+    mutating func hurry(_ file: FileID) {
+        guard let index = files.firstIndex(of: file), index >= CatalogueRequest.confirmLimit else { return }
+        files.insert(files.remove(at: index), at: 0)
+    }
 }

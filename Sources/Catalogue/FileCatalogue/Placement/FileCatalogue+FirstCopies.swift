@@ -71,13 +71,13 @@ extension FileCatalogue {
     /// This node's posting of the file, if it wants copies and no other holder can serve the file.
     private func postingIfOnlyHere(_ entry: FileEntry) -> Posting? {
         guard let holding = entry.holding, holding.isOwn, holding.isComplete else { return nil }
-        let length = holding.manifest.value.posting.length
+        let length = holding.posting.value.length
         let isElsewhere = entry.heard.contains { heard in
             heard.holder != own && heard.state != .gone && (members[heard.holder]?.remaining ?? .zero) >= length
                 && (members.isAlive(heard.holder) || isExpected(heard, at: now)) && isUsable(heard.holder, of: entry)
         }
         // Copies beyond the wanted number are for the trackers to decide.
-        let isPlaced = entry.holders.count > Int(holding.manifest.value.posting.replicas)
+        let isPlaced = entry.holders.count > Int(holding.posting.value.replicas)
         guard !isElsewhere, !isPlaced, !isUnsaved(entry.file), leaving == nil, let posting = posting(here: entry.file),
             posting.replicas > 0, let wall, wall - max(posting.postedAt, clock.began) >= Self.firstCopyPatience
         else { return nil }

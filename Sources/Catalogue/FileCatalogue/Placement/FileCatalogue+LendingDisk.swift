@@ -33,7 +33,7 @@ extension FileCatalogue {
         let candidates = sampleOfCopies(freeing: missing)
         for file in candidates {
             guard let holding = files[file]?.holding, !holding.isComplete, !holding.isOwn else { continue }
-            let branch = members.quotaGroup(of: holding.manifest.value.posting.publisher)
+            let branch = members.quotaGroup(of: holding.posting.value.publisher)
             spaces[branch]?.files -= 1
             spaces[branch]?.size -= length(of: file)
         }
@@ -95,9 +95,9 @@ extension FileCatalogue {
     private func replaceableCopies(among candidates: [FileID], where isIncluded: (Posting) -> Bool) -> [Copy] {
         candidates.compactMap { file in
             guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
-                entry.revalidation == nil, downloads[file] == nil, isIncluded(holding.manifest.value.posting)
+                entry.revalidation == nil, downloads[file] == nil, isIncluded(holding.posting.value)
             else { return nil }
-            let (posting, staying) = (holding.manifest.value.posting, stayingHolders(of: entry))
+            let (posting, staying) = (holding.posting.value, stayingHolders(of: entry))
             let isAtPublisher =
                 entry.heard(from: posting.publisher)?.state == .complete && members.isAlive(posting.publisher)
             guard isAtPublisher || !staying.isEmpty else { return nil }

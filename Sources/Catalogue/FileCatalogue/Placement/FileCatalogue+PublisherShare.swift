@@ -41,10 +41,10 @@ extension FileCatalogue {
             taken.size += use.size
         }
         if let holding = files[file]?.holding, !holding.isOwn,
-            sharesQuota(holding.manifest.value.posting.publisher, with: publisher)
+            sharesQuota(holding.posting.value.publisher, with: publisher)
         {
             taken.files -= 1
-            taken.size -= holding.manifest.value.posting.length
+            taken.size -= holding.posting.value.length
         }
         for other in downloads.order where other != file && files[other]?.holding == nil {
             guard let download = downloads[other], sharesQuota(download.publishers.first, with: publisher) else {

@@ -1,3 +1,4 @@
+internal import OrderedCollections
 public import Primitives
 
 /// Gives up idle copies: extra copies of a file that hardly any reader needs any more. Idle copies stay as long as
@@ -15,7 +16,7 @@ extension FileCatalogue {
         capacity.idleCopiesCountedAt = now
         capacity.freeWhenCounted = capacity.freeDisk
         capacity.borrowed = borrowedSpace
-        capacity.idleCopies = files.marked(.copy).reduce(.zero) { isIdleCopy($1) ? $0 + length(of: $1) : $0 }
+        if sweeps[.idleCopies] == nil { sweep(.idleCopies) }
     }
 
     /// The pauses between two counts. They are long, because copies become idle over days and each count goes through
@@ -37,7 +38,7 @@ extension FileCatalogue {
     mutating func makeRoom(for posting: Posting) {
         guard !isWithinShare(posting) else { return }
         for file in idleCopies(freeing: posting.length)
-        where sharesQuota(files[file]?.holding?.manifest.value.posting.publisher, with: posting.publisher) {
+        where sharesQuota(files[file]?.holding?.posting.value.publisher, with: posting.publisher) {
             guard !isWithinShare(posting) else { return }
             giveUpIdleCopy(file)
         }
@@ -65,7 +66,7 @@ extension FileCatalogue {
     /// Whether hardly any reader needs this copy and enough other copies will stay. A copy is assumed to stay only if
     /// its holder ranks higher for the file than this node does (`Rendezvous`). All holders compute the same ranking,
     /// so they do not all give up their copies at once.
-    private func isIdleCopy(_ file: FileID) -> Bool {
+    func isIdleCopy(_ file: FileID) -> Bool {
         guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
             entry.revalidation == nil, downloads[file] == nil, entry.placement?.isShort != true
         else { return false }
@@ -86,7 +87,7 @@ extension FileCatalogue {
     }
 
     func length(of file: FileID) -> ByteCount {
-        files[file]?.holding?.manifest.value.geometry.length ?? .zero
+        files[file]?.holding?.posting.value.geometry.length ?? .zero
     }
 
     /// The copies to choose from when this much space is needed: all, or enough to take sixteen times that space.

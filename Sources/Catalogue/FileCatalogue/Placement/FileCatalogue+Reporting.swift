@@ -51,11 +51,11 @@ extension FileCatalogue {
     }
 
     private mutating func dueReport(of file: FileID) -> DemandReport? {
-        guard let readership = files[file]?.readership, let manifest = files[file]?.holding?.manifest.value else {
+        guard let readership = files[file]?.readership, let posting = files[file]?.holding?.posting.value else {
             return nil
         }
-        let length = manifest.geometry.length
-        let remaining = remaining(for: readership, length: length, isOwn: manifest.posting.publisher == own)
+        let length = posting.length
+        let remaining = remaining(for: readership, length: length, isOwn: posting.publisher == own)
         guard readership.isWorthReporting(length: length, remaining: remaining, at: now) else { return nil }
         return files[file]?.readership?.report(of: file, remaining: remaining, at: now)
     }

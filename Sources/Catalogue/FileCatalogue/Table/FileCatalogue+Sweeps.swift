@@ -18,12 +18,32 @@ enum Sweep: Hashable, Sendable {
     case handOff(concerning: NodeID?)
     case substitutes
     case room
+    case idleCopies
+    /// Goes through the withdrawn files instead of the known ones.
+    case withdrawals(concerning: NodeID)
+    /// These publishers were banned, or no longer are.
+    case bans(Set<NodeID>)
+    case denial(publisher: NodeID)
+    /// An exclusion has begun or ended. Nil stands for a whole branch.
+    case exclusion(of: NodeID?)
+    case leave, goodbye, filesLeftAlone
+
+    /// Whether readers or the operator wait for it. It then goes before others, and hardly pauses.
+    fileprivate var isUrgent: Bool {
+        switch self {
+        case .restore, .bans, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
+        case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .announcements,
+            .recount, .handOff, .substitutes, .room, .idleCopies, .withdrawals:
+            false
+        }
+    }
 
     /// Files without these marks are not concerned.
     fileprivate var marks: FileMarks {
         switch self {
-        case .restore, .liveness, .restart: []
-        case .resume, .readmitted: .stored
+        case .restore, .liveness, .restart, .withdrawals, .bans, .denial, .exclusion, .leave: []
+        case .idleCopies: .copy
+        case .resume, .readmitted, .goodbye, .filesLeftAlone: .stored
         case .repeatAnnouncements: .repeating
         case .announcements, .recount, .handOff, .substitutes: .tracked
         case .confirmedClock, .expiry: .expiring
@@ -43,6 +63,12 @@ extension FileCatalogue {
     /// Whether some files that were read from the disk have no route yet. `.wake` continues at once.
     public var isRestoring: Bool { sweeps[.restore] != nil }
 
+    /// Whether a ban, a denial or another urgent change has yet to reach some files.
+    public var isCatchingUp: Bool { sweeps.keys.contains(where: \.isUrgent) }
+
+    /// How much longer to wait for a command that concerns all files: ten times what visiting them usually takes.
+    public var catchUpPatience: Duration { .milliseconds(2) * files.count }
+
     /// Whether going through all files takes more than one step.
     var hasManyFiles: Bool { files.count > limits.filesPerStep }
 
@@ -58,14 +84,18 @@ extension FileCatalogue {
     mutating func continueSweeps() {
         guard let due = sweepDue, due <= now || isRestoring else { return }
         sweepDue = nil
-        guard let sweep = [.restore, .resume].first(where: sweeps.keys.contains) ?? sweeps.keys.first,
+        let urgent = isRestoring ? .restore : sweeps.keys.first(where: \.isUrgent)
+        guard let sweep = urgent ?? (sweeps[.resume] != nil ? .resume : sweeps.keys.first),
             let progress = sweeps.removeValue(forKey: sweep)
         else { return }
         step(sweep, from: progress)
     }
 
     private mutating func step(_ sweep: Sweep, from progress: Sweep.Progress) {
-        let ids = files.entries.ids(sweep.marks, after: progress.last, limit: limits.filesPerStep)
+        let ids =
+            if case .withdrawals = sweep { withdrawals.files(after: progress.last, limit: limits.filesPerStep) } else {
+                files.entries.ids(sweep.marks, after: progress.last, limit: limits.filesPerStep)
+            }
         for file in ids { visit(file, for: sweep) }
         if case .announcements(let holder, _) = sweep { deliver(to: holder) }
         if sweep == .repeatAnnouncements { deliverAll() }
@@ -73,8 +103,11 @@ extension FileCatalogue {
             sweeps[sweep] = Sweep.Progress(last: ids.last, isRepeated: progress.isRepeated)
         } else if progress.isRepeated {
             sweeps[sweep] = Sweep.Progress()
+        } else if sweep == .idleCopies {
+            capacity.idleCopies = exchange(&capacity.idleCopiesSoFar, with: .zero)
         }
         guard !sweeps.isEmpty else { return }
+        guard !isCatchingUp else { return sweepDue.bringForward(to: now + Constants.urgentPause) }
         let backlog =
             (outboxes.values.map { $0.failures == 0 ? $0.count : 0 } + inquiries.values.map(\.files.count)).max() ?? 0
         sweepDue.bringForward(
@@ -99,12 +132,22 @@ extension FileCatalogue {
             if members.isAlive(member), files[file]?.trackers.contains(member) == true {
                 send(file, to: member, everything: false)
             }
+            // The member might have been updated to a version that can track private files.
+            if file.isPrivate { tellTrackers(of: file, onlyNew: true) }
         case .announcements(let holder, let moment): checkAnnouncement(of: file, by: holder, heardBefore: moment)
         case .recount(let member):
             if files[file]?.heard(from: member)?.state ?? .gone != .gone { timers.add(.updateCopies(file), at: now) }
         case .handOff(let member): handOff(file, concerning: member)
         case .substitutes: if !isRegularTracker(own, of: file) { timers.add(.updateCopies(file), at: now) }
         case .room: if files[file]?.placement?.shortSince != nil { updateCopies(of: file) }
+        case .idleCopies: if isIdleCopy(file) { capacity.idleCopiesSoFar += length(of: file) }
+        case .withdrawals(let member): followWithdrawal(of: file, member)
+        case .bans(let publishers): followBans(of: publishers, for: file)
+        case .denial(let publisher): if files[file]?.isPublisher(publisher) == true { review(file) }
+        case .exclusion(let member): followExclusion(of: member, for: file)
+        case .leave: beginHandover(of: file)
+        case .goodbye: endHandover(of: file)
+        case .filesLeftAlone: countIfAlone(file)
         }
     }
 }

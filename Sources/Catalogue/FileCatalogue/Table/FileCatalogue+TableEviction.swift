@@ -18,23 +18,20 @@ extension FileCatalogue {
     }
 
     private mutating func displace(for publisher: NodeID) -> Bool {
-        var counted = files.publisherCounts.flatMap { $0.until > now ? $0 : nil } ?? count()
-        files.publisherCounts = nil
-        defer { files.publisherCounts = counted }
-        let wanted = counted.counts[publisher, default: 0] + 1
-        while let file = counted.displaceable.last {
+        var ranking = files.evictionRanking.take().flatMap { $0.until > now ? $0 : nil } ?? rankForEviction()
+        defer { files.evictionRanking = ranking }
+        let wanted = files.publisherCounts[publisher, default: 0] + 1
+        while let file = ranking.files.last {
             guard let entry = files[file], isDisplaceable(entry) else {
-                counted.displaceable.removeLast()
+                ranking.files.removeLast()
                 continue
             }
             // The publisher that loses a file must have more files than `publisher` will have afterwards. Otherwise the
             // two would displace each other's files in turn.
-            guard counted.standing(of: entry) > wanted else { return false }
-            counted.displaceable.removeLast()
-            for posting in entry.postings { counted.counts[posting.value.publisher, default: 1] -= 1 }
-            counted.counts[publisher] = wanted
-            files[file] = nil
-            markRouteChanged(file)
+            guard standing(of: entry) > wanted else { return false }
+            ranking.files.removeLast()
+            if ranking.files.isEmpty { ranking.until = now }
+            drop(file)
             return true
         }
         return false
@@ -44,36 +41,27 @@ extension FileCatalogue {
         entry.placement != nil && entry.holding == nil && downloads[entry.file] == nil
     }
 
-    /// Counts the files of each publisher. This goes through the whole table.
-    private func count() -> PublisherFileCounts {
-        let lifetime = Constants.fileCountsLifetime * max(1, files.count / 5_000)
-        var fileCounts = PublisherFileCounts(until: now + lifetime, counts: [:], displaceable: [])
-        let entries = files.ids.lazy.compactMap { files[$0] }
-        for entry in entries {
-            for posting in entry.postings { fileCounts.counts[posting.value.publisher, default: 0] += 1 }
-        }
-        // The publisher with the most files loses its latest ones first.
-        fileCounts.displaceable = entries.filter { isDisplaceable($0) }
-            .map { [fileCounts] in
-                (standing: fileCounts.standing(of: $0), number: $0.placement?.number ?? 0, file: $0.file)
-            }
-            .sorted { ($0.standing, $0.number) < ($1.standing, $1.number) }
-            .map(\.file)
-        return fileCounts
+    /// How many files the entry's publisher has. If there are several publishers, the one with the fewest files counts.
+    /// Files without a publisher get the highest number, so that they are displaced first.
+    private func standing(of entry: FileEntry) -> Int {
+        entry.postings.map { files.publisherCounts[$0.value.publisher, default: 0] }.min() ?? .max
+    }
+
+    /// The publisher with the most files loses its latest ones first, as far as a large sample shows them.
+    private func rankForEviction() -> EvictionRanking {
+        let ranked = files.sample(.tracked, atLeast: 4 * limits.filesPerStep, at: now).compactMap { files[$0] }.filter(
+            isDisplaceable
+        )
+        .map { (standing: standing(of: $0), number: $0.placement?.number ?? 0, file: $0.file) }
+        .sorted { ($0.standing, $0.number) < ($1.standing, $1.number) }
+        // A smaller publisher must not be next just because the sample has no more files of the largest.
+        let first = ranked.filter { !hasManyFiles || $0.standing == ranked.last?.standing }
+        return EvictionRanking(until: now + Constants.evictionRankingLifetime, files: first.map(\.file))
     }
 }
 
-/// How many files each publisher has. The files are counted at most once a second (`fileCountsLifetime`).
-struct PublisherFileCounts: Sendable {
-    let until: Instant
-    /// The number of files of each publisher.
-    var counts: [NodeID: Int]
+struct EvictionRanking: Sendable {
+    var until: Instant
     /// Tracked files that may be displaced. The last one is displaced first.
-    var displaceable: [FileID]
-
-    /// How many files the entry's publisher has. If there are several publishers, the one with the fewest files counts.
-    /// Files without a publisher get the highest number, so that they are displaced first.
-    func standing(of entry: FileEntry) -> Int {
-        entry.postings.map { counts[$0.value.publisher, default: 0] }.min() ?? .max
-    }
+    var files: [FileID]
 }

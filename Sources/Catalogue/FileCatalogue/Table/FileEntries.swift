@@ -31,8 +31,11 @@ public struct FileEntries: Sendable {
 
     public func isStored(_ file: FileID) -> Bool { slots[file].map(marks)?.contains(.stored) ?? false }
 
-    /// The manifest of a stored file.
-    public func manifest(of file: FileID) -> Manifest? { self[file]?.holding?.manifest.value }
+    /// The posting under which a file is stored.
+    public func posting(of file: FileID) -> Posting? { self[file]?.holding?.posting.value }
+
+    /// Whether a file is stored, and not under a posting that still waits for the disk.
+    public func isSaved(_ file: FileID) -> Bool { self[file].map { $0.holding != nil && !$0.isUnsaved } ?? false }
 
     /// Goes through all files in ascending order, without unpacking them.
     public func summarise(_ body: (FileID, FileSummary) -> Void) {

@@ -29,7 +29,7 @@ extension FileEntry.Fields {
 
     /// The rest of the fields, which a route does not depend on.
     mutating func packProgress(with packer: inout some FieldPacking) {
-        packer.pack(&provenLength, usually: holding?.manifest.value.posting.length)
+        packer.pack(&provenLength, usually: holding?.posting.value.length)
         packer.pack(&withdrawals, usually: [])
         packer.pack(&doubted, usually: nil)
         packer.pack(&trackers, blank: NodeID(.zero)) { $0.pack(&$1) }
@@ -53,18 +53,12 @@ extension FileEntry.Fields {
     }
 
     private mutating func packHolding(with packer: inout some FieldPacking) {
-        let isUsual = holding.map { $0.pieces.isFull && $0.manifest.value.posting == postings.first?.value } ?? false
+        let isUsual = holding.map { $0.pieces.isFull && $0.posting.value == postings.first?.value } ?? false
         guard packer.packed(isUsual) else { return packer.keep(&holding) }
-        var (hashes, sha256) = (holding?.manifest.value.pieces ?? [], holding?.sha256)
-        // The hashes of a large file would take long to unpack, and would not get smaller.
-        if packer.packed(hashes.count <= 8) {
-            packer.pack(&hashes, blank: .zero) { $0.pack(&$1) }
-        } else {
-            packer.keep(&hashes)
-        }
+        var sha256 = holding?.sha256
         packer.pack(&sha256, usually: postings[0].value.sha256)
-        holding = Holding(
-            manifest: postings[0].part { Manifest(posting: $0, pieces: hashes) },
+        holding = StoredCopy(
+            posting: postings[0],
             pieces: Bitfield(count: postings[0].value.geometry.count, full: true), sha256: sha256,
             isOwn: packer.packed(holding?.isOwn == true))
     }

@@ -30,7 +30,7 @@ struct FileEntry: Sendable {
         /// The latest announcement of each holder, including this node, sorted by the holders' IDs.
         var heard: [ReceivedAnnouncement] = []
         /// This node's copy on disk.
-        var holding: Holding?
+        var holding: StoredCopy?
         /// Whether the latest posting by this node might not be on disk yet. Other nodes are told of the posting only when
         /// it is on disk.
         var isUnsaved = false

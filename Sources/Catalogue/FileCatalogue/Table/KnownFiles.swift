@@ -18,9 +18,10 @@ public struct KnownFiles: Sendable {
     private(set) var lookedUpCount = 0
     /// How many files this node has begun to track since its start.
     private(set) var trackedCount: UInt64 = 0
-    /// How many files each publisher has in the table. They are counted when the table is full, and the counts are
-    /// valid for only a second (`fileCountsLifetime`).
-    var publisherCounts: PublisherFileCounts?
+    /// How many files each publisher has in the table.
+    private(set) var publisherCounts: [NodeID: Int] = [:]
+    /// Only while the table is full.
+    var evictionRanking: EvictionRanking?
 
     struct DiskUse: Sendable {
         var files = 0
@@ -35,7 +36,7 @@ public struct KnownFiles: Sendable {
     /// Adds a file that was read from the disk.
     public mutating func restore(_ holding: Holding) {
         var entry = FileEntry(file: holding.file)
-        entry.holding = holding
+        entry.holding = StoredCopy(holding)
         entry.postings = [holding.manifest.part(\.posting)]
         entry.provenLength = holding.manifest.value.geometry.length
         // Until a tracker has confirmed that the file is still offered, other members are not told of this copy.
@@ -74,7 +75,7 @@ public struct KnownFiles: Sendable {
     }
 
     /// Call this between events, when few entries are about to change again.
-    mutating func packIfMany() {
+    public mutating func packIfMany() {
         guard unpacked.count > limits.unpacked else { return }
         for file in unpacked { entries.pack(file) }
         unpacked.removeAll(keepingCapacity: true)
@@ -86,9 +87,10 @@ public struct KnownFiles: Sendable {
         _modify {
             var (entry, wasUnpacked) = entries.take(file)
             let (copyBefore, wasLookedUp) = (Self.copy(entry), entry?.freshUntil != nil)
-            let (wasOwn, hadPostings) = (entry?.fields.holding?.isOwn == true, entry?.postings.isEmpty == false)
+            let (wasOwn, postings) = (entry?.fields.holding?.isOwn == true, entry?.fields.postings ?? [])
             yield &entry
-            wasUnpacked = wasUnpacked && hadPostings
+            recount(from: postings, to: entry?.fields.postings ?? [])
+            wasUnpacked = wasUnpacked && !postings.isEmpty
             put(entry, for: file, wasUnpacked: wasUnpacked)
             if wasOwn != (entry?.fields.holding?.isOwn == true) { ownCount += wasOwn ? -1 : 1 }
             let (copy, isLookedUp) = (Self.copy(entry), entry?.freshUntil != nil)
@@ -96,6 +98,16 @@ public struct KnownFiles: Sendable {
             guard copyBefore != copy else { return }
             if let copyBefore { count(copyBefore, files: -1, size: .zero - copyBefore.length) }
             if let copy { count(copy, files: 1, size: copy.length) }
+        }
+    }
+
+    private mutating func recount(from old: [Verified<Posting>], to new: [Verified<Posting>]) {
+        // Nearly always, both are the same array.
+        guard old != new else { return }
+        for posting in new { publisherCounts[posting.value.publisher, default: 0] += 1 }
+        for posting in old {
+            let left = publisherCounts[posting.value.publisher, default: 1] - 1
+            publisherCounts[posting.value.publisher] = left > 0 ? left : nil
         }
     }
 
@@ -123,7 +135,7 @@ public struct KnownFiles: Sendable {
 
     private static func copy(_ entry: FileEntry?) -> Copy? {
         guard let holding = entry?.holding, !holding.isOwn else { return nil }
-        let posting = holding.manifest.value.posting
+        let posting = holding.posting.value
         return Copy(publisher: posting.publisher, length: posting.length)
     }
 

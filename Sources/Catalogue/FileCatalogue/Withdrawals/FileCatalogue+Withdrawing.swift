@@ -172,25 +172,23 @@ extension FileCatalogue {
         for holder in holders { send(file, to: holder, everything: true) }
     }
 
-    /// Passes withdrawals on to members that have become trackers of their files.
-    mutating func followWithdrawals(_ id: NodeID) {
-        for file in withdrawals.files {
-            let known = withdrawals.told(of: file)
-            guard Rendezvous.isConcerned(known, by: id, for: file),
-                withdrawals[file].contains(where: { $0.isVisible(to: id) })
-            else { continue }
-            let trackers = withdrawalTrackers(of: file)
-            withdrawals.setTold(trackers, of: file)
-            for tracker in trackers where tracker != own && !known.contains(tracker) {
-                send(file, to: tracker, everything: true)
-            }
+    /// Passes a file's withdrawals on to its new trackers, after this member has come or gone.
+    mutating func followWithdrawal(of file: FileID, _ id: NodeID) {
+        let known = withdrawals.told(of: file)
+        guard Rendezvous.isConcerned(known, by: id, for: file),
+            withdrawals[file].contains(where: { $0.isVisible(to: id) })
+        else { return }
+        let trackers = withdrawalTrackers(of: file)
+        withdrawals.setTold(trackers, of: file)
+        for tracker in trackers where tracker != own && !known.contains(tracker) {
+            send(file, to: tracker, everything: true)
         }
     }
 
     /// After a restart, finds the current trackers, which may have changed, and sends them this node's own withdrawals
     /// again.
     mutating func restoreWithdrawals() {
-        for file in withdrawals.files {
+        for file in withdrawals.files() {
             withdrawals.setTold(withdrawalTrackers(of: file), of: file)
             tellWithdrawal(of: file)
         }

@@ -1,3 +1,4 @@
+internal import DequeModule
 internal import Primitives
 
 /// The withdrawals that this node remembers. The limits prevent a member from displacing the withdrawals of others.
@@ -14,10 +15,26 @@ struct WithdrawalTable: Sendable {
         var told: [NodeID] = []
     }
 
+    /// Of a publisher's withdrawals, the least is forgotten first.
+    private struct Worth: Comparable, Sendable {
+        let effect: Int
+        let at: WallTime
+        let file: FileID
+
+        init(_ kept: RememberedWithdrawal) {
+            (effect, at, file) = (kept.isEffective ? 1 : 0, kept.statement.value.at, kept.file)
+        }
+
+        static func < (left: Self, right: Self) -> Bool {
+            (left.effect, left.at, left.file) < (right.effect, right.at, right.file)
+        }
+    }
+
     private let own: NodeID
     private let limits: FileCatalogue.Limits
     private var tombstones = FileTable<Tombstone>()
-    private var counts: [NodeID: Int] = [:]
+    /// In ascending order.
+    private var byPublisher: [NodeID: Deque<Worth>] = [:]
     private(set) var count = 0
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
@@ -35,7 +52,9 @@ struct WithdrawalTable: Sendable {
     }
 
     /// The files with withdrawals, in ascending order.
-    var files: [FileID] { tombstones.ids }
+    func files(after last: FileID? = nil, limit: Int = .max) -> [FileID] {
+        tombstones.ids(after: last, limit: limit) { _, _ in true }
+    }
 
     /// The withdrawals of a file, in ascending order of the publishers.
     subscript(file: FileID) -> [RememberedWithdrawal] { tombstones[file]?.kept ?? [] }
@@ -54,6 +73,12 @@ struct WithdrawalTable: Sendable {
 
     mutating func setTold(_ trackers: [NodeID], of file: FileID) { tombstones[file]?.told = trackers }
 
+    mutating func forgetTelling(_ tracker: NodeID) {
+        for file in tombstones.ids(where: { $1.told.contains(tracker) }) {
+            tombstones[file]?.told.removeAll { $0 == tracker }
+        }
+    }
+
     /// Stores the withdrawal if there is room. If a withdrawal of the file by the same publisher is stored already, the
     /// new one must have a higher sequence number.
     /// - Returns: the withdrawal as it was stored, and the withdrawals that it displaced. `kept` is `nil` if the
@@ -69,6 +94,8 @@ struct WithdrawalTable: Sendable {
             guard known.statement.value.sequence < new.statement.value.sequence else { return (nil, []) }
             let kept = new.including(known)
             tombstone.kept[index] = kept
+            unlist(known)
+            list(kept)
             tombstones[file] = tombstone
             return (kept, [])
         }
@@ -77,7 +104,7 @@ struct WithdrawalTable: Sendable {
             guard isUrgent, let victim = leastNeeded(of: tombstone) else { return (nil, []) }
             forgotten.append(remove(file, victim.publisher))
         }
-        if publisher != own, counts[publisher, default: 0] >= limits.withdrawalsPerPublisher {
+        if publisher != own, byPublisher[publisher]?.count ?? 0 >= limits.withdrawalsPerPublisher {
             forgotten += removeLeast(of: publisher)
         }
         if count >= limits.withdrawals { forgotten += removeLeast(of: mostNumerous) }
@@ -85,7 +112,7 @@ struct WithdrawalTable: Sendable {
         let position = tombstone.kept.partitioningIndex { $0.publisher >= publisher }
         tombstone.kept.insert(new, at: position)
         tombstones[file] = tombstone
-        counts[publisher, default: 0] += 1
+        list(new)
         count += 1
         return (new, forgotten)
     }
@@ -136,8 +163,7 @@ struct WithdrawalTable: Sendable {
         }
         let removed = tombstone.kept.remove(at: index)
         tombstones[file] = tombstone.kept.isEmpty ? nil : tombstone
-        let left = counts[publisher, default: 1] - 1
-        counts[publisher] = left == 0 ? nil : left
+        unlist(removed)
         count -= 1
         return removed.statement
     }
@@ -145,26 +171,28 @@ struct WithdrawalTable: Sendable {
     /// The publisher with the most withdrawals. If several have equally many, it is the one with the lowest ID. It is
     /// this node only if there is no other publisher.
     private var mostNumerous: NodeID {
-        var most = (count: 0, id: own)
-        for file in tombstones.ids {
-            for kept in self[file] where kept.publisher != own {
-                let count = counts[kept.publisher, default: 0]
-                if count > most.count || count == most.count && kept.publisher < most.id {
-                    most = (count, kept.publisher)
-                }
-            }
-        }
-        return most.id
+        byPublisher.lazy.filter { $0.key != own }.max { ($0.value.count, $1.key) < ($1.value.count, $0.key) }?.key
+            ?? own
     }
 
     private mutating func removeLeast(of publisher: NodeID) -> [Verified<Withdrawal>] {
-        var least: (isEffective: Bool, at: WallTime, file: FileID)?
-        for file in tombstones.ids {
-            guard let kept = self[file].first(where: { $0.publisher == publisher }) else { continue }
-            let at = kept.statement.value.at
-            if let least, (least.isEffective ? 1 : 0, least.at) <= (kept.isEffective ? 1 : 0, at) { continue }
-            least = (kept.isEffective, at, file)
-        }
-        return least.map { [remove($0.file, publisher)] } ?? []
+        guard let least = byPublisher[publisher]?.first else { return [] }
+        return [remove(least.file, publisher)]
+    }
+
+    private func position(of kept: RememberedWithdrawal) -> Int {
+        let worth = Worth(kept)
+        return byPublisher[kept.publisher]?.partitioningIndex { $0 >= worth } ?? 0
+    }
+
+    private mutating func list(_ kept: RememberedWithdrawal) {
+        let position = position(of: kept)
+        byPublisher[kept.publisher, default: []].insert(Worth(kept), at: position)
+    }
+
+    private mutating func unlist(_ kept: RememberedWithdrawal) {
+        let position = position(of: kept)
+        byPublisher[kept.publisher]?.remove(at: position)
+        if byPublisher[kept.publisher]?.isEmpty == true { byPublisher[kept.publisher] = nil }
     }
 }
