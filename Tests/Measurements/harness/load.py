@@ -39,7 +39,7 @@ class Run:
     p99: float
     processor: float
     failures: int
-    not_redirected: int
+    not_redirected: int | None  # None if the responses were not read.
 
 
 def publish(network: Network, folder: Path, count: int) -> dict[str, Path]:
@@ -107,7 +107,8 @@ class Load:
         count, failures, others, microseconds, p99 = map(int, report.splitlines()[-1].split())
         if count == 0:
             raise Broken(f"no request was answered: {report}")
-        return Run(count / microseconds * 1e6, p99 / 1e6, (server.processor() - before) / count, failures, others)
+        counted = None if isinstance(server, Nginx) else others
+        return Run(count / microseconds * 1e6, p99 / 1e6, (server.processor() - before) / count, failures, counted)
 
 
 def report(name: str, results: list[Run], figures: Figures) -> float:
@@ -124,4 +125,5 @@ def expect_redirects(results: list[Run], figures: Figures) -> None:
     """wrk counts these. The node's allowance cannot tell, since it counts members' audits as downloads too."""
     if failures := sum(run.failures for run in results):
         figures.expect("  requests that failed or were refused", failures, 0)
-    figures.expect("  responses that were not redirects", sum(run.not_redirected for run in results), 0)
+    if counts := [run.not_redirected for run in results if run.not_redirected is not None]:
+        figures.expect("  responses that were not redirects", sum(counts), 0)
