@@ -27,7 +27,6 @@ extension FileCatalogue {
             // it tracks. So this node announces them again.
             sweep(.restart(of: facts.id))
             handOffTrackedFiles(concerning: facts.id)
-
         }
     }
 

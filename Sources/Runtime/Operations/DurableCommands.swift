@@ -12,7 +12,11 @@ struct DurableCommands: Sendable {
 
     /// - Parameter what: the past participle for messages.
     func perform(_ command: OperatorCommand, _ what: String = "noted") async throws(AdminError) {
-        let patience = await inbox.ask { $0.catalogue.catchUpPatience } ?? .zero
+        let patience: Duration =
+            switch command {
+            case .deny(.publisher, _), .publish: await inbox.ask { $0.catalogue.catchUpPatience } ?? .zero
+            case .deny(.file, _), .post, .withdraw: .zero
+            }
         guard await inbox.perform(command, within: Self.diskPatience + patience) != true else { return }
         guard await inbox.ask({ $0.hasCarriedOut(command) }) == true else {
             throw AdminError(.failed, "This was not \(what): the node is stopping or too busy; try again.")

@@ -66,7 +66,7 @@ extension FileCatalogue {
     /// Whether a ban, a denial or another urgent change has yet to reach some files.
     public var isCatchingUp: Bool { sweeps.keys.contains(where: \.isUrgent) }
 
-    /// How much longer to wait for a command that concerns all files: ten times what visiting them usually takes.
+    /// How much longer to wait for a command that concerns all files. The value is a guess.
     public var catchUpPatience: Duration { .milliseconds(2) * files.count }
 
     /// Whether going through all files takes more than one step.
