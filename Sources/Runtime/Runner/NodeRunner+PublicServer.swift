@@ -54,8 +54,7 @@ extension NodeRunner {
                 alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
             },
             unreadable: { [fileStore, routing, identity] file, error in
-                let isOwn = routing.file(file)?.publisher == identity.nodeID
-                Task { await fileStore.readingManifests { fileStore.unreadable(file, error, isOwn: isOwn) } }
+                fileStore.reportUnreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
             },
             reportProxies: { [alerts] in alerts.raise($0) },
             untilAffordable: { [owner = self.limits, allowance] size in

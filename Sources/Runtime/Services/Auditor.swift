@@ -18,7 +18,6 @@ struct Auditor: Sendable {
 
     /// Posts `.blockProved` to the inbox.
     func prove(block: Int, of file: FileID) {
-
         // A damaged piece is not reported here, since the node finds and repairs the damage before it sends the piece.
         queue.async {
             inbox.post(.blockProved(fileStore.manifest(of: file).flatMap { try? folder.proof(ofBlock: block, of: $0) }))

@@ -37,6 +37,8 @@ final class FileStore: Sendable {
     private let reading = DispatchQueue(label: "potluck.manifests")
     /// Files whose hashes are being computed again, or could not be lately.
     private let recovering = Mutex<Set<FileID>>([])
+    /// Files for which a call of `unreadable` is queued.
+    private let reported = Mutex<Set<FileID>>([])
     /// Files whose pieces have all arrived, and that wait to be made durable and checked.
     private let arrived = Mutex<[Manifest]>([])
     /// Each takes a file descriptor.
@@ -70,6 +72,13 @@ final class FileStore: Sendable {
 
     private func recoverHashes(of file: FileID) {
         let pause = manifests.recover(file, from: folder) ? .zero : Self.lastReread
+        // A file that is being removed loses its record a moment earlier.
+        if manifests.contains(file) {
+            alerts.raise(
+                .database,
+                "The record of the file \(file) cannot be read from the database; check the disk, and post the file again if it is yours."
+            )
+        }
         rereading.asyncAfter(deadline: .now() + .nanoseconds(Int(pause.wholeNanoseconds))) {
             self.recovering.withLock { _ = $0.remove(file) }
         }
@@ -208,6 +217,15 @@ final class FileStore: Sendable {
     }
 
     // MARK: Damaged and unreadable files
+
+    /// Calls `unreadable` without waiting for the disk. Further reports of the file are dropped meanwhile.
+    func reportUnreadable(_ file: FileID, _ error: any Error, isOwn: Bool) {
+        guard reported.withLock({ $0.insert(file).inserted }) else { return }
+        reading.async {
+            self.reported.withLock { _ = $0.remove(file) }
+            self.unreadable(file, error, isOwn: isOwn)
+        }
+    }
 
     /// Call this if a file could not be read for sending, or is not intact. Damaged and missing parts are fetched from
     /// other holders. A file that was posted here may exist nowhere else, so it is also read again later, in case the

@@ -61,6 +61,28 @@ import Testing
         }
     }
 
+    @Test(.timeLimit(.minutes(1))) func `a lost record raises an alert, although its file is served again`()
+        async throws
+    {
+        try await withShelf { _, folder in
+            let (file, manifest) = try await ingested(into: folder)
+            let (id, logger) = (manifest.value.file, Logger(label: "test"))
+            try folder.commit([(file, id)])
+            let alerts = ActiveAlerts(logger: logger)
+            let hashes = try PieceHashReader(Database(at: folder.path + "/potluck.sqlite"))
+            let store = FileStore(
+                folder: folder, inbox: Inbox(), holdings: [], hashes: hashes, logger: logger, alerts: alerts)
+            var files = KnownFiles(own: NodeID(.zero))
+            files.restore(
+                Holding(manifest: manifest, pieces: Bitfield(count: 2, full: true), sha256: file.sha256, isOwn: true))
+            store.manifests.follow(files.entries)
+            #expect(store.manifest(of: id) == nil)
+            while alerts.databaseAlert == nil { try await Task.sleep(for: .milliseconds(5)) }
+            #expect(alerts.databaseAlert?.sentence.contains("\(id)") == true)
+            #expect(store.manifest(of: id) == manifest.value)
+        }
+    }
+
     /// Returns when the file store has done everything that it was asked for: it does one thing after the other.
     private func drain(_ fileStore: FileStore, _ folder: PieceFolder) async throws {
         let (file, manifest) = try await ingested(into: folder, [1, 2, 3])
