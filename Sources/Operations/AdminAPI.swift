@@ -44,6 +44,12 @@ public enum AdminAPI {
         public static let restart = "/v1/restart"
         public static let accounts = "/v1/accounts"
         public static let names = "/v1/names"
+        public static let tokens = "/v1/tokens"
+        public static let sources = "/v1/sources"
+        /// Takes a `TreeChange`.
+        public static let trees = "/v1/trees"
+        /// Takes a file with the parameter `name`, and else a `PostBatch`.
+        public static let treeFiles = "/v1/tree-files"
         /// Metrics as text for Prometheus.
         public static let metrics = "/metrics"
     }

@@ -21,7 +21,7 @@ final class NodeConnection: Sendable {
     var operations: NodeOperations {
         get throws(HTTPError) {
             guard let node = state.withLock(\.node) else {
-                throw HTTPError(.unavailable, "This node is starting or stopping.", pause: .seconds(2))
+                throw .starting
             }
             return node
         }

@@ -11,9 +11,14 @@ extension Website {
     static let keptDays = 2 * 366
 
     /// Connects the website with its node. Until then, it answers only that the node is starting.
-    public func attach(_ operations: NodeOperations) async {
+    public func attach(_ operations: NodeOperations, sources host: (any SourceHost)? = nil) async {
         try? await uploads.removeStrayFiles(isStarting: true)
         node.attach(operations)
+        try? await store.database.perform {
+            try self.trees.open($0)
+            try self.pathPostings.readPayers(of: nil, from: $0)
+        }
+        if let host { await attachSources(to: host) }
         _ = try? await periodExchange(node.current())
     }
 
@@ -29,6 +34,8 @@ extension Website {
             let isTidying = limits.now >= nextTidying
             try? await save(withTraffic: isTidying)
             try? await report(&schedule, deliver)
+            try? await expireTreeFiles()
+            try? await library.maintain()
             guard isTidying else { continue }
             nextTidying = limits.now + Self.tidyingInterval
             try? await tidy()
@@ -39,6 +46,7 @@ extension Website {
     public func detach() async {
         try? await save(withTraffic: true)
         node.attach(nil)
+        attachedLibrary.withLock { $0 = nil }
     }
 
     /// - Parameter withTraffic: the traffic changes all the time, so saving it at each turn would keep an idle node's
@@ -78,6 +86,7 @@ extension Website {
         try await store.change { $0.removeExpired(at: now) }
         try await uploads.removeStrayFiles(isStarting: false)
         try await endLapsedPublications()
+        try await pathPostings.withdrawUnused(among: nil)
         try await store.database.perform {
             try $0.deleteDownloads(ofOthersBefore: now.day - DownloadReport.days, ownBefore: now.day - Self.keptDays)
         }

@@ -1,5 +1,5 @@
 public import Edge
-import Operations
+public import Operations
 public import Primitives
 public import Storage
 import Synchronization
@@ -14,6 +14,7 @@ public final class Website: Sendable {
         public var networkName: String?
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
+        public var sources: @Sendable () -> [String: Source] = { [:] }
 
         public init(node: NodeID, name: String) {
             self.node = node
@@ -35,6 +36,9 @@ public final class Website: Sendable {
     /// Files are posted and withdrawn one at a time. So uploads cannot take all memory, and the postings do not change
     /// while it is decided who relies on one.
     let postings = SerialTasks()
+    let pathPostings: PathPostings
+    let trees = Trees()
+    let attachedLibrary = Mutex<SourceLibrary?>(nil)
 
     /// - Parameter stored: the result of `Database.websiteRecords`.
     public init(
@@ -46,12 +50,31 @@ public final class Website: Sendable {
         store = RecordStore(stored, database: database)
         uploads = UploadReceiver(folder: folder, store: store, now: now)
         allowances = AccountAllowances(store.current.usage.all)
+        pathPostings = PathPostings(store: store, node: node, order: postings)
     }
 }
 
 extension Website: WebsiteBackend {
     public func answers(below segment: String) -> Bool {
-        segment == "-" || store.read { $0.accounts[segment] != nil }
+        segment == "-" || store.read { $0.accounts[segment] != nil } || settings.sources()[segment] != nil
+    }
+
+    public func hasPaths(below segment: String) -> Bool {
+        store.read { $0.trees[segment] != nil } || settings.sources()[segment] != nil
+    }
+
+    public func file(at request: PathRequest) async throws(HTTPError) -> PathFile? {
+        let name = StableName(account: request.segments[0], name: request.segments.dropFirst().joined(separator: "/"))
+        guard store.read({ $0.index.byName[name] == nil }) else { return nil }
+        do {
+            if let source = settings.sources()[name.account] { return try await library.file(for: request, in: source) }
+            guard let found = try await trees.file(for: request, at: now()) else { return nil }
+            var file = PathFile(.posted(found.file), modified: found.modified)
+            file.account = name.account
+            return file
+        } catch {
+            throw HTTPError(describing: error)
+        }
     }
 
     public func file(named name: String, of account: String) -> NamedFile? {
@@ -78,6 +101,7 @@ extension Website: WebsiteBackend {
 }
 
 extension HTTPError {
+    static let starting = HTTPError(.unavailable, "This node is starting or stopping.", pause: .seconds(2))
     static let notFound = HTTPError(.notFound, "There is nothing at this address.")
 
     init(describing error: any Error) {

@@ -24,6 +24,7 @@ struct RouteTableTests {
         try await site.person("olga").submit("/-/accounts", ["action": "registration", "open": "on"])
         try await site.person("paul").submit("/-/feeds", ["title": "Talks"])
         file = try await site.person("paul").publish("talk.mp3", "talk", ["collection": "talks"]).id
+        try await site.person("paul").put("/paul/slides/2026/a.pdf", "slides")
     }
 
     @Test func `has all routes in their order`() {
@@ -72,6 +73,8 @@ struct RouteTableTests {
             return path.replacing("/-/uploads/:id", with: try #require(upload))
         } else if path.hasPrefix("/-/files/") {
             return path.replacing("/-/files/:id", with: try await paul.publish("b.bin", new).page)
+        } else if path == "/-/trees/delete" {
+            for case let name? in Self.people { try await site.person(name).put("/\(name)/old/a.bin", "old") }
         } else if path.hasPrefix("/-/feeds/") {
             try await paul.submit("/-/feeds", ["title": new])
             return path.replacing(":name", with: new)
@@ -80,7 +83,10 @@ struct RouteTableTests {
         } else if path.hasPrefix("/-/assets/") {
             return try await paul.page("/").find(/stylesheet" href="([^"]+)"/)
         }
-        let values = [":file": "\(file)", ":account": "paul", ":name": "talk.mp3", ":collection": "talks"]
+        let values = [
+            ":file": "\(file)", ":account": "paul", ":name": "talk.mp3", ":collection": "talks",
+            "*path": "slides/2026/",
+        ]
         return values.reduce(path) { $0.replacing($1.key, with: $1.value) }
     }
 
@@ -90,6 +96,12 @@ struct RouteTableTests {
         case "PATCH /-/uploads/:id": try await person.append("a", to: path, at: 0, isLast: true)
         case "DELETE /-/uploads/:id": try await person.request("DELETE", path, [], ["Potluck-Token": person.token])
         case "HEAD /-/uploads/:id": try await person.request("HEAD", path)
+        case "PUT /:account/*path": try await person.put(path + "b.pdf", "more slides")
+        case "POST /-/trees":
+            try await person.request("POST", path + "?folder=paul", [], ["Potluck-Token": person.token])
+        case "POST /-/trees/files":
+            try await person.request("POST", path + "?name=d.bin", [2], ["Potluck-Token": person.token])
+        case "POST /-/trees/delete": try await person.submit(path, ["path": "old"])
         case "POST /-/files": try await person.submitParts(path, file: ("c.bin", [1]))
         case "POST /-/files/:id", "POST /-/feeds/:name":
             try await person.submitParts(path, ["title": "Title", "language": "en", "category": "News"])

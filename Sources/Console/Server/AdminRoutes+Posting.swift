@@ -6,11 +6,9 @@ import Primitives
 
 extension AdminRoutes {
     func post(_ request: Request, isPrivate: Bool = false) async throws -> PostedView {
-        let query = try QueryParameters(request)
-        guard let length = request.headers[values: .contentLength].first.flatMap({ Int64($0) }), length >= 0 else {
-            throw AdminError(.unusable, "A post must state its length in advance (Content-Length).")
-        }
-        let reading = await node.reading()
+        let (query, length, reading) = (
+            try QueryParameters(request), try Self.length(of: request), await node.reading()
+        )
         var question = try Self.question(
             PostBatch.Item(name: query.text("name"), type: query.optionalText("type"), length: Int(length)), query,
             reading)
@@ -20,24 +18,47 @@ extension AdminRoutes {
     }
 
     func postBatch(_ request: Request) async throws -> [PostedView] {
-        guard var body = try? await request.body.collect(upTo: Int(PostBatch.bodyLimit.bytes)) else {
+        let (files, reading) = try await batch(in: request)
+        return try await node.post(files, after: reading, accounts: accounts)
+    }
+
+    func treeUpload(in request: Request) async throws -> TreeUpload {
+        let query = try QueryParameters(request)
+        guard let name = query.optionalText("name") else { return .many(try await batch(in: request).files) }
+        let length = try Self.length(of: request)
+        let question = try await Self.question(
+            PostBatch.Item(name: name, type: nil, length: Int(length)), query, node.reading())
+        return .one(question, PostedFileBody(body: request.body, length: length))
+    }
+
+    func treeChange(in request: Request) async throws -> TreeChange {
+        let (query, length) = (try QueryParameters(request), try Self.length(of: request))
+        guard length <= TreeChange.bodyLimit else { throw TreeChange.tooLarge }
+        // A list that was cut off would delete the other files.
+        let body = try await PostedFileBody(body: request.body, length: length).reduce(into: [UInt8]()) { $0 += $1 }
+        return try TreeChange(body) { query.optionalText($0) ?? "" }
+    }
+
+    private func batch(in request: Request) async throws -> (
+        files: [(request: PostRequest, content: [UInt8])], NodeSnapshot
+    ) {
+        guard let body = try? await request.body.collect(upTo: Int(PostBatch.bodyLimit.bytes)) else {
             throw AdminError(
                 .tooLarge, "The files did not arrive completely, or are more than \(PostBatch.contentLimit).")
         }
-        let malformed = AdminError(
-            .unusable, "A batch is a line of JSON that lists up to \(PostBatch.fileLimit) files, and then their bytes.")
-        let line = Data(body.readableBytesView.prefix { $0 != UInt8(ascii: "\n") })
-        guard let items = try? JSONDecoder().decode([PostBatch.Item].self, from: line),
-            items.count <= PostBatch.fileLimit,
-            body.readSlice(length: line.count + 1) != nil
-        else { throw malformed }
         let (query, reading) = (try QueryParameters(request), await node.reading())
-        let files = try items.map { item in
-            guard let content = body.readBytes(length: item.length) else { throw malformed }
-            return (request: try Self.question(item, query, reading), content: content)
+        return (
+            try PostBatch.files(in: Array(buffer: body)).map {
+                (try Self.question($0.item, query, reading), $0.content)
+            }, reading
+        )
+    }
+
+    private static func length(of request: Request) throws(AdminError) -> Int64 {
+        guard let length = request.headers[values: .contentLength].first.flatMap({ Int64($0) }), length >= 0 else {
+            throw AdminError(.unusable, "A post must state its length in advance (Content-Length).")
         }
-        guard body.readableBytes == 0 else { throw malformed }
-        return try await node.post(files, after: reading, accounts: accounts)
+        return length
     }
 
     private static func question(_ file: PostBatch.Item, _ query: QueryParameters, _ reading: NodeSnapshot) throws

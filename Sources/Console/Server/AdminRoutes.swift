@@ -98,7 +98,11 @@ struct AdminRoutes: Sendable {
         }
         if let accounts {
             get(AdminAPI.Path.accounts) { try await accounts.accounts() }
-            accept(AdminAPI.Path.accounts) { try await accounts.perform($0) }
+            accept(AdminAPI.Path.accounts) { try await accounts.perform($0 as AccountRequest) }
+            accept(AdminAPI.Path.tokens) { try await accounts.perform($0 as TokenRequest) }
+            get(AdminAPI.Path.sources) { try await accounts.sources() }
+            accept(AdminAPI.Path.sources) { try await accounts.perform($0 as SourceRequest) }
+            add(accounts, to: router)
             get(AdminAPI.Path.names) { try await accounts.stableNames() }
             accept(AdminAPI.Path.names) { try await accounts.assign($0) }
         }
@@ -106,6 +110,19 @@ struct AdminRoutes: Sendable {
         // Added last, so that it handles only requests that match no route.
         router.middlewares.add(WrongMethodMiddleware(routes: router.routes.map { ($0.path, $0.method) }))
         return router
+    }
+
+    private func add(_ trees: any TreeAdministration, to router: Router<BasicRequestContext>) {
+        router.post(RouterPath(AdminAPI.Path.trees)) { request, _ in
+            try await answer(trees.perform(treeChange(in: request)))
+        }
+        router.post(RouterPath(AdminAPI.Path.treeFiles)) { request, _ in
+            let folder = try TreeFolder(checking: QueryParameters(request).text("folder"))
+            return try await answer(trees.stage(treeUpload(in: request), for: folder.account))
+        }
+        router.get(RouterPath(AdminAPI.Path.treeFiles)) { request, _ in
+            try await answer(trees.file(at: StableName(checking: QueryParameters(request).text("name"))))
+        }
     }
 
     func addMetrics(to router: Router<BasicRequestContext>) {

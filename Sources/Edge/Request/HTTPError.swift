@@ -49,6 +49,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
     case unavailableForLegalReasons = 451
     case internalError = 500
     case notImplemented = 501
+    case badGateway = 502
     case unavailable = 503
     case versionNotSupported = 505
 
@@ -84,6 +85,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
         case .unavailableForLegalReasons: "Unavailable For Legal Reasons"
         case .internalError: "Internal Server Error"
         case .notImplemented: "Not Implemented"
+        case .badGateway: "Bad Gateway"
         case .unavailable: "Service Unavailable"
         case .versionNotSupported: "HTTP Version Not Supported"
         }

@@ -83,7 +83,8 @@ extension HTTPRequestHead {
         if isNamed("OPTIONS") { return .options }
         if isNamed("PATCH") { return .patch }
         if isNamed("DELETE") { return .delete }
-        if isNamed("PUT") || isNamed("TRACE") || isNamed("CONNECT") { return .unserved }
+        if isNamed("PUT") { return .put }
+        if isNamed("TRACE") || isNamed("CONNECT") { return .unserved }
         throw HTTPError(.notImplemented, "This server does not know the method of the request.")
     }
 
@@ -176,8 +177,8 @@ extension HTTPRequestHead {
             guard lengths == 1 || isChunked else {
                 throw HTTPError(.lengthRequired, "A POST request needs a Content-Length.")
             }
-        } else if contentLength > 0, method != .patch {
-            throw HTTPError(.badRequest, "Only a POST or a PATCH may have a body.")
+        } else if contentLength > 0, method != .patch, method != .put {
+            throw HTTPError(.badRequest, "Only a POST, a PUT or a PATCH may have a body.")
         }
         // No request follows chunks, so none can be smuggled past a proxy that reads them differently.
         keepsAlive = version == .http11 && !isChunked && lastItem(of: "connection") { matches($0, "close") } == nil

@@ -4,7 +4,7 @@
 /// Each connection reuses one instance for all its requests, so the storage is allocated only once.
 public struct HTTPRequestHead: Sendable {
     public enum Method: Hashable, Sendable {
-        case get, head, post, patch, delete, options
+        case get, head, post, put, patch, delete, options
         /// A method of RFC 9110 that this server does not support.
         case unserved
     }
@@ -26,7 +26,7 @@ public struct HTTPRequestHead: Sendable {
 
     public internal(set) var method = Method.get
     public internal(set) var version = Version.http11
-    /// The length of the body; only POST and PATCH may have one.
+    /// The length of the body; only POST, PUT and PATCH may have one.
     public internal(set) var contentLength = 0
     /// Whether the body comes in chunks, as only that of an upload may. `contentLength` is then larger than any body.
     public var isChunked: Bool { contentLength == Self.unknownLength }

@@ -23,7 +23,7 @@ extension HTTPRequestHead {
     /// Parses the path, and percent-decodes it once. Empty segments are ignored: people and proxies add and remove
     /// slashes, and no two resources of this server have paths that differ only in the number of slashes. Paths that
     /// another parser could read differently are refused: dot segments, encoded slashes, NUL and other control
-    /// characters, invalid encodings, text that is not UTF-8.
+    /// characters, invalid encodings, text that is not UTF-8. Below an account or a source, `.` is ignored.
     public func target() throws(HTTPError) -> RequestTarget {
         var decoded: [UInt8] = []
         return try target(decodingInto: &decoded)
@@ -61,6 +61,13 @@ extension HTTPRequestHead {
         try decode(bytes[path]).split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
     }
 
+    /// Whether the path may begin with the name of an account or a source.
+    private var isBelowName: Bool {
+        var rest = bytes[path]
+        guard let first = Self.nextSegment(of: &rest) else { return false }
+        return first.count > 1 && !first.elementsEqual("peer".utf8) && !first.contains { ".%".utf8.contains($0) }
+    }
+
     /// Removes the first non-empty segment from a path and returns it.
     private static func nextSegment(of path: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         let slash = UInt8(ascii: "/")
@@ -82,6 +89,7 @@ extension HTTPRequestHead {
         decoded.reserveCapacity(encoded.count)
         var rest = encoded
         while let segment = Self.nextSegment(of: &rest) {
+            if segment.elementsEqual(".".utf8), !decoded.isEmpty, isBelowName { continue }
             if !decoded.isEmpty { decoded.append(UInt8(ascii: "/")) }
             let start = decoded.count
             try Self.decode(segment, into: &decoded)

@@ -3,7 +3,7 @@ import Primitives
 
 /// Formats and parses HTTP dates (RFC 9110, section 5.6.7). A value of this type caches the text of the `Date` field,
 /// so that it is formatted only once a second.
-struct HTTPDate: Sendable {
+public struct HTTPDate: Sendable {
     private var second = Int64.min
     private(set) var text: [UInt8] = []
 
@@ -35,7 +35,7 @@ struct HTTPDate: Sendable {
 
     /// Parses any of the three forms that a server has to accept, and returns the seconds since the beginning of 1970;
     /// nil for other text.
-    static func second(in text: String) -> Int64? {
+    public static func second(in text: String) -> Int64? {
         guard text.utf8.count <= 40 else { return nil }
         let parts = text.split { " ,-".contains($0) }.map(String.init)
         guard let weekday = parts.first, weekdays.contains(String(weekday.prefix(3))) else { return nil }

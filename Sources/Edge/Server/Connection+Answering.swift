@@ -61,9 +61,9 @@ extension Connection {
             let target = try head.target(decodingInto: &decodedPath)
             if target == .nothing, followStableName(hasWaited: hasWaited) { return }
             if target == .nothing, let (website, segments) = websiteTarget {
-                return pass(to: website, segments: segments)
+                return answer(path: segments, of: website)
             }
-            if [.patch, .delete, .unserved].contains(head.method) { try requireReading() }
+            if [.put, .patch, .delete, .unserved].contains(head.method) { try requireReading() }
             switch target {
             case .front:
                 try requireReading()
@@ -112,7 +112,7 @@ extension Connection {
     }
 
     /// Answers a browser that asks whether a page of another site may fetch parts of a file (CORS preflight).
-    private func answerPreflight() {
+    func answerPreflight() {
         respond(bare: .noContent) {
             $0.write(field: "Access-Control-Allow-Origin: ", "*")
             $0.write(field: "Access-Control-Allow-Methods: ", "GET, HEAD")
@@ -142,8 +142,8 @@ extension Connection {
         guard let file = file(link, for: signer) else {
             return answerUnknownFile(link, isMember: signer != nil, outcome)
         }
-        let client = client
         noteProxy()
+        guard pathFile == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
         let end =
             signer == nil
             ? services.downloads?.end(ofLinkTo: file, name: link.name, account: head.publishingAccount) : nil
@@ -178,6 +178,18 @@ extension Connection {
         if link.name.isEmpty, head.only("range") == nil, wantsPage, let website = services.website {
             return pass(to: website, segments: (try? head.segments()) ?? [], file: file)
         }
+        answerBytes(
+            of: file, at: link, to: signer, isResolved: outcome != nil, lifetime: lifetime,
+            isForWebSeed: kind == .webSeed)
+    }
+
+    /// The parameters are those of `FileRequest`.
+    func answerBytes(
+        of file: RoutingFile, at link: RequestedLink, to signer: NodeID? = nil, isResolved: Bool,
+        lifetime: Duration? = nil, isForWebSeed: Bool = false
+    ) {
+        // A path can lead to another file at any moment.
+        let lifetime = pathFile == nil ? lifetime : .zero
         let (id, modified) = (link.id, modified(file))
         switch head.precondition(for: id, modified: modified) {
         case .failed:
@@ -196,8 +208,8 @@ extension Connection {
         }
         let request = FileRequest(
             file: file, range: head.rangeRequest(for: id, length: file.length.bytes, modified: modified),
-            client: client, signer: signer, link: link, isResolved: outcome != nil, lifetime: lifetime,
-            isForWebSeed: kind == .webSeed)
+            client: client, signer: signer, link: link, isResolved: isResolved, lifetime: lifetime,
+            isForWebSeed: isForWebSeed)
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")
@@ -249,7 +261,7 @@ extension Connection {
     /// future date must not be sent (RFC 9110, section 8.8.2.1).
     func modified(_ file: RoutingFile) -> Int64? {
         // If a stable name goes back to an earlier file, that has to look newer than the one in between.
-        let since = WallTime(milliseconds: (head.namedSince ?? 0) * 1000)
+        let since = WallTime(milliseconds: (pathFile?.modified ?? head.namedSince ?? 0) * 1000)
         return file.postedAt.map { max($0, since) }.flatMap {
             $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil
         }

@@ -13,7 +13,7 @@ extension Connection {
                 after: pause,
                 "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
         }
-        if request.isForWebSeed {
+        if request.isForWebSeed || isSentAtPath(request) {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
         let (response, query) = route(request)
@@ -66,6 +66,7 @@ extension Connection {
         {
             services.reportProxies(.further(request.client))
         }
+        guard !isBoundToPath(request) else { return refuseAtPath(request, because: failure) }
         var query = query(for: request)
         query.ownRemaining = .zero
         let choice = services.routing.decide(query, at: services.now()).choice
@@ -101,7 +102,9 @@ extension Connection {
     private func respond(_ response: ClientAction, to request: FileRequest, _ query: RoutingQuery) {
         switch response {
         case .redirect(let node):
-            redirect(request, to: node, after: query.tried, by: head.publishingAccount, since: head.namedSince)
+            redirect(
+                request, to: node, after: query.tried, by: head.publishingAccount,
+                since: pathFile?.modified ?? head.namedSince)
         case .wait: wait(for: request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))

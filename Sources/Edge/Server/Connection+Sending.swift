@@ -51,7 +51,7 @@ extension Connection {
         } catch {
             budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
-            services.unreadable(request.file.id, error)
+            if unposted == nil { services.unreadable(request.file.id, error) }
             throw .unreadable
         }
         guard let countSent = beginCounting(request) else {
@@ -80,6 +80,7 @@ extension Connection {
         var download = ReaderDownload(
             file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
         (download.name, download.account) = (request.link.name, head.publishingAccount)
+        download.path = pathFile
         if request.isForWebSeed { download.name.removeLast(FileResourceKind.webSeedEnding.count) }
         if request.isForWebSeed || head.queryValue("part") != nil { download.extent = .part }
         if head.queryValue("finished") != nil { download.extent = .lastPart }
@@ -101,7 +102,7 @@ extension Connection {
     private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {
         let descriptor: Int32
         do {
-            descriptor = try services.files.open(request.file.id)
+            descriptor = try unposted?.open() ?? services.files.open(request.file.id)
         } catch {
             if let failure = error as? any FileOpenError, failure.lacksDescriptors { shared.shed() }
             throw error
@@ -109,7 +110,8 @@ extension Connection {
         let isWhole = request.file.own == .complete
         return try OutgoingFile(
             request.file.id, descriptor, length: request.bytes.upperBound, isFilling: !isWhole && request.signer != nil,
-            isWatched: isWhole && isWatched, services.verification)
+            isWatched: isWhole && isWatched,
+            unposted.map { UnpostedFileVerifier(unposted: $0) } ?? services.verification)
     }
 
     /// Called when the response has ended. Its last bytes may still be on their way.

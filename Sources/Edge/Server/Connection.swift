@@ -44,6 +44,9 @@ final class Connection: ChannelDuplexHandler {
     var head = HTTPRequestHead()
     /// The client of the current request, once it is known.
     var knownClient: IPAddress?
+    /// Set if the current request is for a path of a tree or a source.
+    var pathFile: PathFile?
+    lazy var number = UInt64.random(in: 0 ... .max)
     // Memory that one request after the other uses.
     var decodedPath: [UInt8] = []
     var lastDecision: Decision?
@@ -231,7 +234,7 @@ final class Connection: ChannelDuplexHandler {
                 close()
                 return false
             }
-            (skipsLingering, heldTimes, knownClient) = (false, 0, nil)
+            (skipsLingering, heldTimes, knownClient, pathFile) = (false, 0, nil, nil)
             usage?.measure(socket)
             try reader.takeHead(length, into: &head)
             knownClient = client
@@ -270,7 +273,7 @@ final class Connection: ChannelDuplexHandler {
         if isLast || reader.isAtEnd { return linger() }
         phase = .idle
         head.clear()
-        knownClient = nil
+        (knownClient, pathFile) = (nil, nil)
         expect(within: unsent?.period ?? settings.idleLimit)
     }
 

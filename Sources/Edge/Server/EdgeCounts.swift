@@ -43,7 +43,7 @@ public struct EdgeCounts: Equatable, Sendable {
             case .unauthorized, .forbidden, .misdirected: self = .signature
             case .continue, .ok, .created, .noContent, .partialContent, .found, .seeOther, .notModified,
                 .notFound, .conflict, .gone, .preconditionFailed, .rangeNotSatisfiable,
-                .tooManyRequests, .unavailableForLegalReasons, .internalError, .unavailable:
+                .tooManyRequests, .unavailableForLegalReasons, .internalError, .badGateway, .unavailable:
                 return nil
             }
         }

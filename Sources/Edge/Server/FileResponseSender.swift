@@ -108,11 +108,11 @@ final class FileResponseSender {
                 shared.count(.reservation)
                 return finish(isComplete: false)
             }
-            guard budget.isOver || takeTurn() else { return }
+            guard let available = availableBytes(), budget.isOver || takeTurn() else { return }
             let bound = NIOLoopBound(self, eventLoop: loop)
             let (loop, paid) = (loop, budget.paid)
             let most = connection.isEncrypted ? min(payloadOfTurn, encryptedSlice) : payloadOfTurn
-            let step = budget.step(allowance, atMost: most) { loop.execute { bound.value.pump() } }
+            let step = budget.step(allowance, atMost: min(most, available)) { loop.execute { bound.value.pump() } }
             endTurn(sent: costOnWire(of: step))
             switch step {
             case .send(let slice, let withHead):
@@ -133,6 +133,17 @@ final class FileResponseSender {
         }
         let bound = NIOLoopBound(self, eventLoop: loop)
         if !isWriting { loop.execute { bound.value.pump() } }
+    }
+
+    /// How many bytes can be sent now. Nil if the response waits for its source, or has ended because that has failed.
+    private func availableBytes() -> Int64? {
+        guard let unposted = connection.unposted, !budget.rest.isEmpty else { return .max }
+        let (loop, bound) = (loop, NIOLoopBound(self, eventLoop: loop))
+        let count = unposted.available(from: budget.rest.lowerBound) { loop.execute { bound.value.pump() } }
+        guard count ?? 0 == 0 else { return count }
+        endTurn(sent: 0)
+        if count == nil { breakOff(TruncatedFile(), isUnsent: budget.sent == 0) }
+        return nil
     }
 
     /// `sendfile` would wait for the disk and block all connections of the event loop. So other threads load and verify
@@ -202,7 +213,7 @@ final class FileResponseSender {
                 if isReturned { self.pump() }
             case .failure(let error):
                 self.isWriting = false
-                if let error = error as? IOError, error.errnoCode == EIO {
+                if let error = error as? IOError, error.errnoCode == EIO, self.connection.unposted == nil {
                     self.connection.services.unreadable(self.request.file.id, error)
                 }
                 self.connection.close()
@@ -265,7 +276,10 @@ final class FileResponseSender {
         // Nothing is in flight: the client waits for the allowance or the disk.
         guard left > 0 else {
             connection.slot?.report(.brisk)
-            return silence < settings.leaseLimit
+            guard silence >= settings.leaseLimit else { return true }
+            guard budget.sent == 0, connection.unposted != nil else { return false }
+            giveUp(because: .unreadable)
+            return true
         }
         // A buffering proxy reads everything at once, and then reads nothing until its reader has caught up. A program
         // on this machine behaves in the same way while the rest of the response is in its receive queue.
@@ -339,7 +353,7 @@ final class FileResponseSender {
     /// bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
-        guard budget.traffic == .serving, more >= least else { return }
+        guard budget.traffic == .serving, more >= least, connection.unposted == nil else { return }
         let region = connection.place(of: request.client).map { ReaderRegion($0) }
         connection.services.routing.traffic.add(more, of: request.file.id, to: region)
         counted = bodyOnWire
@@ -367,7 +381,7 @@ final class FileResponseSender {
     private func breakOff(_ error: any Error, isUnsent: Bool) {
         // The channel is not writing a slice.
         isWriting = false
-        connection.services.unreadable(request.file.id, error)
+        if connection.unposted == nil { connection.services.unreadable(request.file.id, error) }
         if isUnsent { giveUp(because: .unreadable) } else { connection.close() }
     }
 

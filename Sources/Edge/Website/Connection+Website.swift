@@ -31,7 +31,9 @@ extension Connection {
         let request = WebRequest(
             head: head, segments: segments, file: file, protection: protection, household: client.household,
             prefix: client.sitePrefix, body: body(of: exchange), announceUpload: announcer(for: exchange))
-        let isInDoubt = request.protection == .loopback && (segments.first == "-" || head.list("cookie") != nil)
+        let isInDoubt =
+            request.protection == .loopback
+            && (segments.first == "-" || head.has("cookie") || head.has("authorization"))
         let ends = (isInDoubt ? [channel.remoteAddress, channel.localAddress] : []).compactMap { end in
             end?.ipAddress.flatMap { IPAddress($0) }.map {
                 Endpoint(address: $0, port: UInt16(clamping: end?.port ?? 0))

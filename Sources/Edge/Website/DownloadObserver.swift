@@ -29,6 +29,8 @@ public struct ReaderDownload: Sendable {
     public var name: [UInt8] = []
     public var account: String?
     public var extent = Extent.unknown
+    /// Set if the reader has asked for a path of a tree or a source.
+    public var path: PathFile?
 
     public enum Extent: Sendable {
         case unknown

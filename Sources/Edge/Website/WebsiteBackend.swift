@@ -9,6 +9,12 @@ public protocol WebsiteBackend: Sendable {
     /// What a stable name leads to; nil if it needs another answer than a redirect. Called on the event loop.
     func file(named name: String, of account: String) -> NamedFile?
 
+    /// Whether a tree or a source has this name. Called on the event loop.
+    func hasPaths(below segment: String) -> Bool
+
+    /// Nil if `respond` has to answer, for example for a folder.
+    func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
+
     /// The task is cancelled if the client of a GET request goes away.
     /// - Throws: an error that the server sends as a page to browsers, and as a sentence to other programs.
     func respond(to request: WebRequest) async throws(HTTPError) -> WebResponse

@@ -22,6 +22,11 @@ extension NodeSnapshot {
     /// This node's own posting of a file; nil if it offers none.
     public func posting(here id: FileID) -> Posting? { overlay.catalogue.posting(here: id) }
 
+    /// Whether the file is posted here, and none of its pieces is lost.
+    public func isWhole(here id: FileID) -> Bool {
+        overlay.catalogue.isPosted(here: id) && overlay.catalogue.route(of: id)?.own == .complete
+    }
+
     /// The posting by which this node knows a file, whichever node has signed it.
     public func posting(of id: FileID) -> Posting? { overlay.catalogue.route(of: id)?.posting }
 

@@ -12,6 +12,13 @@ public protocol PublishingOperations: Sendable {
 
     /// Withdraws a file that was posted here. Returns once the withdrawal is on disk.
     func withdraw(_ file: FileID) async throws
+
+    /// Withdraws files together. Their names need not be remembered.
+    func withdraw(_ files: [FileID]) async throws
+}
+
+extension PublishingOperations {
+    public func withdraw(_ files: [FileID]) async throws { for file in files { try await withdraw(file) } }
 }
 
 extension NodeOperations {
@@ -66,7 +73,8 @@ extension NodeOperations {
 }
 
 extension NodeSnapshot {
-    fileprivate func check(_ question: PostRequest) throws(AdminError) {
+    /// Throws if the file has expired, or does not fit on the disk.
+    public func check(_ question: PostRequest) throws(AdminError) {
         let name = question.name
         if let expires = question.expires, expires <= facts.wallClock {
             throw AdminError(.unusable, "“\(name)” would have expired already; give a future time with --expires.")

@@ -2,10 +2,11 @@ public import Primitives
 
 /// The operations on the accounts of a node's website, and on their stable names. Failures are thrown as an
 /// `AdminError`.
-public protocol AccountAdministration: Sendable {
+public protocol AccountAdministration: TreeAdministration, SourceAdministration {
     /// All accounts, ordered by name.
     func accounts() async throws -> [AccountView]
     func perform(_ request: AccountRequest) async throws -> AccountView
+    func perform(_ request: TokenRequest) async throws -> [TokenView]
     func stableNames() async throws -> [StableNameView]
     /// Lets a stable name lead to a file that was posted here. Creates the account if there is none of that name.
     func assign(_ request: StableNameRequest) async throws -> StableNameView

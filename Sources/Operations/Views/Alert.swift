@@ -85,6 +85,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case bill
         /// Notifications cannot be delivered.
         case notify
+        /// A source cannot be read.
+        case sources
     }
 
     public var kind: Kind
@@ -144,6 +146,7 @@ extension Alert.Kind {
         case .diskSetting: "The disk has room for copies."
         case .restartNeeded: "No setting waits for a restart any more."
         case .bill: "The machine's traffic is counted again."
+        case .sources: "All sources can be read again."
         case .notify: "Notifications no longer fail."
         case .metrics: "Metrics are available."
         case .accessLog: "The access log can be written again."

@@ -241,3 +241,13 @@ public struct FileBudgetView: Codable, Equatable, Sendable {
         self.periodEnds = periodEnds
     }
 }
+
+extension PostedView {
+    /// For a file that was posted with its folder.
+    public init(_ detail: FileDetailView) {
+        let file = detail.file
+        self.init(
+            id: file.id, link: file.link, name: file.name, length: file.length, sha256: detail.sha256 ?? "",
+            replicasWanted: file.replicasWanted, expires: file.expires, kept: nil, earlier: nil)
+    }
+}

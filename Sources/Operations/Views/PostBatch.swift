@@ -1,3 +1,4 @@
+import Foundation
 public import Primitives
 
 /// The body of `POST /v1/post-batches`: a line of JSON that lists the files, and then their bytes in the same order.
@@ -21,4 +22,24 @@ public enum PostBatch {
     public static let contentLimit = ByteCount.mebibytes(4)
     /// Leaves room for the longest names and types.
     public static let bodyLimit = contentLimit + .kibibytes(256)
+
+    public static func body(of files: [(item: Item, content: [UInt8])]) throws -> [UInt8] {
+        try files.reduce(into: Array(JSONEncoder().encode(files.map(\.item))) + "\n".utf8) { $0 += $1.content }
+    }
+
+    public static func files(in body: [UInt8]) throws(AdminError) -> [(item: Item, content: [UInt8])] {
+        let malformed = AdminError(
+            .unusable, "A batch is a line of JSON that lists up to \(fileLimit) files, and then their bytes.")
+        guard let end = body.firstIndex(of: UInt8(ascii: "\n")),
+            let items = try? JSONDecoder().decode([Item].self, from: Data(body[..<end])), items.count <= fileLimit
+        else { throw malformed }
+        var rest = body[(end + 1)...]
+        let files = try items.map { item throws(AdminError) in
+            guard (0...rest.count).contains(item.length) else { throw malformed }
+            defer { rest = rest.dropFirst(item.length) }
+            return (item: item, content: Array(rest.prefix(item.length)))
+        }
+        guard rest.isEmpty else { throw malformed }
+        return files
+    }
 }

@@ -13,7 +13,7 @@ public enum FileNameCheck {
             "A file cannot be called “\(excerpt(name))”, since \(complaint); choose another name with --name.")
     }
 
-    private static func complaint(about name: String) -> String? {
+    static func complaint(about name: String) -> String? {
         if name.isEmpty { return "a name has at least one character" }
         if name == "." || name == ".." { return "that names a directory" }
         if name.utf8.contains(UInt8(ascii: "/")) { return "a name has no slashes" }

@@ -75,7 +75,7 @@ extension LocalNode {
                 try Database.copy(directory.databasePath, to: path)
                 let database = try Database(at: path)
                 let damage = try database.setDamagedAside().sentence(path: directory.databasePath)
-                let records = try database.load()
+                let records = try database.loadWithoutSources()
                 // While a disk is full, only the file beside the database has the latest allowance record.
                 if let ledger = records.ledger { try database.write([.ledger(ledger)]) }
                 try database.checkpoint()
@@ -128,6 +128,16 @@ extension LocalNode {
 
 extension Settings {
     var filesToRead: [String] { [tls?.certificate, tls?.key, self.tlsAuthority, self.geo].compactMap(\.self) }
+}
+
+extension Database {
+    /// Leaves out the files of sources, which a restored node reads from there again.
+    func loadWithoutSources() throws -> RestoredState {
+        var records = try load()
+        let dispensable = try dispensablePostings()
+        records.holdings.removeAll { dispensable[$0.file] == $0.manifest.value.posting.postedAt }
+        return records
+    }
 }
 
 extension RestoredState {

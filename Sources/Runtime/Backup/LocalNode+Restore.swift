@@ -70,7 +70,7 @@ extension LocalNode {
         let (saved, folder) = (
             PieceFolder(reading: unpacked + "/files"), try PieceFolder(at: directory.filesPath, holding: [], database)
         )
-        for manifest in try database.load().offered {
+        for manifest in try database.loadWithoutSources().offered {
             // The disk with the files may have outlasted the rest of the node.
             var sound = try folder.soundPieces(of: manifest)
             if let restored = try saved.soundPieces(of: manifest), restored.setCount >= sound?.setCount ?? 0 {

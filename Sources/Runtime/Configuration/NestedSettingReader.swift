@@ -1,4 +1,5 @@
 import Catalogue
+import Operations
 import Primitives
 import Yams
 
@@ -57,6 +58,32 @@ struct NestedSettingReader {
             lists[name] = nodes
         }
         return lists
+    }
+
+    static func sources(_ reader: Self) throws(SettingsError) -> [String: Source] {
+        var sources: [String: Source] = [:]
+        for (name, node) in reader.node.mapping?.isEmpty == true ? [] : try reader.entries(among: nil) {
+            var source = Source()
+            let parts = Self(key: reader.key, node: node, line: node.line, path: reader.path)
+            for (word, value) in try parts.entries(among: ["folder", "url", "cache", "index"]) {
+                switch word {
+                case "folder": source.folder = try parts.one(value) { _ in value.scalar?.string.withoutOuterQuotes }
+                case "url": source.url = try parts.one(value) { $0 }
+                case "cache":
+                    source.cache = try parts.one(
+                        value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")
+                default:
+                    source.index = try parts.one(
+                        value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+                }
+            }
+            if let complaint = source.complaint(as: name) { throw reader.error(node.line, complaint) }
+            sources[name] = source
+            guard sources.count <= Source.limit else {
+                throw reader.error(node.line, "there are too many; write at most \(Source.limit)")
+            }
+        }
+        return sources
     }
 
     /// Only checks the names of the parts, which `SettingsFile` stores as settings of their own.

@@ -3,6 +3,7 @@ public import Catalogue
 import Drawing
 public import Foundation
 public import Logging
+public import Operations
 public import Primitives
 
 /// Every setting, in the order of `--help`. Its flag, its variable, its lines in `node.yaml` and in the manual, reloading
@@ -300,6 +301,13 @@ public struct SettingDeclarations: Sendable {
         "Named lists of nodes: with '\(program) post --to friends', only the nodes on the list 'friends' get copies. A "
             + "list has at most \(PermittedHolders.namedLimit) nodes, by their full IDs, which '\(program) peers "
             + "--json' shows. Default: none.")
+
+    public let sources: Setting<[String: Source]> = Setting(
+        "sources", example: "{downloads: {folder: /var/www/downloads}, blog: {url: 'https://blog.example/uploads/'}}",
+        .parts(NestedSettingReader.sources), default: { _ in [:] }, change: .byReloading,
+        "Existing files that the network serves at /<name>/<path>; '\(program) source add' writes this. 'folder': a "
+            + "folder of this machine, without index pages if 'index' is false. Or 'url': a folder of a website, of "
+            + "which up to 'cache' (2GB) is stored here. Default: none.")
 
     public let log: Setting<Logger.Level> = Setting(
         "log", example: "info",

@@ -47,7 +47,7 @@ struct FilePublisher: PublishingOperations {
         }
     }
 
-    private func post(_ requests: [PostRequest], ingest: () async throws -> [IngestedFile]) async throws -> [Verified<
+    func post(_ requests: [PostRequest], ingest: () async throws -> [IngestedFile]) async throws -> [Verified<
         Manifest
     >] {
         if let alert = alerts.diskAlert ?? (writeQueue.isRefused ? alerts.databaseAlert : nil) {
@@ -70,12 +70,33 @@ struct FilePublisher: PublishingOperations {
         if let name { await save(withdrawnNames.set(name, of: file), as: FileNameHistory.withdrawn) }
     }
 
+    func withdraw(_ files: [FileID]) async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            for file in files { group.addTask { try await commands.perform(.withdraw(file), "withdrawn") } }
+        }
+    }
+
+    /// Gives a source's file the usual number of copies.
+    func askForCopies(of file: FileID) async throws {
+        try await order.perform(for: [file]) {
+            guard let stored = await fileStore.readingManifests({ fileStore.manifest(of: file) }),
+                let catalogue = await inbox.ask({ $0.catalogue }), let earlier = catalogue.posting(here: file),
+                earlier.replicas == 0, replicas() > 0, try await isOnlyForSources(file)
+            else { return }
+            let request = PostRequest(
+                name: earlier.name, mediaType: earlier.mediaType, length: earlier.length, replicas: replicas(),
+                expires: earlier.expires)
+            let content = (length: earlier.length, pieces: stored.pieces, sha256: earlier.sha256)
+            try await commands.perform(.post([manifest(of: content, as: file, request, after: earlier, catalogue)]))
+        }
+    }
+
     private func post(_ files: [IngestedFile], _ requests: [PostRequest]) async throws -> [Verified<Manifest>] {
         guard let (catalogue, period) = await inbox.ask({ ($0.catalogue, $0.ledger.state.period) }) else {
             throw Self.stopping
         }
         var (manifests, latest, new) = ([Verified<Manifest>](), [FileID: Posting](), [FileID]())
-        for (file, request) in zip(files, requests) {
+        for (file, var request) in zip(files, requests) {
             let content = file.digests.fileID
             try refuseBlocked(content, catalogue)
             let id = try await request.isPrivate ? privateLink(to: content, request, catalogue).file : content
@@ -85,8 +106,13 @@ struct FilePublisher: PublishingOperations {
                 try Self.refuseBeyondLimit(posted: catalogue.postedCount + new.count, catalogue.limits)
                 new.append(id)
             }
+            // A source has not chosen to do without copies.
+            if request.replicas == nil, earlier?.replicas == 0, try await isOnlyForSources(id) {
+                request.replicas = replicas()
+            }
             await noteLink(request.name, to: id, after: earlier)
-            let manifest = try manifest(of: file, as: id, request, after: earlier, catalogue)
+            let manifest = try manifest(
+                of: (file.digests.length, file.digests.pieces, file.sha256), as: id, request, after: earlier, catalogue)
             // A file that is posted again keeps its budget, unless the request has one or replaces the posting.
             if request.budget != nil || request.isReplacing || earlier == nil {
                 try await budgets.set(request.budget, for: id, in: period)
@@ -121,6 +147,10 @@ struct FilePublisher: PublishingOperations {
             return !new.contains(where: catalogue.isPosted)
         }
         throw await release(ids) ? AdminError(.failed, "The file was not posted: \(commands.slowDisk)") : Self.stopping
+    }
+
+    private func isOnlyForSources(_ file: FileID) async throws -> Bool {
+        try await writeQueue.perform { try $0.isPostedOnlyForSources(file) }
     }
 
     /// Returns false if the node is stopping.
@@ -164,10 +194,10 @@ struct FilePublisher: PublishingOperations {
 
     /// - Parameter id: the ID by which the nodes will know the file.
     private func manifest(
-        of file: IngestedFile, as id: FileID, _ request: PostRequest, after earlier: Posting?,
+        of file: (length: ByteCount, pieces: [Bytes32], sha256: Bytes32), as id: FileID, _ request: PostRequest,
+        after earlier: Posting?,
         _ catalogue: FileCatalogue
     ) throws -> Verified<Manifest> {
-        let digests = file.digests
         let now = SystemClock.wallTime
         let sequence = max(catalogue.nextSequence(for: id, at: now), earlier.map { $0.sequence &+ 1 } ?? 0)
         let before = request.isReplacing ? nil : earlier
@@ -175,7 +205,7 @@ struct FilePublisher: PublishingOperations {
         let audience = request.audience ?? .network
         let replicas = audience.limit(request.replicas ?? self.replicas(), beside: identity.nodeID)
         let draft = Posting(
-            file: id, publisher: identity.nodeID, length: digests.length, name: request.name,
+            file: id, publisher: identity.nodeID, length: file.length, name: request.name,
             mediaType: request.mediaType, sha256: file.sha256, audience: audience,
             keyHash: privateLinks.all[id]?.key.sha256, replicas: UInt8(clamping: replicas),
             postedAt: before?.postedAt ?? now, expires: request.expires, sequence: sequence)
@@ -185,7 +215,7 @@ struct FilePublisher: PublishingOperations {
         }
         let posting = identity.sign(draft)
         statementVerifier.noteSigned(posting)
-        return posting.part { Manifest(posting: $0, pieces: digests.pieces) }
+        return posting.part { Manifest(posting: $0, pieces: file.pieces) }
     }
 
     /// Records the earlier name of a file that is posted under a new name, so that links with the earlier name still

@@ -17,20 +17,23 @@ extension NodeRunner {
         )
     }
 
-    func operations(_ network: Network) throws -> NodeOperations {
+    func operations(_ network: Network, _ publisher: FilePublisher) throws -> NodeOperations {
         try NodeOperations(
-            status: status(network), publishing: publishing(network), members: members(network),
+            status: status(network), publishing: publisher, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
             lifecycle: lifecycle(network))
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
-    func adapters(_ operations: NodeOperations, _ network: Network) -> [any Service] {
+    func adapters(_ operations: NodeOperations, _ network: Network, _ publisher: FilePublisher) -> [any Service] {
         let metrics = settings.metrics.map {
             MetricsServer(of: operations, on: $0, logger: logger) { [alerts] in alerts.raise(.metrics, $0) }
         }
         let website = WebsiteService(
-            website: website, node: operations, inbox: inbox, client: network.client,
+            website: website, node: operations,
+            sources: SourceService(
+                publisher: publisher, routing: routing, client: network.client, settings: network.liveSettings),
+            inbox: inbox, client: network.client,
             interval: settings.pulse ?? WebsiteService.usualInterval)
         let notifier = Notifier(
             status: operations.status, settings: limits, client: network.client, writeQueue: writeQueue, alerts: alerts,
@@ -52,7 +55,7 @@ extension NodeRunner {
             parked: overlay)
     }
 
-    private func publishing(_ network: Network) -> FilePublisher {
+    func publishing(_ network: Network) -> FilePublisher {
         FilePublisher(
             inbox: inbox, commands: commands, identity: identity, statementVerifier: statementVerifier,
             readers: ReadersFirst { network.server.counts.responses }, folder: folder,

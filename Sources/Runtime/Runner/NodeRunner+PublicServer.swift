@@ -60,7 +60,7 @@ extension NodeRunner {
             untilAffordable: { [owner = self.limits, allowance] size in
                 owner.pause(until: size, allowance.usage, at: SystemClock.wallTime)
             },
-            verification: CachingPieceVerifier(manifest: fileStore.manifestIfStored))
+            verification: CachingPieceVerifier(manifest: fileStore.manifestIfStored, isOutside: PieceFolder.isOutside))
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
         services.website = website
         services.downloads = website

@@ -161,7 +161,8 @@ struct NodeRunner {
             own: identity.nodeID,
             stored: try database.setting(FileBudgetService.key).flatMap { Base32.decode($0) } ?? [])
         website = Website(
-            Website.Settings(settings, node: identity.nodeID, locator), stored: try database.websiteRecords(),
+            Website.Settings(settings, node: identity.nodeID, locator, live: limits),
+            stored: try database.websiteRecords(),
             database: writeQueue, uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime })
     }
 
@@ -170,9 +171,10 @@ struct NodeRunner {
     func run(_ signals: SignalHandler) async throws -> Settings? {
         for sentence in locator.skipped { logger.warning("\(sentence)") }
         let network = try await openNetwork()
-        let operations = try operations(network)
+        let publisher = publishing(network)
+        let operations = try operations(network, publisher)
         let checks = try machineChecks(network) + memberChecks(network) + httpsServices(network)
-        try await serve(operations, network, checks + adapters(operations, network), signals)
+        try await serve(operations, network, checks + adapters(operations, network, publisher), signals)
         await network.datagrams.close()
         network.httpClient.stop()
         return try await finish(with: network.liveSettings.current)

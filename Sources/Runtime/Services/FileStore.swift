@@ -116,6 +116,11 @@ final class FileStore: Sendable {
         }
     }
 
+    /// Lets the link of a source's file lead to another path with the same content.
+    func link(_ file: FileID, to target: String) async throws {
+        try await queue.perform { if self.folder.target(of: file) != nil { try self.folder.link(file, to: target) } }
+    }
+
     /// Whether each step of a download is made durable. A new file of one piece has no progress to lose, so it is made
     /// durable only in `complete`.
     func savesProgress(of manifest: Manifest) -> Bool { manifest.pieces.count > 1 || damages[manifest.file] != nil }
@@ -233,6 +238,10 @@ final class FileStore: Sendable {
     func unreadable(_ file: FileID, _ error: any Error, isOwn: Bool) {
         // The file itself is not at fault.
         guard !(error is UnreadableManifest) else { return }
+        if isOwn, folder.target(of: file) != nil {
+            // While a source cannot be read, other holders go on serving its files.
+            return error is StorageError ? () : inbox.post(.file(.withdraw(file)))
+        }
         if let damage = error as? DamagedPiece {
             if let cause = damage.cause as? StorageError { alerts.raise(cause) }
             guard let manifest = manifest(of: file) else { return }
@@ -260,6 +269,8 @@ final class FileStore: Sendable {
         let file = manifest.file
         // The file may have been deleted meanwhile.
         guard manifests.contains(file) else { return }
+        // A source's file is not damaged, but changed. Its next reader has it posted again.
+        guard !isOwn || folder.target(of: file) == nil else { return inbox.post(.file(.withdraw(file))) }
         let isNews = damages.note(pieces, of: manifest, isOwn: isOwn, isTold: isTold)
         if isTold, isNews {
             logger.warning(

@@ -15,12 +15,13 @@ struct WebsiteService: Service {
 
     let website: Website
     let node: NodeOperations
+    let sources: SourceService
     let inbox: Inbox
     let client: PeerClient
     let interval: Duration
 
     func run() async throws {
-        await website.attach(node)
+        await website.attach(node, sources: sources)
         await cancelWhenGracefulShutdown {
             await website.maintain(every: interval) { report, publisher in
                 guard let card = await inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
@@ -36,10 +37,11 @@ struct WebsiteService: Service {
 extension DurableWriteQueue: DatabaseAccess {}
 
 extension Website.Settings {
-    init(_ settings: Settings, node: NodeID, _ locator: AddressLocator) {
+    init(_ settings: Settings, node: NodeID, _ locator: AddressLocator, live: SendingLimits) {
         self.init(node: node, name: settings.name)
         details = OperatorDetails(contact: settings.contact, notice: settings.notice)
         networkName = settings.networkName
+        sources = { live.current.sources }
         country = { locator.country(of: $0) }
     }
 }

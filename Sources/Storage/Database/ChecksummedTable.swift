@@ -39,6 +39,9 @@ struct ChecksummedTable {
     static let misbehaviour = ChecksummedTable(
         "misbehaviour", key: ["member"], ["wrong_pieces", "false_digests", "false_lengths", "last_at"])
     static let websiteRecords = ChecksummedTable("website_records", key: ["kind", "key"], ["content"])
+    static let treeFiles = ChecksummedTable(
+        "tree_files", key: ["account", "path", "ended", "file"], ["began", "length", "modified", "kept_until"])
+    static let sourceFiles = ChecksummedTable("source_files", key: ["name"], ["file", "details"])
     static let ownVersion = ChecksummedTable("own_version", key: ["id"], ["version"])
     static let network = ChecksummedTable(
         "network", key: ["id"], ["founder", "key", "certificate", "card_version"])

@@ -43,7 +43,8 @@ extension GRDB::Database {
             // (`onlyRow`).
             let tables: [ChecksummedTable] = [
                 .news, .certificates, .invites, .holdings, .progress, .withdrawals, .owedWithdrawals, .denials,
-                .privateLinks, .ownVersion, .networkStatements, .misbehaviour, .websiteRecords,
+                .privateLinks, .ownVersion, .networkStatements, .misbehaviour, .websiteRecords, .treeFiles,
+                .sourceFiles,
             ]
             let queries = tables.map { "SELECT * FROM \($0.name) WHERE \($0.isDamaged)" } + [Self.filesWithoutProgress]
             return try queries.contains { try Bool.fetchOne(self, sql: "SELECT EXISTS (\($0))") == true }
@@ -66,6 +67,13 @@ extension GRDB::Database {
         damage.denials = try setAside(.denials)
         damage.privateLinks = try setAside(.privateLinks)
         damage.websiteRecords = try setAside(.websiteRecords)
+        // The bytes of a tree's file may exist nowhere else, so they outlast a lost path.
+        try execute(
+            sql:
+                "DELETE FROM path_postings WHERE file IN (SELECT file FROM tree_files WHERE \(ChecksummedTable.treeFiles.isDamaged))"
+        )
+        damage.websiteRecords += try setAside(.treeFiles)
+        damage.others += try setAside(.sourceFiles)
         damage.others += try setAside(.ownVersion)
         damage.others += try setAside(.misbehaviour)
         // Other members have these statements too.

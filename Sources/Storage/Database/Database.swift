@@ -95,6 +95,20 @@ public struct Database: Sendable {
         }
     }
 
+    /// Another connection, which never waits for a write.
+    func readingConnection() throws(StorageError) -> DatabaseQueue {
+        var configuration = Self.configuration
+        configuration.prepareDatabase { database in
+            try database.execute(sql: "PRAGMA query_only = ON; PRAGMA cache_size = 64")
+            database.add(function: RowChecksum.function)
+        }
+        do {
+            return try DatabaseQueue(path: path, configuration: configuration)
+        } catch {
+            throw StorageError(error, path: path)
+        }
+    }
+
     /// Performs `body` as one transaction: all of its changes are stored or none. They are durable on return.
     func transaction<Value>(_ body: (GRDB::Database) throws -> Value) throws(StorageError) -> Value {
         do {

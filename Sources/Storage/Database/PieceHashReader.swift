@@ -10,14 +10,7 @@ public struct PieceHashReader: Sendable {
 
     public init(_ database: Database) throws(StorageError) {
         path = database.path
-        var configuration = Database.configuration
-        configuration.prepareDatabase { database in
-            try database.execute(sql: "PRAGMA query_only = ON; PRAGMA cache_size = 64")
-            database.add(function: RowChecksum.function)
-        }
-        do { queue = try DatabaseQueue(path: path, configuration: configuration) } catch {
-            throw StorageError(error, path: path)
-        }
+        queue = try database.readingConnection()
     }
 
     /// Nil if the file has no record. Waits for the disk.

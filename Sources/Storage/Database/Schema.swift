@@ -20,6 +20,7 @@ enum Schema {
             ("11 statements about the network", eleventh),
             ("12 members that sent wrong pieces", twelfth),
             ("13 website, download counts", thirteenth),
+            ("14 trees, sources", fourteenth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -267,5 +268,45 @@ enum Schema {
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX downloads_by_day ON downloads (day);
         CREATE INDEX unreported_downloads ON downloads (publisher) WHERE is_unreported;
+        """
+
+    private static let fourteenth = """
+        -- Each change of an account's tree has the next version.
+        CREATE TABLE trees (
+            account TEXT PRIMARY KEY,
+            version INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
+
+        -- A path leads to the file from the version `began` until before `ended`, which is 0 while it still does.
+        -- A file that was sent for a later version has an empty path. `modified` is in seconds.
+        CREATE TABLE tree_files (
+            account TEXT NOT NULL,
+            path TEXT NOT NULL,
+            ended INTEGER NOT NULL,
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            began INTEGER NOT NULL,
+            length INTEGER NOT NULL,
+            modified INTEGER NOT NULL,
+            kept_until INTEGER NOT NULL,
+            checksum INTEGER NOT NULL,
+            PRIMARY KEY (account, path, ended, file)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX tree_files_by_file ON tree_files (file);
+        CREATE INDEX ended_tree_files ON tree_files (kept_until) WHERE ended <> 0;
+
+        -- The files of sources that are posted, with their details as JSON.
+        CREATE TABLE source_files (
+            name TEXT PRIMARY KEY,
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            details TEXT NOT NULL,
+            checksum INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX source_files_by_file ON source_files (file);
+
+        -- Postings that are withdrawn when no path and no publication leads to them.
+        CREATE TABLE path_postings (
+            file BLOB PRIMARY KEY CHECK (length(file) = 32),
+            posted_at INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
         """
 }

@@ -54,11 +54,11 @@ func parentPath(of path: String) -> String { String(path[..<(path.lastIndex(of: 
 func draftPath(of path: String) -> String { path + ".new" }
 
 /// The names in a directory, sorted, without "." and "..".
-func names(in path: String) throws(StorageError) -> [String] {
+public func names(in path: String, limit: Int = .max) throws(StorageError) -> [String] {
     guard let directory = opendir(path) else { throw StorageError(code: errno, path: path) }
     defer { closedir(directory) }
     var names: [String] = []
-    while true {
+    while names.count < limit {
         errno = 0
         guard let entry = readdir(directory) else { break }
         let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in

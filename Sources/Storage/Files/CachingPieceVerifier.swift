@@ -74,6 +74,8 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
         var verified: [PieceSubdivision.Set]
         /// The pieces whose parts were all verified.
         var whole: Bitfield
+        /// Kept for a source's file, which may change while its last readers get it.
+        var manifest: Manifest?
     }
 
     /// How long a verification is valid. Bytes can leave the page cache, and another process can reload them from the
@@ -95,6 +97,7 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private static let tries = 2
 
     private let manifest: @Sendable (FileID) throws -> Manifest?
+    private let isOutside: @Sendable (FileID, Int32) -> Bool
     private let records = Mutex<[FileID: Record]>([:])
     /// The pieces that threads are hashing now. Another thread that needs the same piece waits.
     private let underWay = Mutex<[PieceKey: DispatchGroup]>([:])
@@ -105,7 +108,12 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     private typealias PieceKey = PartHashes.PieceKey
 
     /// - Parameter manifest: returns the manifest of a file that is here.
-    public init(manifest: @escaping @Sendable (FileID) throws -> Manifest?) {
+    /// - Parameter isOutside: see `PieceFolder.isOutside`.
+    public init(
+        manifest: @escaping @Sendable (FileID) throws -> Manifest?,
+        isOutside: @escaping @Sendable (FileID, Int32) -> Bool = { _, _ in false }
+    ) {
+        self.isOutside = isOutside
         self.manifest = manifest
     }
 
@@ -123,11 +131,14 @@ public final class CachingPieceVerifier: OutgoingPieceVerifier {
     public func verify(
         _ bytes: Range<Int64>, after earlier: Int64, of file: FileID, isFilling: Bool, on descriptor: Int32
     ) throws {
-        guard let manifest = try manifest(file) else {
+        let isOutside = isOutside(file, descriptor)
+        guard let manifest = try manifest(file) ?? records.withLock({ $0[file]?.manifest }) else {
+            guard !isOutside else { throw DamagedPiece(0) }
             // The file has no manifest any more, since it is being removed. Its bytes are sent without being verified.
             return clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
         }
         let reader = PieceChecker(manifest, on: descriptor, path: "\(file)")
+        defer { if isOutside { records.withLock { $0[file]?.manifest = manifest } } }
         for _ in 0..<Self.tries {
             try verify(bytes, after: earlier, isFilling: isFilling, reader)
             if isVerified(bytes, after: earlier, of: file, isFilling: isFilling, on: descriptor) { break }

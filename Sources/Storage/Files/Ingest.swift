@@ -71,7 +71,7 @@ public final class Ingest: Sendable {
         let digests = await tree.result { $0.finish() }
         let sha256 = await flat.result { $0.finish() }
         if let failure = ingestState.withLock({ $0.failure }) { throw failure }
-        return IngestedFile(digests: digests, sha256: sha256, incoming: incoming)
+        return IngestedFile(digests: digests, sha256: sha256, bytes: .incoming(incoming))
     }
 
     /// Adds to the file's length. Throws if the file becomes too long, or if the disk has failed already.
@@ -156,11 +156,20 @@ public struct IngestedFile: Sendable {
     public let digests: FileDigests
     /// The SHA-256 of the whole file.
     public let sha256: Bytes32
-    let incoming: IncomingFile
+    let bytes: Bytes
+
+    enum Bytes {
+        case incoming(IncomingFile)
+        /// The path of a `SourceFile`.
+        case outside(String)
+    }
+
+    var incoming: IncomingFile? { if case .incoming(let file) = bytes { file } else { nil } }
 
     /// Moves the file to its final place, durably: from now on it can be opened.
     /// - Parameter file: the ID to store the file under; nil for the ID of its content.
     public func commit(as file: FileID? = nil) throws(StorageError) {
+        guard let incoming else { preconditionFailure("only a folder can link to a file outside it") }
         try incoming.folder.commit([(self, file ?? digests.fileID)])
     }
 }

@@ -21,6 +21,13 @@ final class OpenFile: Sendable {
         close(descriptor)
     }
 
+    /// The caller closes the result.
+    func duplicate() throws(StorageError) -> Int32 {
+        let copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
+        guard copy >= 0 else { throw failure }
+        return copy
+    }
+
     func length() throws(StorageError) -> ByteCount {
         var facts = stat()
         guard fstat(descriptor, &facts) == 0 else { throw failure }

@@ -19,16 +19,22 @@ extension PieceFolder {
                 tree.update(leaves: bytes)
                 flat.update(bytes)
             }
-            files.append(IngestedFile(digests: tree.finish(), sha256: flat.finish(), incoming: incoming))
+            files.append(IngestedFile(digests: tree.finish(), sha256: flat.finish(), bytes: .incoming(incoming)))
         }
-        try Self.synchronize(files.map(\.incoming.file), folders: [])
+        try Self.synchronize(files.compactMap(\.incoming?.file), folders: [])
         return files
     }
 
     /// Moves files to their final places, durably: from now on they can be opened.
     public func commit(_ files: [(file: IngestedFile, id: FileID)]) throws(StorageError) {
-        for (file, id) in files { try file.incoming.move(to: id) }
-        try Self.synchronize(files.map(\.file.incoming.file), folders: files.map { folderPath(of: $0.id) } + [path])
+        for (file, id) in files {
+            switch file.bytes {
+            case .incoming(let incoming): try incoming.move(to: id)
+            case .outside(let target): try link(id, to: target)
+            }
+        }
+        try Self.synchronize(
+            files.compactMap(\.file.incoming?.file), folders: files.map { folderPath(of: $0.id) } + [path])
     }
 
     /// Makes the bytes and names of these files durable. Skips files that do not exist.

@@ -28,7 +28,9 @@ public struct PieceFolder: LocalFileOpener {
     public func open(_ file: FileID) throws(StorageError) -> Int32 {
         let path = path(of: file)
         var descriptor: Int32
-        repeat { descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC) } while descriptor < 0 && errno == EINTR
+        repeat {
+            descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        } while descriptor < 0 && errno == EINTR
         guard descriptor >= 0 else {
             throw errno == ENOENT ? .noSuchFile(file) : StorageError(code: errno, path: path)
         }
@@ -45,7 +47,8 @@ public struct PieceFolder: LocalFileOpener {
     public func prepare(_ file: FileID, length: ByteCount, isDurable: Bool = true) throws(StorageError) {
         try makeFolder(of: file)
         let path = path(of: file)
-        let opened = try OpenFile(path, O_RDWR | O_CREAT)
+        if target(of: file) != nil { try removeFile(path) }
+        let opened = try OpenFile(path, O_RDWR | O_CREAT | O_NOFOLLOW)
         let old = try opened.length()
         guard old != length || length == .zero else { return }
         do {
@@ -191,8 +194,11 @@ extension PieceFolder {
     /// Opens the file; returns nil if the folder does not contain it.
     func existing(_ file: FileID, _ flags: Int32) throws(StorageError) -> OpenFile? {
         do {
-            return try OpenFile(path(of: file), flags)
+            return try OpenFile(path(of: file), flags | (flags == O_RDONLY ? O_NONBLOCK : O_NOFOLLOW))
         } catch .system(_, ENOENT) {
+            return nil
+        } catch {
+            guard target(of: file) != nil else { throw error }
             return nil
         }
     }

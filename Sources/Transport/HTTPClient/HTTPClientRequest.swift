@@ -28,6 +28,8 @@ public struct HTTPClientRequest: Sendable {
     /// If true, the client uses a new connection. This shows whether the host can be reached: a firewall may allow
     /// existing connections and block new ones.
     public var opensConnection = false
+    /// If true, the body is read until the server closes the connection, so that the caller can check its stated length.
+    public var ignoresLength = false
     /// The maximum speed at which the answer's body is read, in bytes per second; nil for no limit.
     public var mostBytesPerSecond: Int?
     /// The time limit for the whole exchange, including name resolution; nil for none. The same limit applies

@@ -122,6 +122,7 @@ final class HTTPClientTransfer {
         // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
         set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
+        if request.ignoresLength { set(CURLOPT_IGNORE_CONTENT_LENGTH, 1) }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)
             set(CURLOPT_FORBID_REUSE, 1)
@@ -241,7 +242,7 @@ final class HTTPClientTransfer {
         }
         // A field without a value stops libcurl from adding this field itself. libcurl's `Expect` would delay the body,
         // and its `Content-Type` would be a guess.
-        var lines = ["Expect:"]
+        var lines = fields.values(of: "expect").isEmpty ? ["Expect:"] : []
         if fields.values(of: "content-type").isEmpty { lines.append("Content-Type:") }
         if fields.values(of: "accept").isEmpty { lines.append("Accept:") }
         for field in fields {

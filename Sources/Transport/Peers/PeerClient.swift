@@ -18,19 +18,19 @@ public struct PeerClient: Sendable {
     /// The lowest speed of a download from a holder. A slower one is ended, since other holders have the same pieces.
     private static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
-    private static let headSize = ByteCount.kibibytes(1)
+    static let headSize = ByteCount.kibibytes(1)
     /// Most answers are no larger than this. Receiving an answer costs allowance too, since this node sends TCP
     /// acknowledgements. The acknowledgements for this many bytes are paid in advance; further ones are paid while the
     /// answer arrives.
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
-    private let httpClient: HTTPClient
+    let httpClient: HTTPClient
     private let identity: Identity
     private let statementVerifier: StatementVerifier
-    private let allowance: LockedAllowance
+    let allowance: LockedAllowance
     private let refusesPrivate: Bool
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
-    private let authority: String?
+    let authority: String?
     private let now: @Sendable () -> WallTime
     private let runs = KnownRunIDs()
 

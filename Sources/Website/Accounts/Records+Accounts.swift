@@ -28,6 +28,8 @@ extension Records {
     mutating func remove(_ account: Account) {
         endAccess(of: account.name)
         accounts[account.name] = nil
+        trees[account.name] = nil
+        tokens.removeAll { $0.account == account.name }
         channels.removeAll { $0.account == account.name }
         publications.removeAll { $0.account == account.name }
         uploads.removeAll { $0.account == account.name }

@@ -40,7 +40,7 @@ extension Visit {
     }
 
     func signOut() async throws -> WebResponse {
-        let session = user?.session.key ?? ""
+        let session = user?.session?.key ?? ""
         try await site.store.change { $0.sessions[session] = nil }
         return redirect(to: .redirect(to: "/"), settingCookie: nil)
     }
@@ -101,6 +101,7 @@ extension Visit {
     private func admit() async throws -> String {
         let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL)
         let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(named: form["name"])
+        if records.accounts[name] == nil { try site.refuseSourceName(name) }
         let forgive = try site.limits.admitGuess(of: name, request, proof: secret.map(Secret.hash))
         let password = try await site.passwords.hash(new: form["password"])
         if secret == nil, records.accounts[name] == nil { try site.limits.admitRegistration(request) }

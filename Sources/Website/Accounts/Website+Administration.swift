@@ -10,6 +10,7 @@ extension Website: AccountAdministration {
 
     public func perform(_ request: AccountRequest) async throws -> AccountView {
         let (snapshot, now) = (try await node.current(), now())
+        if request.action == .remove { try await removeTree(of: store.current.account(named: request.name).name) }
         return try await store.change { records in
             var account: Account
             switch request.action {
@@ -18,12 +19,14 @@ extension Website: AccountAdministration {
                 account = Account(
                     name: try StableName.account(named: request.name),
                     role: request.role ?? (hasOwner ? .publisher : .owner), limits: request.limits ?? AccountLimits())
+                try self.refuseSourceName(account.name)
                 try records.add(account, at: snapshot.siteURL)
             case .reset:
                 account = try records.account(named: request.name)
                 (account.role, account.password) = (request.role ?? account.role, nil)
                 records.accounts.save(account)
                 records.endAccess(of: account.name)
+                records.tokens.removeAll { $0.account == account.name }
             case .remove:
                 account = try records.account(named: request.name)
                 defer { records.remove(account) }
@@ -54,21 +57,40 @@ extension Website: AccountAdministration {
                 "This file is posted only for some people or nodes, and a stable name would show it to all; "
                     + "post it again with --replace.")
         }
-        return try await store.change { records in
-            var view = StableNameView(name: "\(name)", link: snapshot.siteURL + name.path, file: posting.file)
-            if records.accounts[name.account] == nil {
-                let account = Account(name: name.account, role: .publisher, limits: AccountLimits())
-                try records.add(account, at: snapshot.siteURL)
-                view.isNewAccount = true
+        var view = StableNameView(name: "\(name)", link: snapshot.siteURL + name.path, file: posting.file)
+        view.isNewAccount = try await addAccountIfMissing(name.account) ? true : nil
+        guard name.isPath else {
+            try await store.change {
+                try $0.add(Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), .own)
             }
-            try records.add(
-                Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), .own)
             return view
         }
+        guard try await apply(TreeChange(name, leadingTo: posting.file), mayNameAnyFile: true).missing.isEmpty else {
+            throw AdminError(.conflict, "This file is not complete here; post it again.")
+        }
+        return view
+    }
+
+    /// - Returns: whether the account is new.
+    @discardableResult
+    func addAccountIfMissing(_ name: String) async throws -> Bool {
+        let site = try await node.recent().siteURL
+        try refuseSourceName(name)
+        return try await store.change { records in
+            guard records.accounts[name] == nil else { return false }
+            try records.add(Account(name: name, role: .publisher, limits: AccountLimits()), at: site)
+            return true
+        }
+    }
+
+    func refuseSourceName(_ name: String) throws(AdminError) {
+        guard settings.sources()[name] != nil else { return }
+        throw AdminError(.conflict, "“\(name)” is the name of a source of this node; choose another name.")
     }
 
     public func operatorPosted(_ file: FileID, wasPosted: Bool) async throws {
         node.forgetSnapshot()
+        try await pathPostings.operatorPosted(file, wasPosted: wasPosted)
         guard store.read({ $0.index.byFile[file] != nil }) else { return }
         try await store.change { records in
             for publication in records.index.byFile[file] ?? [] {
@@ -82,7 +104,8 @@ extension Website: AccountAdministration {
     func view(of account: Account, _ records: Records, _ snapshot: NodeSnapshot) -> AccountView {
         AccountView(
             name: account.name, role: account.role, hasPassword: account.password != nil, limits: account.limits,
-            files: records.offered(by: account.name, snapshot).count { $0.role != .image },
+            files: records.offered(by: account.name, snapshot).count { $0.role != .image }
+                + (records.trees[account.name]?.paths ?? 0),
             stored: records.stored(by: account.name, snapshot), sent: allowances.sent(by: account.name))
     }
 }

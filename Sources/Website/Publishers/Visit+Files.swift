@@ -38,10 +38,11 @@ extension Visit {
             .ok,
             Page(
                 title: "Your files",
-                lead: all.isEmpty ? "Publish your first file. You get a link, and other nodes make copies." : nil,
+                lead: all.isEmpty && foldersSection == nil
+                    ? "Publish your first file. You get a link, and other nodes make copies." : nil,
                 content: """
                     \(markup: summary.markup)\(if: troubles > 0 && account.role == .owner, warning)
-                    \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(if: !all.isEmpty, list)
+                    \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(markup: foldersSection)\(if: !all.isEmpty, list)
                     """, hasScript: true))
     }
 
@@ -79,9 +80,10 @@ extension Visit {
         let range: Markup = #"type="number" min="0" max="\#(most)""#
         return """
             <form id="upload" class="wide" method="post" action="/-/files" enctype="multipart/form-data" \
-            data-room="\(room.bytes)" data-left="\(left.bytes)">\(markup: tokenField)
-            <label class="drop"><b>Choose files</b><span class="scripted" hidden>or drop them here</span>\
+            data-room="\(room.bytes)" data-left="\(left.bytes)" data-account="\(account.name)">\(markup: tokenField)
+            <label class="drop"><b>Choose files</b><span class="scripted" hidden>or drop files and folders here</span>\
             <input type="file" name="files" multiple></label>
+            <label class="scripted" hidden>Or choose a folder<input id="folder" type="file" webkitdirectory></label>
             <p id="cost" class="take" role="status">To make copies, this node sends each file about once. \
             The disk has room for \(room.shown).</p>
             <ul id="queue" class="items"></ul>

@@ -54,6 +54,8 @@ struct Publication: StoredRecord {
     var endsAt: WallTime?
     /// How many copies the account has asked for; nil if that is not known.
     var copies: Int?
+    /// True if a file of the account's tree has taken the stable name.
+    var hasLostName: Bool?
 
     init(of posting: Posting, by account: String, named name: String, role: Role, at now: WallTime) {
         self.account = account
@@ -68,7 +70,9 @@ struct Publication: StoredRecord {
 
     var key: String { id }
     var shownTitle: String { title.isEmpty ? name : title }
-    var stableName: StableName? { role == .listed ? StableName(account: account, name: name) : nil }
+    var stableName: StableName? {
+        role == .listed && hasLostName != true ? StableName(account: account, name: name) : nil
+    }
 
     /// Nil if the file is no longer offered: it may have expired, or the operator may have withdrawn it.
     func posting(in snapshot: NodeSnapshot) -> Posting? {

@@ -20,7 +20,8 @@ extension Records {
     /// The disk space of an account's files and unfinished uploads.
     func stored(by account: String, _ snapshot: NodeSnapshot) -> ByteCount {
         let files = Dictionary(offered(by: account, snapshot).map { ($0.file, $0.length) }) { first, _ in first }
-        return files.values.reduce(.zero, +) + unfinishedUploads(of: account).reduce(.zero) { $0 + $1.length }
+        return files.values.reduce(trees[account]?.stored ?? .zero, +)
+            + unfinishedUploads(of: account).reduce(.zero) { $0 + $1.length }
     }
 
     func unfinishedUploads(of account: String) -> [Upload] {
@@ -47,6 +48,7 @@ extension Records {
             if let copies = new.copies { same.copies = max(copies, same.copies ?? 1) }
             same.endsAt = same.endsAt.flatMap { old in new.endsAt.map { max(old, $0) } }
             if origin == .own { same.isOperatorsFile = false }
+            same.hasLostName = nil
             publications.save(same)
             return same
         }

@@ -65,6 +65,15 @@ extension Website {
         }
     }
 
+    func payForReceiving(_ count: Int, by account: Account) throws(HTTPError) {
+        guard
+            allowances.take(
+                Upload.receivingCost(of: ByteCount(count)), for: account.name, limit: account.limits.allowance)
+        else {
+            throw HTTPError(.contentTooLarge, "Your allowance is used up, and receiving a file needs some too.")
+        }
+    }
+
     /// Discards an upload, unless its file is published already.
     func discard(upload id: String) async throws {
         try await postings.perform {
@@ -94,8 +103,10 @@ extension Website {
         return try await postings.perform {
             let records = self.store.current
             guard let publication = records.publications[id], !publication.isWithdrawn else { return false }
-            let isPosted = try await self.node.current().posting(here: publication.file) != nil
-            let isShared = records.isShared(publication)
+            let posting = try await self.node.current().posting(here: publication.file)
+            let isPosted = posting != nil
+            var isShared = records.isShared(publication)
+            if let posting, !isShared { isShared = try await self.pathPostings.keep(posting) }
             if isPosted, !isShared { try await self.node.operations.publishing.withdraw(publication.file) }
             self.node.forgetSnapshot()
             try await self.store.change { $0.publications[id]?.isWithdrawn = true }

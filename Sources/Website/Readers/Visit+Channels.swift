@@ -6,9 +6,9 @@ import Primitives
 
 // The public pages, feeds and stable names of accounts.
 extension Visit {
-    /// A collection may have the same name as a file. A slash at the end then means the collection.
+    /// A collection or a folder may have the same name as a file. A slash at the end then means the former.
     func followName() async throws -> WebResponse {
-        let isCollection = records.channels[parameters.joined(separator: "/")] != nil
+        let isCollection = try await isFolder() || records.channels[parameters.joined(separator: "/")] != nil
         let publication = records.index.byName[StableName(account: parameters[0], name: parameters[1])]
         guard let publication, !isCollection || !request.head.pathText.hasSuffix("/") else {
             try site.limits.admit(request, by: user?.account.name)
@@ -27,9 +27,13 @@ extension Visit {
     }
 
     func channelPage() async throws -> WebResponse {
-        let channel = try requestedChannel()
+        guard let channel = try? requestedChannel() else { return try await folderPage() }
+        let hasIndex = try await isFolder()
+        if hasIndex, records.index.byAccount[channel.account] == nil || redirectToSlash != nil {
+            return try await folderPage()
+        }
         return try await respondToVisitor { snapshot in
-            let text = language
+            let (text, index) = (language, hasIndex ? try await index() : nil)
             let (publications, pages) = paginate(records.listed(in: channel, snapshot), in: text)
             let items = publications.compactMap { item(for: $0, snapshot, in: text) }
             let collections: [Markup] = (channel.collection == nil ? records.collections(of: channel.account) : []).map
@@ -44,8 +48,8 @@ extension Visit {
                     \(markup: .paragraph(channel.summary))
                     <p class="actions"><a class="button" href="\(channel.feedPath)">\(text.word(.feed))</a>\
                     \(each: collections)</p>
-                    \(markup: items.isEmpty ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
-                    \(markup: pages)
+                    \(markup: items.isEmpty && !hasIndex ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
+                    \(markup: pages)\(markup: index)
                     """, language: text,
                 head: #"<link rel="alternate" type="application/rss+xml" href="\#(channel.feedPath)">"#, isListed: true)
         }

@@ -9,7 +9,12 @@ extension Visit {
         return try await respondToVisitor { snapshot in
             let (text, facts) = (language, snapshot.facts)
             let channels = records.channels.all.filter { $0.collection == nil }
-                .map { (channel: $0, count: records.listed(in: $0, snapshot).count) }.filter { $0.count > 0 }
+                .map {
+                    (
+                        channel: $0,
+                        count: records.listed(in: $0, snapshot).count + (records.trees[$0.account]?.paths ?? 0)
+                    )
+                }.filter { $0.count > 0 }
                 .sorted { ($1.count, $0.channel.key) < ($0.count, $1.channel.key) }
             let items: [Markup] = channels.prefix(100).map { channel, count in
                 """

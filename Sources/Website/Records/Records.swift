@@ -7,6 +7,8 @@ struct Records: Sendable {
     var accounts: RecordTable<Account>
     var accessLinks: RecordTable<AccessLink>
     var sessions: RecordTable<Session>
+    var tokens: RecordTable<Token>
+    var trees: RecordTable<TreeSummary>
     var channels: RecordTable<Channel>
     var publications: RecordTable<Publication>
     var uploads: RecordTable<Upload>
@@ -22,6 +24,8 @@ struct Records: Sendable {
         accounts = RecordTable(stored)
         accessLinks = RecordTable(stored)
         sessions = RecordTable(stored)
+        tokens = RecordTable(stored)
+        trees = RecordTable(stored)
         channels = RecordTable(stored)
         publications = RecordTable(stored)
         uploads = RecordTable(stored)
@@ -43,6 +47,8 @@ struct Records: Sendable {
         rows += try accounts.takeChanges()
         rows += try accessLinks.takeChanges()
         rows += try sessions.takeChanges()
+        rows += try tokens.takeChanges()
+        rows += try trees.takeChanges()
         rows += try channels.takeChanges()
         rows += try uploads.takeChanges()
         rows += try usage.takeChanges()

@@ -100,7 +100,8 @@ final class RequestLimits: Sendable {
         try forms.withLock { forms throws(HTTPError) in
             guard forms[account, default: 0] < Self.formLimit else {
                 throw HTTPError(
-                    .tooManyRequests, "You are sending too many forms at once; wait for them.", pause: .seconds(10))
+                    .tooManyRequests, "You are sending too many forms or files at once; wait for them.",
+                    pause: .seconds(10))
             }
             forms[account, default: 0] += 1
         }

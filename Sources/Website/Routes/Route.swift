@@ -7,6 +7,8 @@ struct Route: Sendable {
         /// Anyone, but only on a connection that is safe for passwords.
         case signingIn
         case publisher
+        /// A publisher, or a program with its token.
+        case program
         case owner
     }
 
@@ -22,7 +24,7 @@ struct Route: Sendable {
     }
 
     let method: String
-    /// A segment that begins with a colon stands for any text.
+    /// A segment that begins with a colon stands for any text, and a last one with a star for one or more segments.
     let path: String
     let access: Access
     let body: Body
@@ -43,13 +45,15 @@ struct Route: Sendable {
 
     /// The segments that take the place of the variables; nil if the path is another one.
     func parameters(in path: [String]) -> [String]? {
-        guard path.count == segments.count else { return nil }
+        guard path.count == segments.count || path.count > segments.count && segments.last == "*path" else {
+            return nil
+        }
         var parameters: [String] = []
         for (own, given) in zip(segments, path) {
             if own.utf8.first == UInt8(ascii: ":") {
                 guard given != "-" || own != ":account" else { return nil }
                 parameters.append(given)
-            } else if own != given {
+            } else if own != given, own != "*path" {
                 return nil
             }
         }
@@ -84,6 +88,11 @@ struct Route: Sendable {
         Route("GET", "/-/files/:id/events", .publisher) { try await $0.publicationEvents() },
         Route("GET", "/-/files/:id/downloads.csv", .publisher) { try await $0.downloadsTable() },
         Route("POST", "/-/files/:id/withdraw", .publisher, .form) { try await $0.withdrawPublication() },
+        Route("POST", "/-/trees", .program, .bytes) { try await $0.changeTree() },
+        Route("POST", "/-/trees/files", .program, .bytes) { try await $0.stageFiles() },
+        Route("POST", "/-/trees/delete", .publisher, .form) { try await $0.deletePath() },
+        Route("GET", "/-/trees/downloads.csv", .publisher) { try await $0.pathDownloadsTable() },
+
         Route("GET", "/-/feeds", .publisher) { try await $0.feedsPage() },
         Route("POST", "/-/feeds", .publisher, .form) { try await $0.addCollection() },
         Route("GET", "/-/feeds/:name", .publisher) { try await $0.feedPage() },
@@ -104,5 +113,7 @@ struct Route: Sendable {
         Route("GET", "/:account/feed.xml", .anyone) { try await $0.feed() },
         Route("GET", "/:account/:name", .anyone) { try await $0.followName() },
         Route("GET", "/:account/:collection/feed.xml", .anyone) { try await $0.feed() },
+        Route("GET", "/:account/*path", .anyone) { try await $0.folderPage() },
+        Route("PUT", "/:account/*path", .program, .bytes) { try await $0.putFile() },
     ]
 }

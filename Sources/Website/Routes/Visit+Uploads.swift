@@ -24,6 +24,25 @@ extension Visit {
         return response
     }
 
+    /// Publishes the request's body. Such an upload cannot be resumed.
+    func publishBody(as name: String) async throws {
+        let snapshot = try await site.node.recent()
+        var upload = newUpload(
+            try PublishingOptions(form, name: name, by: account, records, snapshot),
+            length: Int64(request.head.contentLength))
+        upload.expires = site.now() + .seconds(3600)
+        try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), snapshot)
+        do {
+            _ = try await site.uploads.append(in: site.uploads.takeTurn(at: upload.id)) {
+                try await admit(request.body.next(), of: upload)
+            }
+            _ = try await site.publish(upload: upload.id)
+        } catch {
+            try? await site.uploads.discard(upload.id)
+            throw error
+        }
+    }
+
     func uploadOffset() async throws -> WebResponse {
         let upload = try await site.uploads.takeTurn(at: ownUpload().id).upload
         return progress(.noContent, of: upload, at: upload.offset, isComplete: upload.publication != nil)
@@ -85,10 +104,7 @@ extension Visit {
         guard try await site.node.recent().facts.freeDisk >= upload.length else {
             throw HTTPError(.contentTooLarge, "The node's disk has no room for this file any more; continue later.")
         }
-        let cost = Upload.receivingCost(of: ByteCount(bytes.count))
-        guard site.allowances.take(cost, for: account.name, limit: account.limits.allowance) else {
-            throw HTTPError(.contentTooLarge, "Your allowance is used up, and receiving a file needs some too.")
-        }
+        try site.payForReceiving(bytes.count, by: account)
         return bytes
     }
 
@@ -212,7 +228,7 @@ extension WebResponse {
     /// The answer to `OPTIONS`. For uploads, it tells programs that they can resume them.
     static func options(of routes: [Route]) -> WebResponse {
         var fields = methodNotAllowed(allowing: routes.map(\.method) + ["OPTIONS"]).fields
-        if routes.contains(where: { $0.body == .bytes }) {
+        if routes.contains(where: { $0.body == .bytes && $0.access != .program }) {
             fields += [
                 ("Accept-Patch", "application/partial-upload"),
                 ("Upload-Limit", "max-size=\(PieceGeometry.lengthLimit.bytes)"),

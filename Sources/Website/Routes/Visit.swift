@@ -6,7 +6,8 @@ import Operations
 struct Visit {
     struct User: Sendable {
         let account: Account
-        let session: Session
+        /// Nil for a program with a token.
+        let session: Session?
     }
 
     let site: Website
@@ -30,7 +31,7 @@ struct Visit {
     var language: any ReaderLanguage { preferredLanguage(in: request.head.value(of: "accept-language")) }
 
     /// The field that each form needs, before all others.
-    var tokenField: Markup { #"<input type="hidden" name="token" value="\#(user?.session.token ?? "")">"# }
+    var tokenField: Markup { #"<input type="hidden" name="token" value="\#(user?.session?.token ?? "")">"# }
 
     /// A page that no cache may keep, with the navigation of the user, if there is one.
     func respond(_ status: HTTPStatus = .ok, _ page: Page) -> WebResponse {
@@ -45,10 +46,10 @@ struct Visit {
     }
 
     /// A page that is the same for all visitors with the same language.
-    func respondToVisitor(_ make: (NodeSnapshot) throws -> Page) async throws -> WebResponse {
+    func respondToVisitor(_ make: (NodeSnapshot) async throws -> Page) async throws -> WebResponse {
         let key = "\(language.tag) \(request.head.pathText) \(form["page"])"
         return try await site.cache.response(for: key, version: records.version) {
-            try make(await site.node.recent()).response(.ok, at: site.settings)
+            try await make(site.node.recent()).response(.ok, at: site.settings)
         }
     }
 

@@ -20,7 +20,9 @@ extension Website {
         let records = store.current
         var visit = Visit(
             site: self, request: request, records: records, parameters: parameters,
-            form: try Form(encoded: request.head.queryText ?? ""), user: user(of: request, in: records))
+            form: try Form(encoded: request.head.queryText ?? ""),
+            user: try (route.access == .program ? program(sending: request, in: records) : nil)
+                ?? user(of: request, in: records))
         let account = visit.user?.account.name
         if route.path == "/:account/:name" {
             try limits.admitStableName(from: request.household)
@@ -31,7 +33,9 @@ extension Website {
         if let refusal = try await refusal(of: visit, at: route) {
             response = refusal
         } else {
-            let endForm = route.body == .multipart ? try limits.admitForm(of: visit.account.name) : nil
+            let endForm =
+                route.body == .multipart || route.access == .program
+                ? try limits.admitForm(of: visit.account.name) : nil
             defer { endForm?() }
             try await readBody(of: &visit, as: route)
             response = try await respond(to: visit, at: route)
@@ -100,6 +104,24 @@ extension Website {
         return Visit.User(account: account, session: session)
     }
 
+    private func program(sending request: WebRequest, in records: Records) throws(HTTPError) -> Visit.User? {
+        guard let words = request.head.value(of: "authorization")?.split(separator: " "),
+            words.first?.lowercased() == "bearer"
+        else { return nil }
+        guard allowsSigningIn(request) else {
+            throw HTTPError(
+                .forbidden,
+                "Others can read a token at this address; revoke it, and use a new one with the node's own https address."
+            )
+        }
+        guard let token = records.tokens[Secret.hash(words.dropFirst().joined())],
+            let account = records.accounts[token.account]
+        else {
+            throw HTTPError(.forbidden, "This token is revoked or incomplete; ask the node's owner for a new one.")
+        }
+        return Visit.User(account: account, session: nil)
+    }
+
     /// The response for somebody who may not use the route; nil for those who may.
     private func refusal(of visit: Visit, at route: Route) async throws -> WebResponse? {
         if route.body != .none, isFromOtherSite(visit.request.head) {
@@ -110,6 +132,9 @@ extension Website {
         case .signingIn:
             guard !allowsSigningIn(visit.request) else { return nil }
             return visit.respond(.forbidden, Page(signingInOnlyAt: try await node.recent().signInURL))
+        case .program:
+            guard visit.user == nil else { return nil }
+            throw HTTPError(.forbidden, "You are not signed in; sign in, or send “Authorization: Bearer <token>”.")
         case .publisher, .owner:
             guard let user = visit.user else {
                 guard route.method == "GET", visit.request.head.acceptsHTML else {
@@ -157,7 +182,7 @@ extension Website {
             visit.parts = parts
         }
         guard route.access != .signingIn else { return }
-        guard let user = visit.user, Secret.isEqual(token, user.session.token) else {
+        guard let user = visit.user, user.session.map({ Secret.isEqual(token, $0.token) }) ?? true else {
             throw HTTPError(.forbidden, "This page is out of date; reload it, and try again.")
         }
     }

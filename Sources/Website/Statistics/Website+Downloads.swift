@@ -10,12 +10,17 @@ extension Website: DownloadObserver {
     /// used up, this node only redirects the readers. The last twentieth is for the account's feeds and pages.
     public func begin(_ download: ReaderDownload) -> (@Sendable (Int64) -> Void)? {
         let size = ByteCount(download.bytes.count)
-        let publication = store.read {
-            $0.publication(of: download.file, name: download.name, account: download.account, at: now())
-        }
+        let publication =
+            download.path != nil
+            ? nil
+            : store.read {
+                $0.publication(of: download.file, name: download.name, account: download.account, at: now())
+            }
         // A reader who combines parts loses some, for example in a reload.
         let length = download.file.length.percent(download.extent == .unknown ? 100 : 150)
-        let account = publication.flatMap { publication in store.read { $0.accounts[publication.account] } }
+        let payer =
+            download.path.map(\.account) ?? (publication?.account ?? pathPostings.payer(of: download.file.id))
+        let account = payer.flatMap { name in store.read { $0.accounts[name] } }
         if let account,
             !allowances.take(
                 size, of: length, for: account.name, limit: account.limits.allowance?.percent(95),
@@ -25,13 +30,28 @@ extension Website: DownloadObserver {
         }
         var download = download
         if download.file.publisher == settings.node { download.account = publication?.accountInLinks }
+        download.path?.noteDemand(size.bytes)
         return { [download] sent in
             if let account {
                 self.allowances.giveBack(size - ByteCount(sent), to: account.name, by: download.household)
             }
-            let (country, day) = (Self.known(self.settings.country(download.client)), self.now().day)
-            self.counter.withLock { $0.add(download, sent: sent, from: country, on: day) }
+            download.path?.noteDemand(sent - size.bytes)
+            self.count(download, sent: sent)
         }
+    }
+
+    private func count(_ download: ReaderDownload, sent: Int64) {
+        if case .unposted(let unposted) = download.path?.content {
+            var later = download
+            later.path = nil
+            return unposted.whenPosted { [later] file in
+                var posted = later
+                posted.file = file
+                self.count(posted, sent: sent)
+            }
+        }
+        let (country, day) = (Self.known(settings.country(download.client)), now().day)
+        counter.withLock { $0.add(download, sent: sent, from: country, on: day) }
     }
 
     /// Of the accounts that want copies of these bytes and can pay, the one that wants most pays. Copies go on a little
@@ -42,6 +62,10 @@ extension Website: DownloadObserver {
         for publication in wanting.sorted(by: { $0.copies ?? 1 > $1.copies ?? 1 }) {
             let limit = store.read { $0.accounts[publication.account]?.limits.allowance?.percent(98) }
             if let end = allowances.takeCopy(size, for: publication.account, limit: limit) { return end }
+        }
+        if let name = pathPostings.payer(of: file) {
+            return allowances.takeCopy(
+                size, for: name, limit: store.read { $0.accounts[name]?.limits.allowance?.percent(98) })
         }
         guard wanting.isEmpty || wanting.contains(where: \.isOperatorsFile) else { return nil }
         return { _ in }

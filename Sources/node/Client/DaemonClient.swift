@@ -61,35 +61,17 @@ struct DaemonClient: Sendable {
     ) async throws -> PostedView {
         let parameters = postingOptions.merging(["name": source.name, "type": source.mediaType]) { _, own in own }
         let path = isPrivate ? AdminAPI.Path.privatePosts : AdminAPI.Path.posts
-        var request = request("POST", path, parameters)
-        request.timeLimit = nil
-        let upload = UploadSource(descriptor: file.descriptor, length: file.length) { file.accept($0) }
-        let answer: HTTPClientResponse
-        do {
-            answer = try await httpClient.upload(request, from: upload, progress: progress)
-        } catch .sourceTooShort where FileVersion(descriptor: file.descriptor) == file.version {
-            throw CommandError(
-                "“\(source.path.printable)” is shorter than the length that the system reports; copy it into a file on "
-                    + "disk and post that.")
-        } catch .declined, .sourceTooShort {
-            throw SourceChanged()
-        } catch .unreadable(let code) {
-            throw CommandError(PostSource.reason(code, for: source.path.printable))
-        } catch {
-            throw complaint(about: error)
-        }
-        return try value(of: answer)
+        return try await value(
+            of: httpClient.upload(
+                file, as: source, request("POST", path, parameters), progress: progress, or: complaint))
     }
 
     /// Posts small files together. Returns nil if the node has refused them; then none was posted.
     func post(_ files: [(source: PostSource, content: [UInt8])], _ postingOptions: [String: String]) async throws
         -> [PostedView]?
     {
-        let items = files.map {
-            PostBatch.Item(name: $0.source.name, type: $0.source.mediaType, length: $0.content.count)
-        }
         var request = request("POST", AdminAPI.Path.postBatches, postingOptions)
-        request.body = try files.reduce(into: Array(JSONEncoder().encode(items)) + "\n".utf8) { $0 += $1.content }
+        request.body = try FileSender.body(of: files)
         request.timeLimit = nil
         let answer = try await send(request)
         return answer.status == 200 ? try value(of: answer) as [PostedView] : nil
@@ -133,9 +115,7 @@ struct DaemonClient: Sendable {
     // MARK: One exchange
 
     private func request(_ method: String, _ path: String, _ parameters: [String: String] = [:]) -> HTTPClientRequest {
-        let query = parameters.sorted { $0.key < $1.key }
-            .map { "\($0.key)=\(PercentEncoding.encode($0.value))" }.joined(separator: "&")
-        var request = HTTPClientRequest(method, "http://node\(path)\(query.isEmpty ? "" : "?" + query)")
+        var request = HTTPClientRequest(method, "http://node" + path, parameters: parameters)
         request.unixSocket = socket
         request.answerLimit = Self.answerLimit
         request.timeLimit = Self.timeLimit
@@ -223,5 +203,29 @@ struct DaemonClient: Sendable {
                 connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
             }
         }
+    }
+}
+
+extension DaemonClient: TreeReceiver {
+    func change(_ list: [UInt8], _ parameters: [String: String]) async throws -> TreeView {
+        try await tell(AdminAPI.Path.trees, parameters, list)
+    }
+
+    func stage(batch: [UInt8], _ parameters: [String: String]) async throws -> [FileID] {
+        try await tell(AdminAPI.Path.treeFiles, parameters, batch)
+    }
+
+    func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID] {
+        try await value(
+            of: httpClient.upload(file, as: source, request("POST", AdminAPI.Path.treeFiles, parameters), or: complaint)
+        )
+    }
+
+    private func tell<Value: Codable & Sendable>(_ path: String, _ parameters: [String: String], _ body: [UInt8])
+        async throws -> Value
+    {
+        var request = request("POST", path, parameters)
+        (request.body, request.timeLimit) = (body, nil)
+        return try await value(of: send(request))
     }
 }

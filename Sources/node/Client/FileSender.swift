@@ -13,7 +13,7 @@ struct FileSender {
 
     /// Posts at least the first of these files.
     mutating func postNext(of sources: ArraySlice<PostSource>) async throws -> [PostedView] {
-        let batch = isPrivate || sendsAlone || sources.count == 1 ? [] : await read(batchFrom: sources)
+        let batch = isPrivate || sendsAlone || sources.count == 1 ? [] : await Self.read(batchFrom: sources)
         if batch.count > 1 {
             interrupt.now { [daemon, name = batch[0].source.name] in
                 "“\(name)” and the files after it may not be posted; `\(program) list\(daemon.option)` shows which are."
@@ -24,8 +24,12 @@ struct FileSender {
         return [try await post(sources[sources.startIndex])]
     }
 
+    static func body(of batch: [(source: PostSource, content: [UInt8])]) throws -> [UInt8] {
+        try PostBatch.body(of: batch.map { (PostBatch.Item(name: $0.name, type: $0.mediaType, length: $1.count), $1) })
+    }
+
     /// Ends before the first file that is too large, changes or cannot be read.
-    private func read(batchFrom sources: ArraySlice<PostSource>) async -> [(source: PostSource, content: [UInt8])] {
+    static func read(batchFrom sources: ArraySlice<PostSource>) async -> [(source: PostSource, content: [UInt8])] {
         var (batch, room) = ([(source: PostSource, content: [UInt8])](), PostBatch.contentLimit)
         for source in sources.prefix(PostBatch.fileLimit) {
             guard source.length <= min(room, PostBatch.contentLimit / 4),

@@ -1,11 +1,13 @@
+import CDispatch
 import CoreFoundation
 import Foundation
 import Glibc
+import Operations
 import Primitives
 import Synchronization
 
 /// Identifies a version of a file: writing to the file, or replacing it, changes at least one of these values.
-struct FileVersion: Equatable, Sendable {
+struct FileVersion: Hashable, Codable, Sendable {
     let device: UInt64
     let inode: UInt64
     let length: ByteCount
@@ -18,6 +20,10 @@ struct FileVersion: Equatable, Sendable {
     init?(descriptor: Int32) {
         var status = stat()
         guard fstat(descriptor, &status) == 0 else { return nil }
+        self.init(status)
+    }
+
+    init(_ status: stat) {
         device = UInt64(status.st_dev)
         inode = UInt64(status.st_ino)
         length = ByteCount(Int64(status.st_size))

@@ -11,10 +11,12 @@ enum StableNameLookup {
         guard name != nil || isLink, let names: [StableNameView] = try? await daemon?.ask(AdminAPI.Path.names) else {
             return nil
         }
-        return names.first { view in
+        let published = names.first { view in
             view.name == name
                 || isLink && StableName(link: view.link) == StableName(link: text) && host(view.link) == host(text)
         }?.file
+        guard published == nil, let name else { return published }
+        return try? await daemon?.ask(AdminAPI.Path.treeFiles, ["name": name]) as FileID?
     }
 
     /// The link that a stable link of any node redirects to; nil if the text is no stable link.
@@ -22,12 +24,22 @@ enum StableNameLookup {
     static func link(behind text: String, trusting authority: String? = nil) async throws -> FileLink? {
         guard FileLink(text) == nil, let name = StableName(link: text) else { return nil }
         let node = text.prefix { $0 != ":" } + "://" + host(text)
-        var request = HTTPClientRequest("GET", node + name.path)
+        var request = HTTPClientRequest("HEAD", node + name.path)
         request.usesProxy = true
         request.authority = authority ?? ProcessInfo.processInfo.environment["NODE_TLS_AUTHORITY"]
         request.timeLimit = FileMetadataClient.timeLimit
         guard let answer = try? await HTTPClient().send(request) else {
             throw CommandError("The server \(node.printable) does not answer as a node does; check the link.")
+        }
+        let fields = answer.head.fields
+        // A file of a tree or a source is sent or redirected at its path.
+        if let file = fields.value(of: "etag").flatMap({ FileID($0.filter { $0 != "\"" }) }) {
+            guard answer.status == 302 || fields.value(of: "repr-digest") != nil else {
+                throw CommandError(
+                    "The node has not hashed “\(name.description.excerpt)” yet; download it once with curl or a browser."
+                )
+            }
+            return FileLink(node: node, file: file, name: TreePath.segments(of: name.name).last ?? "")
         }
         guard answer.status == 302, let link = answer.head.fields.value(of: "location").flatMap({ FileLink(node + $0) })
         else {

@@ -16,8 +16,9 @@ struct AccountCommand: AsyncParsableCommand {
               \(program) account add ben --disk 5GB --allowance 10GB
               \(program) account list
               \(program) account reset anna               if she has forgotten her password
+              \(program) account token anna               lets a build job publish for her
               \(program) account remove ben
-            """, subcommands: [List.self, Add.self, Reset.self, Remove.self], defaultSubcommand: List.self)
+            """, subcommands: [List.self, Add.self, Reset.self, Remove.self, Token.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the accounts, and what they use.")
@@ -67,7 +68,7 @@ struct AccountCommand: AsyncParsableCommand {
 
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End an account's password and sessions, and print a link for a new password.")
+            abstract: "End an account's password, sessions and tokens, and print a link for a new password.")
 
         @Argument(help: "The account's name.")
         var name: String
@@ -92,6 +93,37 @@ struct AccountCommand: AsyncParsableCommand {
         @OptionGroup var commonOptions: CommonOptions
 
         func run() async throws { try await perform(AccountRequest(.remove, name: name), commonOptions) }
+    }
+
+    struct Token: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print a new token, with which a program can publish for one account.",
+            discussion:
+                "It is for `\(program) post --node` and `curl -T`, and holds until you revoke it or reset the account.")
+
+        @Argument(help: "The account's name.") var name: String
+        @Flag(help: "List the IDs of the account's tokens instead.") var list = false
+        @Option(help: ArgumentHelp("End this token instead.", valueName: "token or ID")) var revoke: String?
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let request = TokenRequest(revoke != nil ? .revoke : list ? .list : .add, account: name, token: revoke)
+            try commonOptions.show(await commonOptions.data.daemon().tell(AdminAPI.Path.tokens, request)) {
+                (tokens: [TokenView]) in
+                guard let first = tokens.first else { return Terminal.remark("This account has no tokens.") }
+                switch request.action {
+                case .list:
+                    Terminal.print(
+                        Table(["ID", "CREATED"], rows: tokens.map { [$0.id, HumanReadable.time($0.createdAt)] }))
+                case .revoke: Terminal.print("The token \(first.id) is revoked.")
+                case .add:
+                    Terminal.print(first.token ?? "")
+                    Terminal.remark(
+                        "This token has the ID \(first.id), and is shown only once. With it in \(RemoteNode.tokenVariable), "
+                            + "`\(program) post --node \(first.node)` publishes files and folders.")
+                }
+            }
+        }
     }
 
     private static func perform(_ request: AccountRequest, _ options: CommonOptions) async throws {

@@ -30,7 +30,7 @@ struct DataOption: ParsableArguments {
     static func adding(_ option: String, to sentence: String) -> String {
         guard !option.isEmpty else { return sentence }
         let commands =
-            #/`(?:node|potluck) (?:account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|status|unpost)\b/#
+            #/`(?:node|potluck) (?:account (?:list|reset)|allowance|ban|deny|init|invite(?= --)|leave|list|network|peers|post|renew-identity|restart|run|show|source list|status|unpost)\b/#
         return sentence.replacing(commands) { "\($0.output)\(option)" }
     }
 

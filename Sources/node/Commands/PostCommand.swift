@@ -21,6 +21,9 @@ struct PostCommand: AsyncParsableCommand {
             A changed file gets a new link. The old link goes on serving the old version until you use `\(program) unpost`. \
             With --as, you also get a link that always leads to the latest version.
 
+            A folder is posted with --as, and its files get their paths below that name. Posting it again sends only what has \
+            changed, and all changes appear at one moment. Hidden files and links that lead out of it are left out.
+
             A link keeps the name and type that it was posted with. If you post the same content again under another name, \
             both links work. Each has its own name, and the media type for that name's extension. Both then expire \
             at the later of the two times, and `\(program) unpost` with the first name ends both. To change the name, type \
@@ -48,9 +51,11 @@ struct PostCommand: AsyncParsableCommand {
               \(program) post --to friends --expires 30d party.mp4
               \(program) post --private contract.pdf
               \(program) post --as podcast/latest.mp3 episode-12.mp3
+              \(program) post --as project/ --delete ./downloads
+              \(program) post --node https://potluck.example.org --as project/nightly/ ./build
             """)
 
-    @Argument(help: ArgumentHelp("The files to share.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("The files to share, or one folder.", valueName: "file"), completion: .file())
     var words: [String]
 
     var files: [String] { ManyArguments.split(words) }
@@ -102,6 +107,19 @@ struct PostCommand: AsyncParsableCommand {
                 + "of copies. With --private, also replace its link."))
     var replace = false
 
+    @Flag(help: "For a folder: withdraw the files that are no longer in it.")
+    var delete = false
+
+    @Option(
+        help: ArgumentHelp(
+            "For a folder: how long replaced and deleted files stay, or 0. Default: 1h.", valueName: "time"))
+    var keep: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Post to this node elsewhere, with the token in \(RemoteNode.tokenVariable).", valueName: "url"))
+    var node: String?
+
     @Flag(help: "Wait until the copies are complete, and show their progress.")
     var wait = false
 
@@ -111,13 +129,14 @@ struct PostCommand: AsyncParsableCommand {
     @OptionGroup var data: DataOption
 
     func validate() throws {
+        try validateFolderOptions()
         if let replicas, !(0...PostRequest.replicasLimit).contains(replicas) {
             throw ValidationError("--replicas must be a number from 0 to \(PostRequest.replicasLimit).")
         }
         if name != nil, files.count > 1 {
             throw ValidationError("--name applies to one file, but \(files.count) are given; post them one by one.")
         }
-        if stableName != nil, files.count > 1 {
+        if let stableName, files.count > 1, node == nil || !stableName.hasSuffix("/") {
             throw ValidationError("--as applies to one file, but \(files.count) are given; post them one by one.")
         }
         if stableName != nil, isPrivate || to != nil {
@@ -129,9 +148,15 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if let node { return try await post(to: RemoteNode(node)) }
+        if isFolder, let stableName { return try await postFolder(as: stableName, to: data.daemon()) }
         var postingOptions = try postingOptions()
-        let stableName = try stableName.map { try StableName(checking: $0) }
         let sources = try Self.sources(files, name: name, mediaType: mediaType)
+        // `<account>/<name>/` is a stable name too.
+        let stableName = try stableName.map {
+            TreePath.segments(of: $0).count == 2
+                ? try StableName(checking: $0) : try Self.stableName($0, for: sources[0].name)
+        }
         let longest = sources.map(\.length).max() ?? .zero
         postingOptions["budget"] = try budget.map { "\(try Self.budget($0, forFilesUpTo: longest).bytes)" }
         let daemon = try data.daemon()
@@ -233,7 +258,7 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     /// The options of the posting, as parameters for the daemon.
-    private func postingOptions() throws -> [String: String] {
+    func postingOptions() throws -> [String: String] {
         var postingOptions: [String: String] = [:]
         postingOptions["replicas"] = replicas.map { "\($0)" }
         postingOptions["to"] = to
@@ -253,6 +278,17 @@ struct PostCommand: AsyncParsableCommand {
         return postingOptions
     }
 
+    /// Throws if the disk has no room.
+    func estimate(_ parameters: [String: String], _ daemon: DaemonClient) async throws -> EstimateView {
+        let estimate: EstimateView = try await daemon.ask(AdminAPI.Path.estimate, parameters)
+        guard estimate.fitsDisk else {
+            throw CommandError(
+                "This needs \(estimate.length), but only \(estimate.freeDisk) can still be stored on this node; "
+                    + "free some disk space first.")
+        }
+        return estimate
+    }
+
     /// Refuses files for which there is no room, and prints what posting the files will cost.
     private func estimate(
         _ sources: [PostSource], _ postingOptions: [String: String], _ daemon: DaemonClient
@@ -268,12 +304,7 @@ struct PostCommand: AsyncParsableCommand {
         if sources.count == 1, !replace {
             parameters["earlier"] = known.first { $0.isPostedHere && $0.length == total }.map { "\($0.id)" }
         }
-        let estimate: EstimateView = try await daemon.ask(AdminAPI.Path.estimate, parameters)
-        guard estimate.fitsDisk else {
-            throw CommandError(
-                "This needs \(total), but only \(estimate.freeDisk) can still be stored on this node; "
-                    + "free some disk space first.")
-        }
+        let estimate = try await estimate(parameters, daemon)
         let what = sources.count == 1 ? "“\(sources[0].name)”" : "\(sources.count) files"
         let copiedLengths = Set(known.filter { $0.replicas > 0 }.map(\.length))
         let mayHaveCopies = sources.contains { copiedLengths.contains($0.length) }

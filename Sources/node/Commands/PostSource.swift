@@ -29,7 +29,7 @@ struct PostSource: Equatable, Sendable {
         case S_IFREG: break
         case S_IFDIR:
             throw CommandError(
-                "“\(shown)” is a directory; post a file, for instance an archive of it made with tar or zip.")
+                "“\(shown)” is a directory; post it alone, and give it a name, as with --as project/.")
         default:
             throw CommandError(
                 "“\(shown)” is not a regular file, so its length is not known; copy it into a regular file and post that."

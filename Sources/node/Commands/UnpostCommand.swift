@@ -19,6 +19,7 @@ struct UnpostCommand: AsyncParsableCommand {
             Examples:
               \(program) unpost holiday.mp4
               \(program) unpost holiday.mp4 "my party.mp4"
+              \(program) unpost project/1.0/          a folder, with a slash at its end
               \(program) unpost http://192.0.2.1:8080/f/…/holiday.mp4
             """)
 
@@ -28,6 +29,7 @@ struct UnpostCommand: AsyncParsableCommand {
 
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
+        if try await removeFolder(at: daemon) { return }
         var words: [String] = []
         for word in files.words { words.append(try await StableNameLookup.resolve(word, at: daemon)) }
         let known = try await daemon.files(for: words)
@@ -53,6 +55,23 @@ struct UnpostCommand: AsyncParsableCommand {
         } else {
             try Terminal.printJSON(withdrawn)
         }
+    }
+
+    /// Returns false if the argument is no folder of a tree. Other paths with the same content stay.
+    private func removeFolder(at daemon: DaemonClient) async throws -> Bool {
+        guard files.words.count == 1, files.words[0].hasSuffix("/"),
+            let folder = try? TreeFolder(checking: files.words[0]),
+            (try? await daemon.change([], ["folder": "\(folder)"])) != nil
+        else { return false }
+
+        let view = try await daemon.change([], ["folder": "\(folder)", "delete": "1", "keep": "0"])
+        guard view.deleted > 0 else { return false }
+        try commonOptions.show(view) {
+            Terminal.print(
+                "“\(folder)” is removed, with \(HumanReadable.count($0.deleted, "file", "files")); other nodes delete their copies."
+            )
+        }
+        return true
     }
 
     /// Points out files of other nodes with the same name: the user may have meant one of them.

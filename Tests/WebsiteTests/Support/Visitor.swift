@@ -73,6 +73,11 @@ struct Visitor {
             ["Accept": "text/html", "Content-Type": "multipart/form-data; boundary=edge"])
     }
 
+    @discardableResult
+    func put(_ path: String, _ text: String) async throws -> Reply {
+        try await request("PUT", path, Array(text.utf8), ["Potluck-Token": token])
+    }
+
     func createUpload(_ name: String, length: Int) async throws -> Reply {
         try await request(
             "POST", "/-/uploads?name=\(PercentEncoding.encode(name))", [],

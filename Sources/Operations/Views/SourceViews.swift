@@ -1,0 +1,78 @@
+import Foundation
+public import Primitives
+
+/// Lists, adds and removes sources.
+public protocol SourceAdministration: Sendable {
+    func sources() async throws -> [SourceView]
+    func perform(_ request: SourceRequest) async throws -> SourceView
+}
+
+/// Where the files below a name come from. It has either a folder or a URL.
+public struct Source: Codable, Equatable, Sendable {
+    public var folder: String?
+    public var url: String?
+    /// For a URL: how much disk its files may fill.
+    public var cache: ByteCount?
+    /// For a folder: false if it has no index pages.
+    public var index: Bool?
+
+    public static let usualCache = ByteCount.gigabytes(2)
+    /// The most sources of a node.
+    public static let limit = 64
+
+    public init() {}
+
+    /// The folder, or the URL with a slash at its end.
+    public var place: String { folder ?? url.map { $0.hasSuffix("/") ? $0 : $0 + "/" } ?? "" }
+
+    /// What is wrong with a source of this name, as the end of a sentence.
+    public func complaint(as name: String) -> String? {
+        guard (try? StableName.account(named: name)) == name else {
+            return
+                "“\(name.excerpt)” cannot be a source's name; use 2 to 32 small letters from a to z, digits and hyphens"
+        }
+        guard (folder == nil) != (url == nil) else { return "“\(name)” needs either a folder or a url" }
+        guard folder == nil ? index == nil : cache == nil else {
+            return "only a url has a cache, and only a folder an index"
+        }
+        guard cache ?? .max >= .megabytes(1) else { return "a cache needs at least 1MB; write for example 2GB" }
+        if let folder {
+            return folder.hasPrefix("/") && folder.isPrintable
+                ? nil : "“\(folder.excerpt)” is not a full path; write for example /var/www/downloads"
+        }
+        guard let parts = URLComponents(string: place), ["http", "https"].contains(parts.scheme?.lowercased()),
+            parts.host?.isEmpty == false, parts.query == nil, parts.fragment == nil, parts.user == nil,
+            place.isPrintable
+        else {
+            return
+                "“\(place.excerpt)” is not the URL of a public folder; write for example https://blog.example/uploads/"
+        }
+        return nil
+    }
+}
+
+/// The body of `POST /v1/sources`.
+public struct SourceRequest: Codable, Equatable, Sendable {
+    public var name: String
+    /// Nil to remove it.
+    public var source: Source?
+
+    public init(name: String, source: Source?) { (self.name, self.source) = (name, source) }
+}
+
+/// `GET /v1/sources` lists all sources.
+public struct SourceView: Codable, Equatable, Sendable {
+    public var name: String
+    public var source: Source
+    public var link: String
+    /// How many of its files are posted now, their size, and their downloads from all nodes.
+    public var files = 0
+    public var size = ByteCount.zero
+    public var downloads = 0
+    /// Why the source cannot be read, and what to do.
+    public var problem: String?
+
+    public init(name: String, source: Source, link: String) {
+        (self.name, self.source, self.link) = (name, source, link)
+    }
+}

@@ -1,0 +1,95 @@
+import CDispatch
+import Catalogue
+import CoreFoundation
+import Edge
+import Foundation
+import Operations
+import Overlay
+import Primitives
+import Routing
+import Storage
+import Transport
+import Website
+
+/// Lets the website's sources use the node.
+struct SourceService: SourceHost {
+    /// The packaged service sees nothing below these.
+    private static let hiddenFolders = ["/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"]
+
+    let publisher: FilePublisher
+    let routing: Edge.RoutingTable
+    let client: PeerClient
+    let settings: LiveSettings
+
+    var folder: PieceFolder { publisher.folder }
+    var dataDirectory: String { settings.current.data }
+
+    func save(_ request: SourceRequest) async throws {
+        try settings.check()
+        do { try SettingsFile.save(request, in: dataDirectory) } catch { throw AdminError(.unusable, "\(error)") }
+        await settings.reload()
+    }
+
+    func report(_ problem: String?) { publisher.alerts.update(.sources, problem) }
+
+    func advice(on error: StorageError, in folder: String) -> String {
+        if dataDirectory == Settings.packagedData, Self.hiddenFolders.contains(where: (folder + "/").hasPrefix),
+            access(folder, F_OK) != 0
+        {
+            return "the service cannot see \(folder); move it to /srv, or add “[Service]”, “ProtectHome=tmpfs” and "
+                + "“BindReadOnlyPaths=\(Self.quoted(folder))” with `systemctl edit potluck`, and restart it."
+        }
+        if case .noPermission(let path) = error { return Self.advice(onPermissionFor: path) }
+        return access(folder + "/", F_OK) == 0
+            ? "\(error)" : "there is no folder \(folder); mount it, or correct node.yaml."
+    }
+
+    /// Changes nothing below the path, since files that only their owner may read have to stay so.
+    private static func advice(onPermissionFor path: String) -> String {
+        let user = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(geteuid())"
+        let start = "the user \(user) may not read \(path.printable);"
+        var facts = stat()
+        guard stat(path, &facts) == 0, facts.st_gid != 0, facts.st_mode & S_IRGRP != 0,
+            let group = getgrgid(facts.st_gid)
+        else {
+            return "\(start) if all users may, run `chmod o+rX \(quoted(path.printable))`."
+        }
+        return
+            "\(start) run `adduser \(user) \(String(cString: group.pointee.gr_name))` and `systemctl restart potluck`."
+    }
+
+    private static func quoted(_ path: String) -> String { "'\(path.replacing("'", with: "'\\''"))'" }
+
+    func answers(for file: FileID) async -> Bool {
+        if routing.file(file)?.own == .complete { return true }
+        // The routing table follows the catalogue a moment later.
+        return await publisher.inbox.ask { overlay in
+            let catalogue = overlay.catalogue
+            return catalogue.reason(for: .file(file)) == .legal || catalogue.route(of: file)?.own == .complete
+        } ?? true
+    }
+
+    func post(_ file: IngestedFile, as described: RoutingFile) async throws -> Posting? {
+        let id = file.digests.fileID
+        guard let catalogue = await publisher.inbox.ask({ $0.catalogue }) else { throw CancellationError() }
+        guard catalogue.reason(for: .file(id)) != .legal else { return nil }
+        let (own, isInFolder) = (catalogue.route(of: id)?.own, described.own == .complete)
+        if case .filling = own, isInFolder { throw AdminError(.conflict, "This node is fetching the same content.") }
+        if let posting = catalogue.posting(here: id), own == .complete, folder.target(of: id) == nil { return posting }
+        var request = PostRequest(
+            name: described.name, mediaType: described.mediaType, length: described.length, replicas: 0)
+        request.keepsCopies = true
+        return try await publisher.post([request]) { [file] }[0].value.posting
+    }
+
+    func askForCopies(of file: FileID) async throws { try await publisher.askForCopies(of: file) }
+
+    func link(_ file: FileID, to target: String) async throws { try await publisher.fileStore.link(file, to: target) }
+
+    func download(
+        _ request: HTTPClientRequest, accepting: @escaping @Sendable (AnswerHead) -> Bool,
+        into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
+    ) async throws(HTTPClientError) -> HTTPClientResponse {
+        try await client.download(request, accepting: accepting, into: sink)
+    }
+}

@@ -1,0 +1,29 @@
+public import Primitives
+
+/// A file that can be read while it is being fetched. Unless it is posted, it is removed with this value. Calls wait for
+/// the disk.
+public struct ArrivingFile: Sendable {
+    private let incoming: IncomingFile
+
+    /// - Parameter length: the space to reserve; nil if it is not known.
+    public init(in folder: PieceFolder, length: ByteCount?) throws(StorageError) {
+        guard try folder.freeDisk() >= length ?? .zero else { throw .full(path: folder.path) }
+        incoming = try IncomingFile(in: folder)
+        if let length { try incoming.file.reserve(length) }
+    }
+
+    public func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(StorageError) {
+        try incoming.file.write(bytes, at: offset)
+    }
+
+    /// The caller closes the descriptor.
+    public func open() throws(StorageError) -> Int32 { try incoming.file.duplicate() }
+
+    /// Like `Ingest.finish`.
+    public func finish() throws(StorageError) -> IngestedFile {
+        let (digests, sha256) = try hashFile(
+            on: incoming.file.descriptor, length: incoming.file.length(), path: incoming.folder.path)
+        try incoming.file.synchronize()
+        return IngestedFile(digests: digests, sha256: sha256, bytes: .incoming(incoming))
+    }
+}

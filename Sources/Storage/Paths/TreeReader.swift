@@ -1,0 +1,57 @@
+import GRDB
+public import Primitives
+
+/// A line of a folder's index.
+public struct FolderEntry: Equatable, Sendable {
+    public let name: String
+    /// Nil for a folder.
+    public let length: ByteCount?
+    /// Only for the files of trees.
+    public var file: FileID?
+}
+
+/// Finds the files of trees. It has a connection of its own, so readers never wait for a write. Calls wait for the disk.
+public struct TreeReader: Sendable {
+    private let path: String
+    private let queue: DatabaseQueue
+
+    public init(_ database: Database) throws(StorageError) {
+        path = database.path
+        queue = try database.readingConnection()
+    }
+
+    /// The files that are kept for a path, the latest first, and the tree's version at the same moment.
+    public func files(at path: String, of account: String, limit: Int) throws(StorageError) -> (
+        files: [TreeFile], version: Int
+    ) {
+        try read {
+            try (
+                $0.treeFiles("account = ? AND path = ? ORDER BY began DESC LIMIT ?", [account, path, limit]),
+                $0.treeVersion(of: account)
+            )
+        }
+    }
+
+    /// - Complexity: grows with the result, and not with what lies in the folders.
+    public func entries(in folder: String, of account: String, limit: Int) throws(StorageError) -> [FolderEntry] {
+        try read { database in
+            var (next, end) = pathBounds(below: folder)
+            let prefix = folder.isEmpty ? "" : folder + "/"
+            let clauses = "account = ? AND path >= ? AND path < ? AND ended = 0 ORDER BY path LIMIT 1"
+            var entries: [FolderEntry] = []
+            while entries.count < limit, let file = try database.treeFiles(clauses, [account, next, end]).first {
+                let rest = file.path.utf8.dropFirst(prefix.utf8.count)
+                let name = String(decoding: rest.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
+                let isFile = name.utf8.count == rest.count
+                entries.append(
+                    FolderEntry(name: name, length: isFile ? file.length : nil, file: isFile ? file.file : nil))
+                next = isFile ? file.path + "\u{1}" : pathBounds(below: prefix + name).end
+            }
+            return entries
+        }
+    }
+
+    private func read<Value>(_ body: (GRDB::Database) throws -> Value) throws(StorageError) -> Value {
+        do { return try queue.read(body) } catch { throw StorageError(error, path: path) }
+    }
+}

@@ -1,0 +1,144 @@
+import Catalogue
+import Drawing
+import Edge
+import Foundation
+import Operations
+import Primitives
+import Storage
+import Synchronization
+
+// Publishing by programs with a token, and folders from the upload page.
+extension Visit {
+    /// Lists up to this many bytes never have to wait for others.
+    private static let shortList = 1 << 20
+
+    /// A name without a folder becomes a publication, as with `post --as`.
+    func putFile() async throws -> WebResponse {
+        let name = try StableName(checking: request.segments.joined(separator: "/"))
+        try checkOwn(name.account)
+        guard !request.head.pathText.hasSuffix("/") else {
+            throw AdminError(.unusable, "The address lacks the file's name.")
+        }
+        guard request.head.value(of: "content-length") != nil, request.head.value(of: "content-range") == nil else {
+            throw HTTPError(.lengthRequired, "Send the whole file, with a Content-Length.")
+        }
+        if name.isPath {
+            let file = try await site.stage(
+                upload(named: request.segments[request.segments.count - 1]), for: account.name)[0]
+            guard try await site.apply(TreeChange(name, leadingTo: file)).missing.isEmpty else {
+                throw AdminError(.conflict, "The file was withdrawn at the same moment; send it again.")
+            }
+        } else {
+            try await publishBody(as: name.name)
+        }
+        let link = try await site.node.recent().siteURL + name.path
+        return WebResponse(
+            .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n".utf8),
+            fields: [("Location", link)])
+    }
+
+    func changeTree() async throws -> WebResponse {
+        try checkOwn(TreeFolder(checking: form["folder"]).account)
+        guard request.head.contentLength <= TreeChange.bodyLimit else { throw TreeChange.tooLarge }
+        let length = request.head.contentLength
+        defer { site.trees.listed.subtract(length, ordering: .relaxed) }
+        guard
+            site.trees.listed.add(length, ordering: .relaxed).newValue <= TreeChange.bodyLimit
+                || length <= Self.shortList
+        else {
+            throw HTTPError(
+                .unavailable, "This node is reading other long lists of files; try again in a minute.",
+                pause: .seconds(60))
+        }
+        return try await json(site.apply(TreeChange(wholeBody()) { form[$0] }))
+    }
+
+    func stageFiles() async throws -> WebResponse {
+        guard form["name"].isEmpty else {
+            return try await json(site.stage(upload(named: form["name"]), for: account.name))
+        }
+        guard request.head.contentLength <= PostBatch.bodyLimit.bytes else {
+            throw AdminError(.tooLarge, "The files of a batch can have \(PostBatch.contentLimit) together.")
+        }
+        let files = try PostBatch.files(in: await wholeBody()).map {
+            (try postRequest($0.item.name, length: $0.item.length), $0.content)
+        }
+        return try await json(site.stage(.many(files), for: account.name))
+    }
+
+    /// The downloads of each path of the account's tree, and for an owner those of the sources too.
+    func pathDownloadsTable() async throws -> WebResponse {
+        let name = account.name
+        var paths = try await site.store.database.perform { try $0.treeFiles(of: name, in: "") }.map {
+            ("\(name)/\($0.path)", $0.file)
+        }
+        if account.role == .owner { paths += await (try? site.library)?.paths ?? [] }
+        try await site.saveDownloads()
+        let totals = try await site.downloadTotals(of: paths.map(\.1))
+        let rows = paths.compactMap { path, file in
+            totals[file].map { "\(path.csvCell),\($0.complete),\($0.partial),\($0.bytes.bytes)\r\n" }
+        }
+        return .csv("path,complete,partial,bytes\r\n" + rows.joined(), named: "downloads")
+    }
+
+    /// For the first page after signing in.
+    var foldersSection: Markup? {
+        var folders = (account.role == .owner ? site.settings.sources() : [:]).map { (name: $0, facts: $1.place) }
+            .sorted { $0 < $1 }
+        let tree = records.trees[account.name].flatMap { $0.paths > 0 ? $0 : nil }
+        if let tree { folders.insert((account.name, "\(English().files(tree.paths)) · \(tree.stored.shown)"), at: 0) }
+        guard !folders.isEmpty else { return nil }
+        let items: [Markup] = folders.map {
+            #"<li><a href="/\#($0.name)/">\#($0.name)/</a><small>\#($0.facts)</small></li>"#
+        }
+        let path = Markup.field(
+            "Folder or file", "path", hint: "Its path below \(account.name)/. It is deleted at once.", "required")
+        let deletion: Markup =
+            "<details><summary>Delete</summary>\(markup: postForm(to: "/-/trees/delete", path, button: "Delete"))</details>"
+        return .section(
+            "Folders", nil,
+            #"\#(markup: .list(items))<p><a href="/-/trees/downloads.csv">Downloads of each path as CSV</a></p>\#(if: tree != nil, deletion)"#
+        )
+    }
+
+    func deletePath() async throws -> WebResponse {
+        var change = TreeChange(try TreeFolder(checking: "\(account.name)/\(form["path"])"))
+        (change.deletes, change.keeps) = (true, .zero)
+        guard !change.folder.path.isEmpty, try await site.apply(change).deleted > 0 else {
+            throw AdminError(.unusable, "You have no folder or file “\(form["path"].excerpt)”.")
+        }
+        return .redirect(to: "/", .removed)
+    }
+
+    private func checkOwn(_ name: String) throws(HTTPError) {
+        guard name == account.name else { throw HTTPError(.forbidden, "You may publish only below /\(account.name)/.") }
+    }
+
+    private func upload(named name: String) throws -> TreeUpload {
+        .one(try postRequest(name, length: request.head.contentLength), paidBody)
+    }
+
+    private func postRequest(_ name: String, length: Int) throws -> PostRequest {
+        _ = try TreePath.checked([name])
+        try FileNameCheck.check(name)
+        return PostRequest(
+            name: name, mediaType: MediaType.of(name: name), length: ByteCount(length),
+            replicas: try form.number("copies", in: 0...PublishingOptions.replicasLimit(for: account)))
+    }
+
+    private var paidBody: AsyncThrowingStream<[UInt8], any Error> {
+        AsyncThrowingStream { [site, account, body = request.body] in
+            guard let bytes = try await body.next() else { return nil }
+            try site.payForReceiving(bytes.count, by: account)
+            return bytes
+        }
+    }
+
+    private func wholeBody() async throws -> [UInt8] { try await paidBody.reduce(into: []) { $0 += $1 } }
+
+    private func json(_ value: some Encodable) throws -> WebResponse {
+        WebResponse(
+            .ok, contentType: "application/json", body: Array(try JSONEncoder().encode(value)),
+            fields: [("Cache-Control", "no-store")])
+    }
+}

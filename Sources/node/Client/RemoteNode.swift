@@ -1,0 +1,119 @@
+import Foundation
+import Operations
+import Primitives
+import Transport
+
+/// A node elsewhere, at which a token lets this program publish for one account.
+struct RemoteNode: TreeReceiver {
+    static let tokenVariable = "POTLUCK_TOKEN"
+
+    let account: String
+    private let url: String
+    private let token: String
+    private let authority: String?
+    private let httpClient: HTTPClient
+
+    init(_ text: String, environment: [String: String] = ProcessInfo.processInfo.environment) throws {
+        let typed = text.trimmingCharacters(in: .whitespacesAndNewlines)
+        guard let parts = URL(string: typed.contains("://") ? typed : "https://" + typed), let host = parts.host(),
+            ["", "/"].contains(parts.path()), parts.query() == nil, parts.user() == nil
+        else {
+            throw CommandError(
+                "“\(text.excerpt)” is not the address of a node; give one such as https://potluck.example.org.")
+        }
+        guard parts.scheme?.lowercased() == "https" || host == "localhost" || IPAddress(host)?.isLoopback == true else {
+            throw CommandError("Over http, others could read your token; give the node's https address with --node.")
+        }
+        url = String(parts.absoluteString.dropLast(parts.path().count))
+        token =
+            environment[Self.tokenVariable, default: ""].trimmingCharacters(in: .whitespacesAndNewlines)
+            .withoutOuterQuotes
+        guard let match = token.wholeMatch(of: #/potluck_([a-z0-9-]+)_[a-z2-7]+/#) else {
+            throw CommandError(
+                "--node needs a token in \(Self.tokenVariable); the node's owner makes one with `\(program) account token <name>`."
+            )
+        }
+        account = String(match.1)
+        authority = environment["NODE_TLS_AUTHORITY"]
+        httpClient = try HTTPClient()
+    }
+
+    /// - Returns: the stable link.
+    func put(_ source: PostSource, as name: StableName, _ parameters: [String: String]) async throws -> String {
+        let file = try await StableFile.open(source)
+        let display = ProgressDisplay(source.name, total: file.length)
+        defer { display.end() }
+        do {
+            let answer = try await httpClient.upload(
+                file, as: source, request("PUT", name.path, parameters), progress: { display.update($0) }, or: complaint
+            )
+            guard answer.status == 201, let link = answer.head.fields.value(of: "location") else {
+                throw refusal(in: answer)
+            }
+            return link
+        } catch is SourceChanged {
+            throw CommandError(StableFile.sentence(about: source, file.version, FileVersion(path: source.path)))
+        }
+    }
+
+    func change(_ list: [UInt8], _ parameters: [String: String]) async throws -> TreeView {
+        try await tell("/-/trees", parameters, list)
+    }
+
+    func stage(batch: [UInt8], _ parameters: [String: String]) async throws -> [FileID] {
+        try await tell("/-/trees/files", parameters, batch)
+    }
+
+    func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID] {
+        try await value(
+            of: httpClient.upload(file, as: source, request("POST", "/-/trees/files", parameters), or: complaint))
+    }
+
+    private func tell<Value: Decodable>(_ path: String, _ parameters: [String: String], _ body: [UInt8]) async throws
+        -> Value
+    {
+        var request = request("POST", path, parameters)
+        request.body = body
+        let answer: HTTPClientResponse
+        do { answer = try await httpClient.send(request) } catch { throw complaint(about: error) }
+        return try value(of: answer)
+    }
+
+    private func request(_ method: String, _ path: String, _ parameters: [String: String]) -> HTTPClientRequest {
+        var parameters = parameters
+        parameters["copies"] = parameters.removeValue(forKey: "replicas")
+        var request = HTTPClientRequest(method, url + path, parameters: parameters)
+        // A refusal then arrives before the body is sent.
+        request.fields = [
+            HeaderField(name: "Authorization", value: "Bearer " + token),
+            HeaderField(name: "Expect", value: "100-continue"),
+        ]
+        (request.usesProxy, request.authority) = (url.lowercased().hasPrefix("https:"), authority)
+        request.answerLimit = ByteCount(TreeChange.bodyLimit)
+        request.slowest = HTTPClientRequest.Pace(bytesPerSecond: ByteCount(1), over: .seconds(900))
+        return request
+    }
+
+    private func value<Value: Decodable>(of answer: HTTPClientResponse) throws -> Value {
+        guard answer.status == 200, let value = try? JSONDecoder().decode(Value.self, from: Data(answer.body)) else {
+            throw refusal(in: answer)
+        }
+        return value
+    }
+
+    private func refusal(in answer: HTTPClientResponse) -> CommandError {
+        guard answer.head.fields.value(of: "content-type")?.hasPrefix("text/plain") == true, answer.status != 404 else {
+            return CommandError(
+                answer.status == 413
+                    ? "The web server at \(url) refuses large requests; its owner has to raise that limit."
+                    : "\(url) answers with the status \(answer.status); check that it is a node of this version, with the account “\(account)”."
+            )
+        }
+        return CommandError(
+            String(decoding: answer.body.prefix(1000).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self).printable)
+    }
+
+    private func complaint(about error: HTTPClientError) -> CommandError {
+        CommandError("Posting to \(url) has failed (\(error)); run the command again.")
+    }
+}

@@ -1,0 +1,100 @@
+import ArgumentParser
+import Foundation
+import Operations
+import Primitives
+
+struct SourceCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "source", abstract: "Serve the files of an existing folder or website through the network.",
+        discussion: """
+            The files stay where they are, and get the links /<name>/<path> at your node. A file is posted when a reader \
+            first asks for it, and other nodes make copies from its third reader on. Sources are saved in node.yaml.
+
+            Examples:
+              \(program) source add downloads /var/www/downloads
+              \(program) source add blog https://blog.example/wp-content/uploads/
+              \(program) source list
+              \(program) source remove blog
+            """,
+        subcommands: [List.self, Add.self, Remove.self], defaultSubcommand: List.self)
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the sources, and how much of them is posted.")
+
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let option = try commonOptions.data.option()
+            try await commonOptions.show(AdminAPI.Path.sources) { (views: [SourceView]) in
+                guard !views.isEmpty else {
+                    return Terminal.remark(
+                        "This node has no sources; add one with `\(program) source add\(option) <name> <folder or URL>`."
+                    )
+                }
+                let rows = views.map { [$0.name, $0.source.place, "\($0.files)", "\($0.size)", "\($0.downloads)"] }
+                Terminal.print(
+                    Table(
+                        ["NAME", .flexible("FROM"), .right("POSTED"), .right("SIZE"), .right("DOWNLOADS")], rows: rows))
+                for problem in views.compactMap(\.problem) { Terminal.remark(problem) }
+            }
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Add a source or replace it, and print its link.")
+
+        @Argument(help: "The first part of its links: letters from a to z, digits and hyphens.") var name: String
+        @Argument(help: ArgumentHelp("Where its files are.", valueName: "folder or URL"), completion: .directory)
+        var place: String
+        @Option(help: ArgumentHelp("For a URL: how much disk its files may fill. Default: 2GB.", valueName: "bytes"))
+        var cache: String?
+        @Flag(help: "For a folder: show no index pages.") var noIndex = false
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            var source = Source()
+            if place.contains("://") {
+                source.url = place.trimmingCharacters(in: .whitespacesAndNewlines).withoutOuterQuotes
+            } else {
+                guard !place.isEmpty, access(place + "/", F_OK) == 0 || errno == EACCES else {
+                    throw CommandError(
+                        "There is no folder “\(place.printable)”; give a folder, or a URL that begins with https://.")
+                }
+                source.folder = URL(fileURLWithPath: place).absoluteURL.standardized.path
+            }
+            source.cache = try cache.map { text in
+                guard let size = ByteCount(text) else {
+                    throw CommandError("“\(text.excerpt)” is not a size; give one such as 10GB with --cache.")
+                }
+                return size
+            }
+            source.index = noIndex ? false : nil
+            let view: SourceView = try await commonOptions.data.daemon().tell(
+                AdminAPI.Path.sources, SourceRequest(name: name.lowercased(), source: source))
+            try commonOptions.show(view) { Terminal.print($0.link) }
+            if let problem = view.problem {
+                throw CommandError("The source is saved, but serves nothing yet. \(problem)")
+            }
+            Terminal.remark(
+                source.folder == nil
+                    ? "Use this link in place of \(source.place), with the same paths after it."
+                    : "Everybody can now open the files in \(source.place), except hidden ones.")
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a source. Other nodes delete their copies of its files.")
+
+        @Argument(help: "The source's name.") var name: String
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let view: SourceView = try await commonOptions.data.daemon().tell(
+                AdminAPI.Path.sources, SourceRequest(name: name.lowercased(), source: nil))
+            try commonOptions.show(view) {
+                Terminal.print("The source “\($0.name)” is removed; \($0.source.place) is unchanged.")
+            }
+        }
+    }
+}

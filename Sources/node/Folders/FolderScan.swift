@@ -1,0 +1,92 @@
+import CDispatch
+import CoreFoundation
+import Foundation
+import Operations
+import Primitives
+import Storage
+
+/// The files in a folder and below it that can be published.
+struct FolderScan {
+    enum Reason: String, CaseIterable {
+        case hidden = "hidden"
+        case outside = "a link that leads out of the folder, or to something hidden"
+        case broken = "a link that leads nowhere, or in a circle"
+        case special = "not a regular file"
+        case feed = "the name of the account's feed"
+    }
+
+    struct File {
+        /// Within the folder.
+        let path: String
+        /// Without symbolic links.
+        let realPath: String
+        let version: FileVersion
+    }
+
+    private(set) var files: [File] = []
+    private(set) var leftOut: [Reason: [String]] = [:]
+    private var folderCount = 0
+    private let root: String
+    private let target: TreeFolder
+
+    /// Throws if anything cannot be read, since `--delete` would take it for deleted.
+    init(_ folder: String, for target: TreeFolder) throws {
+        guard let root = resolvedPath(folder) else {
+            throw CommandError(PostSource.reason(errno, for: folder.printable))
+        }
+        (self.root, self.target) = (root, target)
+        try read(root, as: "", within: [root])
+    }
+
+    var remarks: [String] {
+        Reason.allCases.compactMap { reason in
+            leftOut[reason].map {
+                "Left out (\(reason.rawValue)): \(HumanReadable.list($0.prefix(5).map { "“\($0.printable)”" }, of: $0.count))."
+            }
+        }
+    }
+
+    private mutating func read(_ folder: String, as prefix: String, within above: [String]) throws {
+        guard access(folder, R_OK | X_OK) == 0 else {
+            throw CommandError(PostSource.reason(errno, for: folder.printable))
+        }
+        folderCount += 1
+        let names = try names(in: folder, limit: .max)
+        guard !names.contains("identity.key") || !names.contains("potluck.sqlite") else {
+            throw CommandError("“\(folder.printable)” has a node's secret keys; post a folder without it.")
+        }
+        for name in names {
+            guard max(files.count, folderCount) <= TreeChange.fileLimit else { throw TreeChange.tooLarge }
+            if let reason = try add(name, in: folder, as: prefix + name, within: above) {
+                leftOut[reason, default: []].append(prefix + name)
+            }
+        }
+    }
+
+    private mutating func add(_ name: String, in folder: String, as path: String, within above: [String]) throws
+        -> Reason?
+    {
+        func isHidden(_ name: String) -> Bool { name.utf8.first == UInt8(ascii: ".") }
+        guard !isHidden(name) else { return .hidden }
+        guard path != StableName.feed || !target.path.isEmpty else { return .feed }
+        var (real, facts) = (folder + "/" + name, stat())
+        guard lstat(real, &facts) == 0 else {
+            let reason = PostSource.reason(errno, for: real.printable)
+            throw CommandError(
+                name.contains("\u{FFFD}") ? "The name of “\(path.printable)” is not UTF-8; rename it." : reason)
+        }
+        if facts.st_mode & S_IFMT == S_IFLNK {
+            guard let resolved = resolvedPath(real), stat(resolved, &facts) == 0 else { return .broken }
+            guard pathSegments(of: resolved, in: root)?.contains(where: isHidden) == false else { return .outside }
+            real = resolved
+        }
+        _ = try target.path(of: path)
+        switch facts.st_mode & S_IFMT {
+        case S_IFREG: files.append(File(path: path, realPath: real, version: FileVersion(facts)))
+        case S_IFDIR where above.contains(real): return .broken
+        case S_IFDIR: try read(real, as: path + "/", within: above + [real])
+        default: return .special
+        }
+        return nil
+    }
+}

@@ -1,0 +1,76 @@
+import Foundation
+import Operations
+import Primitives
+
+/// A node that takes folders: the one on this machine, or one elsewhere.
+protocol TreeReceiver: Sendable {
+    /// See `TreeChange`.
+    func change(_ list: [UInt8], _ parameters: [String: String]) async throws -> TreeView
+    func stage(batch: [UInt8], _ parameters: [String: String]) async throws -> [FileID]
+    func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID]
+}
+
+/// Sends what has changed in a folder, and then lets all of it appear at once.
+struct FolderSender {
+    let folder: String
+    let target: TreeFolder
+    let parameters: [String: String]
+    let receiver: any TreeReceiver
+    /// Called before files are sent, with their number and size.
+    let announce: (Int, ByteCount) async throws -> Void
+
+    /// The folder is looked at again after each step that takes time, so that the tree is one state of it.
+    func send() async throws -> (view: TreeView, files: [FileID]) {
+        var (hashes, scan) = (FileHashes(of: folder), try FolderScan(folder, for: target))
+        scan.remarks.forEach { Terminal.remark($0) }
+        defer { hashes.save(scan.files) }
+        for _ in 0...StableFile.attempts {
+            guard !scan.files.isEmpty else {
+                throw CommandError(
+                    "“\(folder.printable)” has no files to post; `\(program) unpost \(target)` removes a folder.")
+            }
+            var ids: [FileID] = []
+            for file in scan.files { if let id = try await hashes.id(of: file) { ids.append(id) } }
+            let files = exchange(&scan, with: try FolderScan(folder, for: target)).files
+            guard ids.count == files.count,
+                files.elementsEqual(scan.files, by: { $0.path == $1.path && $0.version == $1.version })
+            else { continue }
+            let view = try await receiver.change(zip(ids, files).flatMap { "\($0) \($1.path)\n".utf8 }, parameters)
+            guard !view.missing.isEmpty else { return (view, ids) }
+            var unsent = Set(view.missing)
+            let missing = zip(ids, files).filter { id, _ in unsent.remove(id) != nil }
+            let sent = try await stage(missing.map(\.1))
+            for (id, file) in missing where !sent.contains(id) { hashes.forget(file) }
+        }
+        throw CommandError(
+            "“\(folder.printable)” keeps changing, so readers still get its earlier state; post it when it is complete."
+        )
+    }
+
+    private func stage(_ files: [FolderScan.File]) async throws -> Set<FileID> {
+        let total = files.reduce(ByteCount.zero) { $0 + $1.version.length }
+        try await announce(files.count, total)
+        var rest = try files.map {
+            try PostSource(path: $0.realPath, name: TreePath.segments(of: $0.path).last, mediaType: nil)
+        }[...]
+        var (sent, done) = (Set<FileID>(), ByteCount.zero)
+        let display = ProgressDisplay("\(target)", total: total)
+        defer { display.end() }
+        while let first = rest.first {
+            let batch = await FileSender.read(batchFrom: rest)
+            do {
+                sent.formUnion(
+                    batch.isEmpty
+                        ? try await receiver.stage(
+                            StableFile.open(first), as: first, parameters.merging(["name": first.name]) { $1 })
+                        : try await receiver.stage(batch: FileSender.body(of: batch), parameters))
+            } catch is SourceChanged {
+                break
+            }
+            done = rest.prefix(max(1, batch.count)).reduce(done) { $0 + $1.length }
+            rest = rest.dropFirst(max(1, batch.count))
+            display.update(done)
+        }
+        return sent
+    }
+}

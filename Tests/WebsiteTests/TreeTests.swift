@@ -1,0 +1,144 @@
+import Operations
+import Primitives
+import Testing
+
+@testable import Edge
+@testable import Website
+
+@Suite("A tree")
+struct TreeTests {
+    private let site: Site
+    private let paul: Visitor
+
+    init() async throws {
+        site = try await Site()
+        paul = try await site.person("paul")
+    }
+
+    @Test func `does not change while a file is missing, even if another account has it`() async throws {
+        let (own, other) = (try await stage("own"), try await site.person("otto").publish("a.txt", "other").id)
+        #expect(try await change(["a": own, "b": other]).missing == [other])
+        #expect(try await read("a") == nil)
+    }
+
+    @Test func `gives each reader the files of the index that it has`() async throws {
+        let (old, new) = (try await stage("old packages"), try await stage("new packages"))
+        try await change(["InRelease": stage("old index"), "Packages": old])
+        _ = try await read("InRelease", connection: 1)
+        try await change(["InRelease": stage("new index"), "Packages": new])
+        #expect(try await read("Packages", connection: 2) == old)
+        _ = try await read("InRelease", connection: 3)
+        #expect(try await read("Packages", connection: 3) == new)
+        #expect(try await read("Packages", connection: 1) == old)
+    }
+
+    @Test func `keeps a deleted file at its path, but not in its index`() async throws {
+        let file = try await stage("one")
+        try await change(["d/gone": file, "d/kept": file])
+        #expect(try await change(["d/kept": file]).deleted == 1)
+        #expect(try await read("d/gone") == file)
+        #expect(try await links(at: "/paul/d/") == ["../", "kept"])
+    }
+
+    @Test func `does not fall back to a replaced or deleted file when it ends at once`() async throws {
+        try await change(["a": stage("first"), "b": stage("other")])
+        try await change(["a": stage("second")])
+        #expect(try await change([:], keeps: .zero).deleted == 2)
+        try await site.website.expireTreeFiles()
+        #expect(try await [read("a"), read("b")] == [nil, nil])
+    }
+
+    @Test func `withdraws only the files on which nobody else relies`() async throws {
+        let files = try await [
+            "alone": stage("alone"), "published": stage("published"), "posted": stage("posted"),
+            "shared": stage("shared"),
+        ]
+        try await change(files)
+        try await site.person("otto").publish("b.txt", "published")
+        try await site.person("otto").put("/otto/c/d.txt", "shared")
+        try await site.website.operatorPosted(#require(files["posted"]), wasPosted: true)
+        try await change([:], keeps: .zero)
+        try await site.website.expireTreeFiles()
+        #expect(files.filter { site.node.reading().posting(here: $1) == nil }.map(\.key) == ["alone"])
+    }
+
+    @Test func `keeps a file whose publication is withdrawn, until it deletes the file itself`() async throws {
+        let (file, page) = try await paul.publish("a.txt", "text")
+        try await change(["b/a.txt": stage("text")])
+        try await paul.submit(page + "/withdraw")
+        #expect(site.node.reading().posting(here: file) != nil)
+        try await change([:], keeps: .zero)
+        try await site.website.expireTreeFiles()
+        #expect(site.node.reading().posting(here: file) == nil)
+    }
+
+    @Test func `and a publication take a name from each other`() async throws {
+        let (published, inTree) = (try await paul.publish("a.txt", "first").id, try await stage("second"))
+        try await change(["a.txt": inTree])
+        #expect(try await read("a.txt") == inTree)
+        try await paul.publish("a.txt", "first")
+        #expect(try await read("a.txt") == nil)
+        #expect(site.website.file(named: "a.txt", of: "paul")?.file == published)
+    }
+
+    @Test func `lists names that sort around a slash, as text`() async throws {
+        let file = try await stage("one")
+        try await change(["a.b": file, "a/x": file, "a/y/z": file, "a0": file, "<i>:\"": file, "a/\u{301}": file])
+        #expect(try await links(at: "/paul/") == ["a/", "%3Ci%3E%3A%22", "a.b", "a0"])
+        #expect(try await links(at: "/paul/./a//") == ["../", "y/", "x", "%CC%81"])
+        #expect(try await !paul.page("/paul/").text.contains("<i>"))
+    }
+
+    @Test func `counts against the account's disk`() async throws {
+        let small = try await site.person("sam", AccountLimits(disk: ByteCount(10)))
+        #expect(try await small.put("/sam/a/1", "123456").status == .created)
+        #expect(try await small.put("/sam/a/2", "654321").status == .contentTooLarge)
+        #expect(try await small.put("/sam/3", "654321").status == .contentTooLarge)
+    }
+
+    @Test func `takes a token only for publishing, on a safe connection, until it is revoked`() async throws {
+        let token = try await site.website.perform(TokenRequest(.add, account: "paul"))[0]
+        var job = Visitor(site: site, fields: ["Authorization": "Bearer \(try #require(token.token))"])
+        _ = try await site.person("otto")
+        #expect(try await job.put("/paul/a/b", "text").status == .created)
+        #expect(try await job.put("/otto/a/b", "text").status == .forbidden)
+        #expect(try await job.request("GET", "/-/account").status == .forbidden)
+        job.protection = .none
+        #expect(try await job.put("/paul/a/b", "text").status == .forbidden)
+        job.protection = .encrypted
+        _ = try await site.website.perform(TokenRequest(.revoke, account: "paul", token: token.id))
+        #expect(try await job.put("/paul/a/b", "text").status == .forbidden)
+    }
+
+    @Test(arguments: ["../otto/a", "a/../../b", "feed.xml", ".", "a\u{202E}b", String(repeating: "a/", count: 600)])
+    func `refuses a path`(path: String) {
+        #expect(throws: AdminError.self) {
+            try TreeChange(Array("\(FileID(.zero)) \(path)\n".utf8)) { $0 == "folder" ? "paul" : "" }
+        }
+    }
+
+    private func stage(_ text: String) async throws -> FileID {
+        try await FileID(
+            typed: paul.request("POST", "/-/trees/files?name=a", Array(text.utf8), ["Potluck-Token": paul.token]).find(
+                /"(\w{52})"/))
+    }
+
+    @discardableResult
+    private func change(_ files: [String: FileID], keeps: Duration = .seconds(60)) async throws -> TreeView {
+        var change = TreeChange(try TreeFolder(checking: "paul/"))
+        (change.files, change.deletes, change.keeps) = (files, true, keeps)
+        return try await site.website.perform(change)
+    }
+
+    private func read(_ path: String, connection: UInt64 = 9) async throws -> FileID? {
+        let request = PathRequest(
+            segments: TreePath.segments(of: "paul/" + path), head: HTTPRequestHead(), client: .v4(1),
+            connection: connection)
+        guard case .posted(let file) = try await site.website.file(at: request)?.content else { return nil }
+        return file
+    }
+
+    private func links(at path: String) async throws -> [String] {
+        try await site.visitor.page(path).text.matches(of: /<li><a href="([^"]+)"/).map { String($0.1) }
+    }
+}
