@@ -252,6 +252,138 @@ class Upload {
     }
 }
 
+/** @typedef {{path: string, file: File, id?: string}} FolderFile It has an ID once the node has it. */
+/** @typedef {{name: string, files: FolderFile[], hidden: Set<string>}} Folder Its paths do not include its name. */
+
+/** @type {(name: string) => Folder} */
+const emptyFolder = name => ({name, files: [], hidden: new Set()});
+
+/** @type {(files: FolderFile[]) => number} */
+const totalSize = files => files.reduce((sum, {file}) => sum + file.size, 0);
+
+/** @type {(files: File[]) => Folder} */
+function chosenFolder(files) {
+    const folder = emptyFolder(files[0].webkitRelativePath.split("/")[0]);
+    for (const file of files) {
+        const path = file.webkitRelativePath.slice(folder.name.length + 1);
+        const hidden = path.match(/^([^/]+\/)*?\.[^/]*/);
+        if (hidden) folder.hidden.add(hidden[0]); else folder.files.push({path, file});
+    }
+    return folder;
+}
+
+/** @type {(directory: FileSystemDirectoryEntry, folder?: Folder, prefix?: string) => Promise<Folder>} */
+async function droppedFolder(directory, folder = emptyFolder(directory.name), prefix = "") {
+    // Each call returns only some of the entries.
+    for (const reader = directory.createReader(); ;) {
+        const entries = await new Promise((resolve, reject) => reader.readEntries(resolve, reject));
+        if (entries.length === 0) return folder;
+        for (const entry of entries) {
+            const path = prefix + entry.name;
+            if (entry.name.startsWith(".")) folder.hidden.add(path);
+            else if (entry.isDirectory) await droppedFolder(entry, folder, `${path}/`);
+            else folder.files.push({path, file: await new Promise((resolve, reject) => entry.file(resolve, reject))});
+        }
+    }
+}
+
+// Sends a folder's files one by one, and then their paths, so that all appear at once. An interrupted file starts again.
+class FolderUpload extends Upload {
+    // For one file while the node can be reached: a refusal of a large file can look like a lost connection.
+    static attemptLimit = 5;
+    attempts = 0;
+
+    /**
+     * @param {Folder} folder
+     * @param {HTMLFormElement} form
+     */
+    constructor({name, files, hidden}, form) {
+        super({name, size: totalSize(files)}, form);
+        this.files = files;
+        this.status.prepend(`${files.length} ${files.length === 1 ? "file" : "files"} · `);
+        if (hidden.size === 0) return;
+        const names = [...hidden].sort().slice(0, 5).map(path => `“${path}”`).join(", ");
+        const more = hidden.size > 5 ? ` and ${hidden.size - 5} more` : "";
+        this.row.append(element("p", {textContent: `Hidden files are left out: ${names}${more}.`}));
+    }
+
+    enqueue() {
+        this.attempts = 0;
+        super.enqueue();
+        showCost();
+    }
+
+    /** @returns {Promise<number>} how many bytes the node has. */
+    async begin() {
+        if (this.options.get("audience") !== "everybody" || this.options.get("days")) {
+            throw new Refusal("Folders are always public and never expire; choose “Everybody” and “Never”.");
+        }
+        if (this.files.length === 0) throw new Refusal("This folder has no files to publish.");
+        const odd = this.files.find(({path}) => /\p{Cc}/u.test(path));
+        if (odd) throw new Refusal(`“${odd.path}” has a control character; rename it, and choose the folder again.`);
+        // This changes nothing, but the node checks the name and the session.
+        await this.sendPaths([]);
+        return totalSize(this.files.filter(({id}) => id));
+    }
+
+    /**
+     * @param {number} start
+     * @returns {Promise<{page: string} | undefined>} nothing if the upload was stopped.
+     */
+    async sendFrom(start) {
+        let offset = start;
+        for (const [index, entry] of this.files.entries()) {
+            if (entry.id) continue;
+            await this.sendFile(entry, loaded => {
+                const bytes = `${size(this.bar.value = offset + loaded)} of ${size(this.file.size)}`;
+                this.status.textContent = `File ${index + 1} of ${this.files.length} · ${bytes}`;
+            });
+            if (this.state !== "sending") return;
+            offset += entry.file.size;
+        }
+        this.status.textContent = "Publishing";
+        const tree = await this.sendPaths(this.files);
+        const missing = new Set(tree.missing);
+        if (missing.size === 0) return {page: new URL(tree.link).pathname};
+        for (const entry of this.files) if (missing.has(entry.id)) delete entry.id;
+        throw new Refusal("The node no longer has some of the files; try again to send them.");
+    }
+
+    /**
+     * @param {FolderFile} entry
+     * @param {(loaded: number) => void} progress
+     */
+    async sendFile(entry, progress) {
+        await entry.file.slice(0, 1).arrayBuffer().catch(() => {
+            throw new Refusal(`“${entry.path}” has changed or is gone; remove the folder, and choose it again.`);
+        });
+        if (this.state !== "sending") return;
+        if (++this.attempts > FolderUpload.attemptLimit) {
+            throw new Refusal(`Sending “${entry.path}” keeps failing; it may be too large for your limits.`);
+        }
+        progress(0);
+        const query = new URLSearchParams({name: entry.file.name, copies: this.options.get("copies")});
+        const fields = {"Content-Type": "application/octet-stream"};
+        const response = await this.ask("POST", `/-/trees/files?${query}`, fields, entry.file, progress);
+        this.attempts = 0;
+        if (response.status === 413 && !response.getResponseHeader("Content-Type")?.startsWith("text/plain")) {
+            throw new Refusal(`“${entry.path}” is too large for the web server; ask its owner to raise that limit.`);
+        }
+        [entry.id] = JSON.parse(this.check(response).responseText);
+        this.failures = 0;
+    }
+
+    /**
+     * @param {FolderFile[]} files
+     * @returns {Promise<{link: string, missing: string[]}>}
+     */
+    async sendPaths(files) {
+        const query = new URLSearchParams({folder: `${this.form.dataset.account}/${this.name.value}`});
+        const list = files.map(({id, path}) => `${id} ${path}\n`).join("");
+        return JSON.parse(this.check(await this.ask("POST", `/-/trees?${query}`, {}, list)).responseText);
+    }
+}
+
 const uploads = [];
 const inState = (...states) => uploads.filter(upload => states.includes(upload.state));
 let isSending = false;
@@ -263,6 +395,8 @@ async function sendNext() {
     for (let next; [next] = inState("waiting"), next;) await next.send();
     isSending = false;
     const done = inState("done");
+    // A folder's row stays: it has the link, and says what was left out.
+    if (done.some(upload => upload instanceof FolderUpload)) return;
     if (done.length > 0 && inState("chosen", "paused").length === 0) {
         location.href = `${done.length === 1 ? done[0].page : "/"}?done=posted`;
     }
@@ -271,7 +405,6 @@ async function sendNext() {
 function showCost() {
     const form = document.getElementById("upload");
     const cost = document.getElementById("cost");
-    cost.dataset.general ??= cost.textContent;
     const total = inState("chosen").reduce((sum, upload) => sum + upload.file.size, 0);
     const [left, room] = [Number(form.dataset.left), Number(form.dataset.room)];
     const copies = form.elements.copies.value === "0"
@@ -284,14 +417,30 @@ function showCost() {
 
 function prepareUploads(form) {
     const drop = form.querySelector(".drop");
-    function choose(files) {
-        for (const file of files) {
-            const upload = new Upload(file, form);
+    const cost = document.getElementById("cost");
+    cost.dataset.general = cost.textContent;
+    /** @param {(File | Folder)[]} items */
+    function choose(items) {
+        for (const item of items) {
+            const upload = item instanceof File ? new Upload(item, form) : new FolderUpload(item, form);
             uploads.push(upload);
             document.getElementById("queue").append(upload.row);
         }
         showCost();
     }
+    /** @param {DataTransferItem} item */
+    function chooseDropped(item) {
+        const entry = item.webkitGetAsEntry();
+        if (!entry?.isDirectory) return choose([item.getAsFile()]);
+        cost.textContent = `Reading “${entry.name}”.`;
+        droppedFolder(entry).then(folder => choose([folder]), () => {
+            cost.textContent = `Not all of “${entry.name}” can be read; check its permissions, and drop it again.`;
+        });
+    }
+    form.elements.folder.addEventListener("change", event => {
+        if (event.target.files.length > 0) choose([chosenFolder([...event.target.files])]);
+        event.target.value = "";
+    });
     form.elements.files.addEventListener("change", event => {
         choose([...event.target.files]);
         event.target.value = "";
@@ -302,7 +451,7 @@ function prepareUploads(form) {
             if (!event.dataTransfer.types.includes("Files")) return;
             event.preventDefault();
             drop.classList.toggle("over", name === "dragover");
-            if (name === "drop") choose([...event.dataTransfer.files]);
+            if (name === "drop") [...event.dataTransfer.items].filter(item => item.kind === "file").forEach(chooseDropped);
         });
     }
     form.addEventListener("submit", event => {
