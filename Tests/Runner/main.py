@@ -22,6 +22,9 @@ RELEASED = Path("../shared/released/95bd057/node.xz")
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 # These tests never wait for a clock, so they can take whatever processor time the others leave.
 VIRTUAL_TIME = re.compile(r"(Primitives|Membership|Allowance|Catalogue|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b")
+MEASUREMENTS = (
+    "publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files", "trees", "sources",
+)  # fmt: skip
 
 
 class Run:
@@ -59,7 +62,7 @@ class Run:
             group = sensitive if suite.is_timing_sensitive else computing if VIRTUAL_TIME.match(suite.name) else waiting
             group.append(suite)
         installed = [self.package_test(node)]
-        for name in ("publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files"):
+        for name in MEASUREMENTS:
             installed.append(Job(f"as a user: {name}", ["Tests/Measurements/run", name, "--node", node]))
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: self.lanes.is_cancelled.set())

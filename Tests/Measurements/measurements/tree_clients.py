@@ -1,0 +1,142 @@
+"""Debian's programs read trees. The repository and the video are posted with the commands in the manual."""
+
+import getpass
+import secrets
+import threading
+import zipfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from harness.source_scene import LARGE, SMALL, write
+from harness.tree_scene import Proxy, TreeScene, install, recipe
+
+
+class Apt:
+    """A machine that uses the repository. It tries nothing twice."""
+
+    def __init__(self, scene: TreeScene, home: Path, url: str) -> None:
+        self.scene, self.home = scene, home
+        self.versions: list[int] = []
+        self.errors: list[str] = []
+        for name in "lists/partial", "archives/partial", "apt.conf.d", "preferences.d", "sources.list.d":
+            (home / name).mkdir(parents=True)
+        (home / "status").touch()
+        (home / "sources.list").write_text(f"deb [signed-by={home.parent}/key.gpg] {url}/project/apt ./\n")
+        settings = dict.fromkeys(("Dir::Etc", "Dir::State", "Dir::Cache", "Dir::Log"), home) | {
+            "Dir::State::status": home / "status", "APT::Sandbox::User": getpass.getuser(), "Acquire::Retries": 0,
+            "Acquire::By-Hash": "no",
+        }  # fmt: skip
+        (home / "conf").write_text("".join(f'{name} "{value}";\n' for name, value in settings.items()))
+
+    def download(self) -> None:
+        script = "rm -f ./*.deb; apt-get update --error-on=any; apt-get download steady changing"
+        outcome = self.scene.attempt(script, self.home, APT_CONFIG=str(self.home / "conf"))
+        if outcome.returncode != 0 or outcome.stderr:
+            self.errors.append(f"{self.home.name}: {outcome.stderr[:300]}")
+        self.versions += [int(path.name.split("_")[1]) for path in self.home.glob("changing_*.deb")]
+
+    def download_until(self, end: threading.Event) -> None:
+        while not end.is_set():
+            self.download()
+        self.download()
+
+
+def build_package(scene: TreeScene, place: Path, name: str, version: int) -> None:
+    """Every second version makes the index large enough for a redirect."""
+    write(place / name / "data")
+    text = "".join(f" {secrets.token_hex(35)}\n" for _ in range(version % 2 * 1_000))
+    scene.run(f"mkdir -p -m 755 repo {name}/DEBIAN; rm -f repo/{name}_*", place)
+    (place / name / "DEBIAN/control").write_text(
+        f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: Anna\nDescription: test\n{text}"
+    )
+    scene.run(f"dpkg-deb -Znone --build {name} repo", place)
+
+
+def apt(scene: TreeScene) -> None:
+    install("apt-utils", "gpg", "gpg-agent", "nginx")
+    place = scene.folder.folder("apt")
+    try:
+        scene.run("gpg --batch --passphrase '' --quick-generate-key Anna ed25519; gpg --export >key.gpg", place)
+        for name in "steady", "changing":
+            build_package(scene, place, name, 0)
+        scene.run(recipe("apt-ftparchive"), place)
+        scene.publish(place / "repo", "project/apt/", "--wait")
+        with Proxy(scene) as proxy, scene.served_by_others(LARGE):
+            urls = {"direct": scene.node.url, "neighbour": scene.node.url, "proxied": proxy.url}
+            republish(scene, place, [Apt(scene, place / name, url) for name, url in urls.items()])
+    finally:
+        scene.run("gpgconf --kill gpg-agent", place)
+
+
+def republish(scene: TreeScene, place: Path, readers: list[Apt]) -> None:
+    figures, count, end = scene.figures, 50 if scene.is_long else 5, threading.Event()
+    link = f"{scene.node.url}/project/apt/"
+    # apt rarely pauses between two files for as long as a post takes. This reader does.
+    slow, first = {"X-Forwarded-For": next(scene.addresses["JP"])}, (place / "repo/Packages").read_bytes()
+    scene.get(link + "InRelease", **slow)
+    with ThreadPoolExecutor(len(readers)) as threads:
+        downloads = [threads.submit(reader.download_until, end) for reader in readers]
+        try:
+            for version in range(1, count + 1):
+                build_package(scene, place, "changing", version)
+                scene.run(recipe("apt-ftparchive"), place)
+        finally:
+            end.set()
+    for download in downloads:
+        download.result()
+    versions = [version for reader in readers for version in reader.versions]
+    figures.expect(f"errors during {count} new versions", [error for one in readers for error in one.errors], [])
+    figures.figure("  updates with downloads", f"{len(versions)}, of {len(set(versions))} versions")
+    figures.expect("  the last versions", [last for one in readers for last in one.versions[-1:]], [count] * len(readers))
+    figures.expect("  Packages for the first InRelease", scene.get(link + "Packages", **slow).outcome(first), "right")
+
+
+def pip(scene: TreeScene) -> None:
+    install("python3-pip", "nginx")
+    root, content = scene.folder.folder("wheels"), secrets.token_bytes(LARGE)
+    for version, data in ("1.0", b"old"), ("1.1+local", content):
+        with zipfile.ZipFile(root / f"dish-{version}-py3-none-any.whl", "w") as wheel:
+            wheel.writestr("dish/data", data)
+            wheel.writestr(f"dish-{version}.dist-info/METADATA", f"Metadata-Version: 2.1\nName: dish\nVersion: {version}")
+            wheel.writestr(f"dish-{version}.dist-info/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
+            wheel.writestr(f"dish-{version}.dist-info/RECORD", "")
+    scene.publish(root, "wheels/", "--wait")
+    with Proxy(scene) as proxy, scene.served_by_others(LARGE):
+        command = f"python3 -m pip install --no-index --retries 0 --find-links {proxy.url}/wheels/ --target got dish"
+        scene.run(command, root, PIP_CONFIG_FILE="/dev/null")
+        scene.figures.expect("pip installs the latest version", (root / "got/dish/data").read_bytes() == content, True)
+
+
+def mirrors(scene: TreeScene) -> None:
+    install("wget", "rclone")
+    lengths = {"README": SMALL, "empty": 0, "1.0/app.tar.gz": LARGE, "1.0/a b/Grüße & 100% #1+:.bin": LARGE}
+    root, files = scene.fill("mirrored", lengths)
+    for target in ["mirror/files/", "whole/"] if scene.is_long else ["whole/"]:
+        scene.publish(root, target, "--wait")
+        link, header = f"{scene.node.url}/{target}", f"--header 'X-Forwarded-For: {next(scene.addresses['JP'])}'"
+        for name, arguments in {
+            "wget": f"-r -np -nH --cut-dirs {target.count('/')} -R 'index.html*,feed.xml' {link}",
+            "rclone": f"copy --retries 1 --exclude /feed.xml --http-url {link} :http: .",
+        }.items():
+            copy = scene.folder.folder(f"{name}-{target.replace('/', '')}")
+            with scene.served_by_others(2 * LARGE):
+                scene.run(f"{name} {header} {arguments}", copy)
+                found = {str(path.relative_to(copy)): path.read_bytes() for path in copy.rglob("*") if path.is_file()}
+                different = sorted(path for path, _ in found.items() ^ files.items())
+                scene.figures.expect(f"differences in {name}'s copy of {target}", different, [])
+
+
+def hls(scene: TreeScene) -> None:
+    install("ffmpeg")
+    place, link = scene.folder.folder("hls"), f"{scene.node.url}/videos/talk/"
+    scene.run("ffmpeg -f lavfi -i testsrc2=duration=18:rate=5 -g 5 -preset ultrafast -crf 10 talk.mp4", place)
+    scene.run(recipe("-hls_time"), place)
+    scene.publish(place / "talk", "videos/talk/", "--wait")
+    wanted = scene.run("ffmpeg -i talk/index.m3u8 -f md5 -", place)
+    with scene.served_by_others(sum(path.stat().st_size for path in place.glob("talk/*.ts"))):
+        header = f"X-Forwarded-For: {next(scene.addresses['US'])}"
+        found = scene.run(f"ffmpeg -xerror -headers '{header}' -i {link}index.m3u8 -f md5 -", place)
+        scene.figures.expect("ffmpeg plays the same frames as from the disk", found == wanted, True)
+    readings = [scene.get(link + name, "US", Origin="https://blog.example") for name in ("index.m3u8", "index0.ts")]
+    origins = {reading.response.headers["Access-Control-Allow-Origin"] for reading in readings}
+    scene.figures.expect("sites that may play it", origins, {"*"})
