@@ -65,13 +65,18 @@ extension Website: WebsiteBackend {
 
     public func file(at request: PathRequest) async throws(HTTPError) -> PathFile? {
         let name = StableName(account: request.segments[0], name: request.segments.dropFirst().joined(separator: "/"))
-        guard store.read({ $0.index.byName[name] == nil }) else { return nil }
+        if let publication = store.read({ $0.index.byName[name] }) {
+            // The command `get` of version 0.2 needs a redirect. It is known by not having a `User-Agent`.
+            guard PathFile.isPlaylist(name.name), !publication.hasEnded(at: now()),
+                request.head.value(of: "user-agent") != nil
+            else { return nil }
+            return PathFile(
+                .posted(publication.file), modified: publication.postedAt.milliseconds / 1000, account: name.account)
+        }
         do {
             if let source = settings.sources()[name.account] { return try await library.file(for: request, in: source) }
             guard let found = try await trees.file(for: request, at: now()) else { return nil }
-            var file = PathFile(.posted(found.file), modified: found.modified)
-            file.account = name.account
-            return file
+            return PathFile(.posted(found.file), modified: found.modified, account: name.account)
         } catch {
             throw HTTPError(describing: error)
         }

@@ -8,7 +8,8 @@ import Routing
 extension Connection {
     func answer(path segments: [String], of website: any WebsiteBackend) {
         guard segments.count > 1, head.bytes[head.path].last != UInt8(ascii: "/"), !head.isSignedByNode,
-            [.get, .head, .options].contains(head.method), website.hasPaths(below: segments[0])
+            [.get, .head, .options].contains(head.method),
+            website.hasPaths(below: segments[0]) || PathFile.isPlaylist(segments[segments.count - 1])
         else { return pass(to: website, segments: segments) }
         guard head.method != .options else { return answerPreflight() }
         noteProxy()

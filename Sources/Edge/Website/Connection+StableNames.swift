@@ -8,7 +8,8 @@ extension Connection {
     func followStableName(hasWaited: Bool) -> Bool {
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
         guard head.method == .get, head.query == nil, head.has("user-agent"), !head.isSignedByNode,
-            let named = namedFile, let file = services.routing.file(named.file), file.publisher == services.own,
+            let named = namedFile, !PathFile.isPlaylist(named.name), let file = services.routing.file(named.file),
+            file.publisher == services.own,
             !file.id.isPrivate, services.budgets?.renewal(of: file.id, by: file.publisher) == nil,
             !head.has("if-none-match"), !head.has("if-modified-since")
         else { return false }

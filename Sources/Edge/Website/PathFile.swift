@@ -24,7 +24,7 @@ public struct PathFile: Sendable {
     /// Since when the path leads to this content, in seconds since 1970.
     public let modified: Int64
     /// The account that pays; nil for a source.
-    public var account: String?
+    public let account: String?
     /// Called with the bytes that this node begins to send, and with the negative of those that it has then not sent.
     public var noteDemand: @Sendable (Int64) -> Void = { _ in }
 
@@ -33,7 +33,9 @@ public struct PathFile: Sendable {
     /// Such files name others by relative addresses, which work only at their path.
     private static let playlistEndings = [".m3u8", ".m3u", ".mpd", ".pls", ".xspf", ".css"]
 
-    public init(_ content: Content, modified: Int64) { (self.content, self.modified) = (content, modified) }
+    public init(_ content: Content, modified: Int64, account: String? = nil) {
+        (self.content, self.modified, self.account) = (content, modified, account)
+    }
 
     public static func isPlaylist(_ name: String) -> Bool {
         playlistEndings.contains(where: name.lowercased().hasSuffix)
