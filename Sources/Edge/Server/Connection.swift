@@ -119,7 +119,9 @@ final class Connection: ChannelDuplexHandler {
         switch phase {
         case .lingering:
             lingered += bytes.readableBytes
-            if lingered > RequestReader.aheadLimit { close() } else { context.read() }
+            // A web server reads the refusal of an upload only if it can go on writing. On this machine, that costs nothing.
+            let isFree = head.contentLength > 0 && isFromProxy && isOnThisMachine
+            if lingered > RequestReader.aheadLimit, !isFree { close() } else { context.read() }
         case .closed: break
         case .seeding(let peer): peer.receive(bytes.readableBytesView)
         case .idle, .receiving, .paying, .asking, .handling, .sending: reader.append(bytes)

@@ -65,6 +65,7 @@ final class FileResponseSender {
     private var counted: Int64 = 0
     /// Whether the client may be a program on this machine. True until a check shows otherwise.
     private var mayBeHere = true
+    private var isWatchingLength = false
 
     init(
         to request: FileRequest, on connection: Connection, _ status: HTTPStatus, head: ByteBuffer, file: OutgoingFile?,
@@ -220,6 +221,20 @@ final class FileResponseSender {
             }
         }
         isReturned = true
+        if isWriting, !parts.file.isEmpty { watchLength() }
+    }
+
+    /// If the file is cut short while a slice waits for the socket, `sendfile` sends nothing, and is called for ever.
+    private func watchLength() {
+        guard !exchange(&isWatchingLength, with: true) else { return }
+        loop.assumeIsolated().scheduleTask(in: .seconds(1)) { [weak self] in
+            guard let self else { return }
+            isWatchingLength = false
+            guard isCurrent, isWriting else { return }
+            // Unlike `breakOff`, this leaves the file open until the channel has let go of it.
+            guard file?.isShorter(than: request.bytes.upperBound) == true else { return watchLength() }
+            connection.close()
+        }
     }
 
     // MARK: The withheld end

@@ -84,6 +84,10 @@ struct SourceService: SourceHost {
 
     func askForCopies(of file: FileID) async throws { try await publisher.askForCopies(of: file) }
 
+    func copies(of file: FileID) -> Int {
+        routing.file(file)?.holders.count { $0.isComplete && $0.id != publisher.identity.nodeID } ?? 0
+    }
+
     func link(_ file: FileID, to target: String) async throws { try await publisher.fileStore.link(file, to: target) }
 
     func download(

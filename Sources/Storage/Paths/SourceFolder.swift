@@ -16,6 +16,9 @@ public struct SourceFolder: Sendable {
     /// A web server runs such files, and their text often has passwords.
     private static let programEndings: Set<Substring> = ["php", "phtml", "cgi"]
 
+    /// A name in a mixed form is sought among this many of a folder.
+    private static let searchLimit = 1000
+
     private let root: String
     private let forbidden: String?
 
@@ -38,7 +41,11 @@ public struct SourceFolder: Sendable {
             let forms =
                 name.utf8.allSatisfy { $0 < 0x80 }
                 ? [] : [name, name.precomposedStringWithCanonicalMapping, name.decomposedStringWithCanonicalMapping]
-            path += "/" + (forms.first { access(path + "/" + $0, F_OK) == 0 } ?? name)
+            // Strings are equal in all forms, also in mixed ones.
+            let found =
+                forms.first { access(path + "/" + $0, F_OK) == 0 }
+                ?? (forms.isEmpty ? nil : try? names(in: path, limit: Self.searchLimit))?.first { $0 == name }
+            path += "/" + (found ?? name)
         }
         return segments.contains(where: isHidden) ? .nothing : try item(at: path)
     }

@@ -21,6 +21,8 @@ public protocol SourceHost: Sendable {
     /// Posts a file without copies, unless it is posted already. Nil if it is denied for legal reasons.
     func post(_ file: IngestedFile, as described: RoutingFile) async throws -> Posting?
     func askForCopies(of file: FileID) async throws
+    /// How many other nodes have all of the file.
+    func copies(of file: FileID) -> Int
     /// See `PieceFolder.link`.
     func link(_ file: FileID, to target: String) async throws
     /// See `HTTPClient.download`.

@@ -45,6 +45,7 @@ actor SourceLibrary {
     var entries: [String: Entry] = [:]
     var folders = FolderState()
     var servers = ServerState()
+    var crowds: [String: Crowd] = [:]
     /// The bytes that each fetch takes of its source's cache.
     let reserved = Mutex<[String: [String: Int64]]>([:])
     /// By the name of the source.
@@ -75,8 +76,12 @@ actor SourceLibrary {
         else { throw HTTPError.notFound }
         let key = request.segments.map(PercentEncoding.encode).joined(separator: "/")
         if entries[key]?.record.place != source.place { end(key) }
-        return source.folder != nil
-            ? try await file(key, inFolder: source, request) : try await file(key, atServer: source, request)
+        func find() async throws -> PathFile? {
+            source.folder != nil
+                ? try await file(key, inFolder: source, request) : try await file(key, atServer: source, request)
+        }
+        guard let found = try await find() else { return nil }
+        return await waitInCrowd(for: found, key, request) ? try await find() : found
     }
 
     /// The posted version, if the node still has it.
@@ -177,6 +182,7 @@ actor SourceLibrary {
 
     /// Begins a turn of maintenance. The caller does not wait for it, since a source may hang.
     func maintain() {
+        crowds = crowds.filter { .now - $1.began < Self.crowdPatience * 5 }
         guard !isMaintaining else { return }
         isMaintaining = true
         Task {
