@@ -42,6 +42,8 @@ actor SourceLibrary {
     let listing = DispatchQueue(label: "potluck.listing")
     /// For short and for long files, so that a long one does not hold up all others.
     private let hashing = ["short", "long"].map { DispatchQueue(label: "potluck.hashing.\($0)", qos: .utility) }
+    /// Each post under way keeps a snapshot of the node in memory, so only a few run at once.
+    private let posting = (0..<8).map { _ in SerialTasks() }
     var entries: [String: Entry] = [:]
     var folders = FolderState()
     var servers = ServerState()
@@ -139,10 +141,12 @@ actor SourceLibrary {
             lifetime: response.map { $0.lifetime ?? $0.assumedLifetime }, readAt: now)
         if case .inFolder(let file) = version.bytes { record.version = file.version }
         let row = try Self.row(record)
-        _ = try await site.pathPostings.post { @Sendable [host] in
-            try await host.post(hashed, as: version.file).map { [$0] } ?? []
-        } record: { database, _ in
-            try database.write(sourceFiles: [key: row])
+        _ = try await posting[Int(id.bytes.words.0 % UInt64(posting.count))].perform { [host, site] in
+            try await site.pathPostings.post {
+                try await host.post(hashed, as: version.file).map { [$0] } ?? []
+            } record: { database, _ in
+                try database.write(sourceFiles: [key: row])
+            }
         }
         end(key)
         entries[key] = Entry(record: record, demand: version.demand, freshUntil: .now + (record.lifetime ?? .zero))
