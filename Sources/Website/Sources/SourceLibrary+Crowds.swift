@@ -3,18 +3,18 @@ import Operations
 import Primitives
 import Routing
 
-// If a crowd asks for a file without copies, this node would send it to everybody. So all but the first readers wait a
+// If a crowd asks for a file without copies, this node would send it to everybody. So all but the first reader wait a
 // moment, in which the copies can be made.
 extension SourceLibrary {
     struct Crowd {
         let began = ContinuousClock.now
-        var readers = 0
+        let firstReader: IPAddress
         var copying: Task<Void, Never>?
     }
 
-    /// More than `firstReaders` within this time are a crowd, which waits at most as long.
+    /// Two addresses within this time are a crowd, which waits at most as long.
     static let crowdPatience = Duration.seconds(2)
-    private static let firstReaders = 2
+
     /// Longer files cannot be copied in that time.
     private static let longestAwaited = ByteCount.megabytes(100)
 
@@ -32,13 +32,15 @@ extension SourceLibrary {
             !PathFile.isPlaylist(key),
             request.head.method == .get, [nil, "bytes=0-"].contains(request.head.value(of: "range"))
         else { return false }
-        var crowd = crowds[key].flatMap { .now - $0.began < Self.crowdPatience ? $0 : nil } ?? Crowd()
-        crowd.readers += 1
-        if crowd.readers > Self.firstReaders {
+        var crowd =
+            crowds[key].flatMap { .now - $0.began < Self.crowdPatience ? $0 : nil }
+            ?? Crowd(firstReader: request.client)
+        if request.client != crowd.firstReader {
             crowd.copying = Task {
-                file.noteDemand(length.bytes)
+                // With the first reader, this pays for copies.
+                file.noteDemand(2 * length.bytes)
                 await waitForCopies(of: key)
-                file.noteDemand(-length.bytes)
+                file.noteDemand(-2 * length.bytes)
             }
         }
         crowds[key] = crowd
