@@ -32,9 +32,19 @@ struct ListCommand: AsyncParsableCommand {
                     "This node knows no files yet; share one with `\(program) post\(daemon.option) <file>`.")
                 return
             }
-            Terminal.print(Self.table(files))
+            let shown = Self.shown(of: files)
+            Terminal.print(Self.table(shown))
+            if shown.count < files.count {
+                Terminal.remark("\(files.count - shown.count) withdrawn files are listed only with --json.")
+            }
             if let remark = status.flatMap({ Self.remark(on: files, $0.members) }) { Terminal.remark(remark) }
         }
+    }
+
+    /// Folders and sources withdraw thousands of files, whose names are not kept. These would bury the others.
+    static func shown(of files: [FileView]) -> [FileView] {
+        let named = files.filter { $0.withdrawnAt == nil || !$0.name.isEmpty }
+        return files.count - named.count > 10 ? named : files
     }
 
     /// A remark that says when more copies will follow. It applies if a file has too few copies although every member
