@@ -1,13 +1,27 @@
 // Improves pages that also work without it: copy buttons, questions before a removal, live updates, resumable uploads.
 "use strict";
 
-const all = (selector, root = document) => [...root.querySelectorAll(selector)];
+/** @type {(selector: string) => HTMLElement[]} */
+const all = selector => Array.from(document.querySelectorAll(selector));
+/** @param {string} id */
+const byID = id => /** @type {HTMLElement} */ (document.getElementById(id));
+/** @type {(form: HTMLElement, name: string) => HTMLInputElement} */
+const field = (form, name) => /** @type {HTMLInputElement} */ (form.querySelector(`input[name=${name}]`));
+/** @param {XMLHttpRequest} response */
+const isText = response => (response.getResponseHeader("Content-Type") || "").startsWith("text/plain");
+/** @param {number} seconds */
 const sleep = seconds => new Promise(resume => setTimeout(resume, seconds * 1000));
 
+/**
+ * @template {keyof HTMLElementTagNameMap} Name
+ * @param {Name} name
+ * @returns {HTMLElementTagNameMap[Name]}
+ */
 function element(name, properties = {}) {
     return Object.assign(document.createElement(name), properties);
 }
 
+/** @param {number} bytes */
 function size(bytes) {
     const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
     return `${Number((bytes / 1000 ** power).toPrecision(3))}\u00a0${["B", "kB", "MB", "GB", "TB"][power]}`;
@@ -18,12 +32,14 @@ for (const part of all(".unscripted")) part.remove();
 
 for (const button of all(".copy button")) {
     button.hidden = false;
+    /** @param {string} text */
+    const show = text => button.replaceChildren(text);
     button.addEventListener("click", async () => {
-        const input = button.parentElement.querySelector("input");
+        const [input] = /** @type {HTMLElement} */ (button.parentElement).querySelectorAll("input");
         input.select();
-        button.textContent = await navigator.clipboard.writeText(input.value).then(() => "Copied", () => "Selected");
+        show(await navigator.clipboard.writeText(input.value).then(() => "Copied", () => "Selected"));
         await sleep(2);
-        button.textContent = "Copy";
+        show("Copy");
     });
 }
 
@@ -32,16 +48,18 @@ for (const form of all("form[data-question]")) {
 }
 
 // Replaces the sections that have changed. Updates cost allowance, so they stop while the page is hidden.
+/** @param {URL} url */
 function follow(url) {
+    /** @type {EventSource | null} */
     let source = null;
     function update() {
-        source?.close();
+        if (source) source.close();
         if (document.hidden) return;
         const own = source = new EventSource(url);
         own.onmessage = event => {
             url.searchParams.set("state", event.lastEventId);
             for (const [id, content] of Object.entries(JSON.parse(event.data))) {
-                const section = document.getElementById(id);
+                const section = byID(id);
                 // Somebody who is reading a table in a section keeps it, and their place in it.
                 if (!section.contains(document.activeElement) && !section.querySelector("details[open]")) {
                     section.innerHTML = content;
@@ -55,22 +73,26 @@ function follow(url) {
     update();
 }
 
-for (const part of all("[data-events]")) follow(new URL(part.dataset.events, location));
+for (const part of all("[data-events]")) follow(new URL(part.dataset.events || "", location.href));
 
 // A refusal that trying again does not change.
 class Refusal extends Error {}
 
+// By default, nginx refuses larger requests.
+const smallestPart = 1e6;
+let largestPart = 32e6;
+
 // One file on its way to the node, with its row in the list (draft-ietf-httpbis-resumable-upload).
 class Upload {
-    // By default, nginx refuses larger requests.
-    static smallestPart = 1e6;
-    static largestPart = 32e6;
-
+    /**
+     * @param {{name: string, size: number, lastModified?: number}} file a `File`, except for a folder.
+     * @param {HTMLFormElement} form
+     */
     constructor(file, form) {
         this.file = file;
         this.form = form;
         this.state = "chosen";
-        this.part = Upload.smallestPart;
+        this.part = smallestPart;
         this.fingerprint = `${file.size} ${file.lastModified} ${encodeURIComponent(file.name).slice(-200)}`;
         this.name = element("input", {value: file.name, dir: "auto", required: true, ariaLabel: "Name in the link"});
         this.status = element("small", {textContent: size(file.size)});
@@ -78,26 +100,34 @@ class Upload {
         this.remove = element("button", {type: "button", className: "plain", textContent: "Remove"});
         this.bar = element("progress", {max: file.size || 1, value: 0, hidden: true, ariaLabel: file.name});
         this.row = element("li");
-        this.row.append(element("span"), this.status, this.pause, this.remove, this.bar);
-        this.row.firstChild.append(this.name);
+        this.title = element("span");
+        this.url = "";
+        this.row.append(this.title, this.status, this.pause, this.remove, this.bar);
+        this.title.append(this.name);
         this.pause.addEventListener("click", () => this.state === "paused" ? this.enqueue() : this.stop("paused"));
         this.remove.addEventListener("click", () => this.discard());
 
         const earlier = all("#unfinished li").find(row => row.dataset.fingerprint === this.fingerprint);
         if (!earlier) return;
-        this.url = earlier.dataset.upload;
-        this.name.value = earlier.firstChild.textContent;
+        this.url = earlier.dataset.upload || "";
+        this.name.value = earlier.children[0].textContent || "";
         // The upload keeps its earlier options, so it goes on only when its audience has been shown.
         this.fix(new FormData());
         this.stop("paused");
         this.status.textContent = `Begun earlier, for ${earlier.dataset.audience}`;
-        if (all("#unfinished li").length === 1) earlier.closest("section").remove(); else earlier.remove();
+        (all("#unfinished li").length === 1 && earlier.closest("section") || earlier).remove();
     }
 
     // From now on, the name and the options cannot be changed.
+    /** @param {FormData} options */
     fix(options) {
         this.options = options;
-        this.row.firstChild.replaceChildren(element("bdi", {textContent: this.name.value}));
+        this.title.replaceChildren(element("bdi", {textContent: this.name.value}));
+    }
+
+    /** @param {string} name */
+    option(name) {
+        return String(this.options && this.options.get(name) || "");
     }
 
     enqueue() {
@@ -110,9 +140,10 @@ class Upload {
         sendNext();
     }
 
+    /** @param {string} state */
     stop(state) {
         this.state = state;
-        this.request?.abort();
+        if (this.request) this.request.abort();
         this.pause.textContent = "Continue";
         this.pause.hidden = false;
         this.status.textContent = `Paused at ${size(this.bar.value)} of ${size(this.file.size)}`;
@@ -124,21 +155,29 @@ class Upload {
         showCost();
         if (!this.url) return;
         this.ask("DELETE", this.url).then(response => this.check(response)).catch(error => {
-            document.getElementById("cost").textContent = `“${this.name.value}” was not removed. ${error.message}`;
+            byID("cost").textContent = `“${this.name.value}” was not removed. ${error.message}`;
         });
     }
 
     // Resolves with the request once it has a response. Rejects if it fails, or if its body stops moving.
+    /**
+     * @param {string} method
+     * @param {string} url
+     * @param {XMLHttpRequestBodyInit | null} body
+     * @param {(loaded: number) => void} progress
+     * @returns {Promise<XMLHttpRequest>}
+     */
     ask(method, url, fields = {}, body = null, progress = () => {}) {
         return new Promise((resolve, reject) => {
             const request = this.request = new XMLHttpRequest();
-            let timer;
+            let timer = 0;
+            /** @param {number} seconds */
             const watch = seconds => {
                 clearTimeout(timer);
                 timer = setTimeout(() => request.abort(), seconds * 1000);
             };
             request.open(method, url);
-            request.setRequestHeader("Potluck-Token", this.form.elements.token.value);
+            request.setRequestHeader("Potluck-Token", field(this.form, "token").value);
             for (const [name, value] of Object.entries(fields)) request.setRequestHeader(name, value);
             request.upload.onprogress = event => { watch(60); progress(event.loaded); };
             request.onload = () => resolve(request);
@@ -149,10 +188,10 @@ class Upload {
         });
     }
 
+    /** @param {XMLHttpRequest} response */
     check(response) {
         if (response.status < 300) return response;
-        const isText = response.getResponseHeader("Content-Type")?.startsWith("text/plain");
-        const reason = isText && response.responseText.split("\n")[0] || {
+        const reason = isText(response) && response.responseText.split("\n")[0] || {
             403: "You are no longer signed in; reload this page.",
             404: "The node no longer has this upload; remove it, and choose the file again.",
         }[response.status] || `The server answers with status ${response.status}.`;
@@ -164,23 +203,26 @@ class Upload {
         if (!this.url) {
             const query = new URLSearchParams({name: this.name.value, fingerprint: this.fingerprint});
             for (const name of ["title", "collection", "audience", "days", "copies"]) {
-                query.set(name, this.options.get(name) ?? "");
+                query.set(name, this.option(name));
             }
             const fields = {"Upload-Complete": "?0", "Upload-Length": this.file.size};
-            this.url = this.check(await this.ask("POST", `/-/uploads?${query}`, fields)).getResponseHeader("Location");
+            const response = this.check(await this.ask("POST", `/-/uploads?${query}`, fields));
+            this.url = response.getResponseHeader("Location") || "";
         }
-        if (this.options.get("description")) {
-            const fields = {token: this.options.get("token"), description: this.options.get("description")};
+        if (this.option("description")) {
+            const fields = {token: this.option("token"), description: this.option("description")};
             this.check(await this.ask("POST", this.url, {}, new URLSearchParams(fields)));
         }
         return Number(this.check(await this.ask("HEAD", this.url)).getResponseHeader("Upload-Offset"));
     }
 
     // Sends parts of about two seconds each. Returns the node's last answer; nothing if the upload was stopped.
+    /** @param {number} start */
     async sendFrom(start) {
         const began = performance.now();
-        for (let offset = start; this.state === "sending";) {
-            const part = this.file.slice(offset, offset + this.part);
+        for (let next = start; this.state === "sending";) {
+            const offset = next;
+            const part = /** @type {File} */ (this.file).slice(offset, offset + this.part);
             const isLast = offset + part.size >= this.file.size;
             await part.slice(0, 1).arrayBuffer().catch(() => {
                 throw new Refusal("The file has changed or is gone; remove it, and choose it again.");
@@ -199,19 +241,19 @@ class Upload {
                     ? "Publishing" : `${size(done)} of ${size(this.file.size)} · ${size(speed)}/s`;
             }).catch(error => {
                 // A proxy may also refuse a large part by closing the connection.
-                this.part = Upload.smallestPart;
+                this.part = smallestPart;
                 throw error;
             });
-            if (response.status === 413 && part.size > Upload.smallestPart) {
-                this.part = Upload.largestPart = Upload.smallestPart;
+            if (response.status === 413 && part.size > smallestPart) {
+                this.part = largestPart = smallestPart;
                 continue;
             }
             if (response.status !== 409 || !response.getResponseHeader("Upload-Offset")) this.check(response);
             if (response.status === 200) return JSON.parse(response.responseText);
-            offset = Number(response.getResponseHeader("Upload-Offset"));
+            next = Number(response.getResponseHeader("Upload-Offset"));
             this.failures = 0;
             const fitting = Math.round(part.size * 2000 / (performance.now() - sent));
-            this.part = Math.max(Upload.smallestPart, Math.min(Upload.largestPart, 2 * this.part, fitting));
+            this.part = Math.max(smallestPart, Math.min(largestPart, 2 * this.part, fitting));
         }
     }
 
@@ -225,28 +267,30 @@ class Upload {
             } catch (error) {
                 if (this.state !== "sending") return;
                 if (error instanceof Refusal) return this.fail(error.message);
-                this.status.textContent = `${error.message} Trying again.`;
+                this.status.textContent = `${/** @type {Error} */ (error).message} Trying again.`;
                 await sleep(Math.min(15, ++this.failures));
             }
         }
     }
 
+    /** @param {string} reason */
     fail(reason) {
         this.stop("paused");
         this.row.className = "failed";
         if (!this.url) {
             this.options = null;
-            this.row.firstChild.replaceChildren(this.name);
+            this.title.replaceChildren(this.name);
         }
         this.status.textContent = reason;
         this.pause.textContent = "Try again";
-        document.getElementById("cost").textContent = `“${this.name.value}” was not published. ${reason}`;
+        byID("cost").textContent = `“${this.name.value}” was not published. ${reason}`;
     }
 
+    /** @param {string} page */
     finish(page) {
         this.state = "done";
         this.page = page;
-        this.row.firstChild.replaceChildren(element("a", {href: page, dir: "auto", textContent: this.name.value}));
+        this.title.replaceChildren(element("a", {href: page, dir: "auto", textContent: this.name.value}));
         this.status.textContent = "Published";
         this.pause.hidden = this.remove.hidden = this.bar.hidden = true;
     }
@@ -287,12 +331,11 @@ async function droppedFolder(directory, folder = emptyFolder(directory.name), pr
     }
 }
 
+// For one file while the node can be reached: a refusal of a large file can look like a lost connection.
+const attemptLimit = 5;
+
 // Sends a folder's files one by one, and then their paths, so that all appear at once. An interrupted file starts again.
 class FolderUpload extends Upload {
-    // For one file while the node can be reached: a refusal of a large file can look like a lost connection.
-    static attemptLimit = 5;
-    attempts = 0;
-
     /**
      * @param {Folder} folder
      * @param {HTMLFormElement} form
@@ -300,6 +343,7 @@ class FolderUpload extends Upload {
     constructor({name, files, hidden}, form) {
         super({name, size: totalSize(files)}, form);
         this.files = files;
+        this.attempts = 0;
         this.status.prepend(`${files.length} ${files.length === 1 ? "file" : "files"} · `);
         if (hidden.size === 0) return;
         const names = [...hidden].sort().slice(0, 5).map(path => `“${path}”`).join(", ");
@@ -315,7 +359,7 @@ class FolderUpload extends Upload {
 
     /** @returns {Promise<number>} how many bytes the node has. */
     async begin() {
-        if (this.options.get("audience") !== "everybody" || this.options.get("days")) {
+        if (this.option("audience") !== "everybody" || this.option("days")) {
             throw new Refusal("Folders are always public and never expire; choose “Everybody” and “Never”.");
         }
         if (this.files.length === 0) throw new Refusal("This folder has no files to publish.");
@@ -345,7 +389,7 @@ class FolderUpload extends Upload {
         const tree = await this.sendPaths(this.files);
         const missing = new Set(tree.missing);
         if (missing.size === 0) return {page: new URL(tree.link).pathname};
-        for (const entry of this.files) if (missing.has(entry.id)) delete entry.id;
+        for (const entry of this.files) if (entry.id && missing.has(entry.id)) delete entry.id;
         throw new Refusal("The node no longer has some of the files; try again to send them.");
     }
 
@@ -358,15 +402,15 @@ class FolderUpload extends Upload {
             throw new Refusal(`“${entry.path}” has changed or is gone; remove the folder, and choose it again.`);
         });
         if (this.state !== "sending") return;
-        if (++this.attempts > FolderUpload.attemptLimit) {
+        if (++this.attempts > attemptLimit) {
             throw new Refusal(`Sending “${entry.path}” keeps failing; it may be too large for your limits.`);
         }
         progress(0);
-        const query = new URLSearchParams({name: entry.file.name, copies: this.options.get("copies")});
+        const query = new URLSearchParams({name: entry.file.name, copies: this.option("copies")});
         const fields = {"Content-Type": "application/octet-stream"};
         const response = await this.ask("POST", `/-/trees/files?${query}`, fields, entry.file, progress);
         this.attempts = 0;
-        if (response.status === 413 && !response.getResponseHeader("Content-Type")?.startsWith("text/plain")) {
+        if (response.status === 413 && !isText(response)) {
             throw new Refusal(`“${entry.path}” is too large for the web server; ask its owner to raise that limit.`);
         }
         [entry.id] = JSON.parse(this.check(response).responseText);
@@ -384,7 +428,9 @@ class FolderUpload extends Upload {
     }
 }
 
+/** @type {Upload[]} */
 const uploads = [];
+/** @param {string[]} states */
 const inState = (...states) => uploads.filter(upload => states.includes(upload.state));
 let isSending = false;
 
@@ -403,52 +449,55 @@ async function sendNext() {
 }
 
 function showCost() {
-    const form = document.getElementById("upload");
-    const cost = document.getElementById("cost");
+    const form = byID("upload");
+    const cost = byID("cost");
     const total = inState("chosen").reduce((sum, upload) => sum + upload.file.size, 0);
     const [left, room] = [Number(form.dataset.left), Number(form.dataset.room)];
-    const copies = form.elements.copies.value === "0"
+    const copies = field(form, "copies").value === "0"
         ? "Without copies, publishing costs hardly any allowance, and this node serves all readers itself."
         : `Making the copies costs about ${size(total)} of the allowance.`
             + (total > left ? ` Only ${size(left)} can go to copies now, so some have to wait.` : "");
     cost.textContent = inState("chosen").length === 0
-        ? cost.dataset.general : copies + (total > room ? ` There is room for only ${size(room)}.` : "");
+        ? cost.dataset.general || "" : copies + (total > room ? ` There is room for only ${size(room)}.` : "");
 }
 
+/** @param {HTMLFormElement} form */
 function prepareUploads(form) {
-    const drop = form.querySelector(".drop");
-    const cost = document.getElementById("cost");
-    cost.dataset.general = cost.textContent;
+    const [drop] = all("#upload .drop");
+    const [files, folder] = [field(form, "files"), /** @type {HTMLInputElement} */ (byID("folder"))];
+    const cost = byID("cost");
+    cost.dataset.general = cost.textContent || "";
     /** @param {(File | Folder)[]} items */
     function choose(items) {
         for (const item of items) {
             const upload = item instanceof File ? new Upload(item, form) : new FolderUpload(item, form);
             uploads.push(upload);
-            document.getElementById("queue").append(upload.row);
+            byID("queue").append(upload.row);
         }
         showCost();
     }
     /** @param {DataTransferItem} item */
     function chooseDropped(item) {
         const entry = item.webkitGetAsEntry();
-        if (!entry?.isDirectory) return choose([item.getAsFile()]);
+        const file = item.getAsFile();
+        if (!entry || !entry.isDirectory) return choose(file ? [file] : []);
         cost.textContent = `Reading “${entry.name}”.`;
-        droppedFolder(entry).then(folder => choose([folder]), () => {
+        droppedFolder(/** @type {FileSystemDirectoryEntry} */ (entry)).then(dropped => choose([dropped]), () => {
             cost.textContent = `Not all of “${entry.name}” can be read; check its permissions, and drop it again.`;
         });
     }
-    form.elements.folder.addEventListener("change", event => {
-        if (event.target.files.length > 0) choose([chosenFolder([...event.target.files])]);
-        event.target.value = "";
+    folder.addEventListener("change", () => {
+        if (folder.files && folder.files.length > 0) choose([chosenFolder([...folder.files])]);
+        folder.value = "";
     });
-    form.elements.files.addEventListener("change", event => {
-        choose([...event.target.files]);
-        event.target.value = "";
+    files.addEventListener("change", () => {
+        choose([...files.files || []]);
+        files.value = "";
     });
-    form.elements.copies.addEventListener("input", showCost);
-    for (const name of ["dragover", "dragleave", "drop"]) {
+    field(form, "copies").addEventListener("input", showCost);
+    for (const name of /** @type {const} */ (["dragover", "dragleave", "drop"])) {
         document.addEventListener(name, event => {
-            if (!event.dataTransfer.types.includes("Files")) return;
+            if (!event.dataTransfer || !event.dataTransfer.types.includes("Files")) return;
             event.preventDefault();
             drop.classList.toggle("over", name === "dragover");
             if (name === "drop") [...event.dataTransfer.items].filter(item => item.kind === "file").forEach(chooseDropped);
@@ -456,10 +505,10 @@ function prepareUploads(form) {
     }
     form.addEventListener("submit", event => {
         event.preventDefault();
-        if (inState("chosen", "paused").length === 0) return form.elements.files.click();
+        if (inState("chosen", "paused").length === 0) return files.click();
         for (const upload of inState("chosen", "paused")) upload.enqueue();
     });
     addEventListener("beforeunload", event => inState("waiting", "sending").length > 0 && event.preventDefault());
 }
 
-for (const form of all("#upload")) prepareUploads(form);
+for (const form of all("#upload")) prepareUploads(/** @type {HTMLFormElement} */ (form));
