@@ -70,8 +70,10 @@ extension Website: WebsiteBackend {
             guard PathFile.isPlaylist(name.name), !publication.hasEnded(at: now()),
                 request.head.value(of: "user-agent") != nil
             else { return nil }
-            return PathFile(
+            var file = PathFile(
                 .posted(publication.file), modified: publication.postedAt.milliseconds / 1000, account: name.account)
+            file.mayLeavePath = store.read { $0.trees[name.account] == nil }
+            return file
         }
         do {
             if let source = settings.sources()[name.account] { return try await library.file(for: request, in: source) }

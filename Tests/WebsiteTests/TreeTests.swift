@@ -81,6 +81,16 @@ struct TreeTests {
         #expect(site.website.file(named: "a.txt", of: "paul")?.file == published)
     }
 
+    @Test func `binds a published playlist to its path only if there are folders beside it`() async throws {
+        try await paul.publish("radio.m3u", "https://radio.example/live")
+        var head = HTTPRequestHead()
+        try Array("GET / HTTP/1.0\r\nUser-Agent: player\r\n\r\n".utf8).withUnsafeBytes { try head.parse($0) }
+        let request = PathRequest(segments: ["paul", "radio.m3u"], head: head, client: .v4(1), connection: 1)
+        #expect(try await site.website.file(at: request)?.mayLeavePath == true)
+        try await paul.put("/paul/low/0.ts", "segment")
+        #expect(try await site.website.file(at: request)?.mayLeavePath == false)
+    }
+
     @Test func `lists names that sort around a slash, as text`() async throws {
         let file = try await stage("one")
         try await change(["a.b": file, "a/x": file, "a/y/z": file, "a0": file, "<i>:\"": file, "a/\u{301}": file])

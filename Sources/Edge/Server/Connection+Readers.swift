@@ -66,7 +66,9 @@ extension Connection {
         {
             services.reportProxies(.further(request.client))
         }
-        guard !isBoundToPath(request) else { return refuseAtPath(request, because: failure) }
+        guard !isBoundToPath(request) || pathFile?.mayLeavePath == true else {
+            return refuseAtPath(request, because: failure)
+        }
         var query = query(for: request)
         query.ownRemaining = .zero
         let choice = services.routing.decide(query, at: services.now()).choice

@@ -25,6 +25,8 @@ public struct PathFile: Sendable {
     public let modified: Int64
     /// The account that pays; nil for a source.
     public let account: String?
+    /// Whether even a playlist is redirected if this node cannot send it. One without a folder may name whole URLs.
+    public var mayLeavePath = false
     /// Called with the bytes that this node begins to send, and with the negative of those that it has then not sent.
     public var noteDemand: @Sendable (Int64) -> Void = { _ in }
 
