@@ -27,6 +27,7 @@ public struct Source: Codable, Equatable, Sendable {
 
     /// What is wrong with a source of this name, as the end of a sentence.
     public func complaint(as name: String) -> String? {
+        guard name != "peer" else { return "the name “peer” is reserved for requests between nodes; choose another" }
         guard (try? StableName.account(named: name)) == name else {
             return
                 "“\(name.excerpt)” cannot be a source's name; use 2 to 32 small letters from a to z, digits and hyphens"
