@@ -1,0 +1,60 @@
+import Foundation
+import Testing
+
+@testable import Website
+
+@Suite("Telling robots from people")
+struct UserAgentTests {
+    /// A list of the Open Podcast Analytics Working Group, beside the repository.
+    private struct List: Decodable {
+        struct Entry: Decodable { let examples: [String]? }
+
+        static let folder = URL(filePath: #filePath).appending(path: "../../../../shared/user-agents").standardized
+        static var isThere: Bool { FileManager.default.fileExists(atPath: folder.path) }
+
+        let entries: [Entry]
+    }
+
+    @Test
+    func `crawlers, directories, previews and watches are robots`() {
+        let agents = [
+            "iTMS", "Amazon Music Podcast", "Spotify/1.0", "Podscribe/1.1", "Potluck/0.3.0", "Baiduspider",
+            "Mastodon/4.3.9 (http.rb/5.2.0; +https://social.example/)", "atc/1.0 watchOS/9", "facebookexternalhit/1",
+            "(null)/(null) watchOS/8.1", "Mozilla/5.0 (compatible; bingbot/2.0)", "Heron/2 (+https://heron.example)",
+            "Mozilla/5.0 (Linux; Android 14) HeronBot/2", "Heron (info@heron.example)", "FEED-VALIDATOR",
+        ]
+        #expect(agents.filter { !UserAgent($0).isRobot } == [])
+    }
+
+    @Test
+    func `apps, browsers and download tools are people`() {
+        let agents = [
+            "", "AntennaPod/3.4", "Mozilla/5.0 (Linux; Android 10; CUBOT X30)", "curl/8.0", "Wget/1.21", "aria2/1.37.0",
+            "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0", "Debian APT-HTTP/1.3 (2.6.1)",
+            "libdnf (Fedora Linux 41; server; Linux.x86_64)", #"pip/24.0 {"ci":null}"#, "VLC/3.0.21 LibVLC/3.0.21",
+            "mpv 0.38", "Lavf/61.7.100", "libtorrent/2.0.10", "Transmission/4.0", "Python-urllib/3.12", "okhttp/4.12.0",
+            "python-requests/2.32", "Go-http-client/2.0", "fetch libfetch/2.0", "Spotify/9.0.2 Android/34 (Pixel 8)",
+            "AmazonMusic/24.1 Dalvik/2.1.0", "Podcasts/4023.1 CFNetwork/1490 Darwin/23.2.0",
+            "AppleCoreMedia/1.0.0.22A3 (iPhone; U; CPU OS 18_0 like Mac OS X)", "Heron/2 (iOS; +https://heron.example)",
+        ]
+        #expect(agents.filter { UserAgent($0).isRobot } == [])
+    }
+
+    @Test
+    func `odd characters and the end of a long agent are ignored`() {
+        let agents = ["\0", "夏祭り", "a ^ itms $", String(repeating: "x", count: 300) + " bot"]
+        #expect(agents.filter { UserAgent($0).isRobot } == [])
+    }
+
+    @Test(.enabled(if: List.isThere, "there is no ../shared/user-agents"), arguments: [("bots", 95), ("apps", 99)])
+    func `nearly all agents of a public list are recognised`(name: String, percent: Int) throws {
+        let data = try Data(contentsOf: List.folder.appending(path: "\(name).json"))
+        let entries = try JSONDecoder().decode(List.self, from: data).entries.compactMap(\.examples)
+        let results = entries.filter { !$0.isEmpty }.map { $0.map { UserAgent($0).isRobot == (name == "bots") } }
+        for (unit, all) in [("examples", Array(results.joined())), ("entries", results.map { !$0.contains(false) })] {
+            let right = all.count { $0 }
+            print("\(name): \(right) of \(all.count) \(unit) are recognised")
+            #expect(right > 0 && right * 100 >= all.count * percent)
+        }
+    }
+}
