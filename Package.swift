@@ -124,6 +124,7 @@ let package = Package(
                 + nio),
         // Without optimisation, each start of a node would parse the country tables for three seconds.
         .target(name: "Geography", dependencies: ["Primitives", "CMaxMindDB"], swiftSettings: coreSettings),
+        module("XMLTree", ["CLibXML"]),
         module("Certificates", ["Primitives", crypto] + certificates),
         module(
             "Edge",
@@ -140,7 +141,7 @@ let package = Package(
         .target(
             name: "Website",
             dependencies: [
-                "Edge", "Operations", "Storage", "Drawing", crypto,
+                "Edge", "Operations", "Storage", "Drawing", "XMLTree", "CZlib", crypto,
                 .product(name: "CryptoExtras", package: "swift-crypto"),
             ],
             resources: ["site.css", "site.js", "download.js", "download-worker.js", "icon.svg"].map {
@@ -166,6 +167,8 @@ let package = Package(
         // C code and C libraries.
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .systemLibrary(name: "CMaxMindDB", pkgConfig: "libmaxminddb", providers: [.apt(["libmaxminddb-dev"])]),
+        .systemLibrary(name: "CLibXML", pkgConfig: "libxml-2.0", providers: [.apt(["libxml2-dev"])]),
+        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .target(name: "CLinux"),
         // Hashing is a hundred times slower without optimisation, so debug builds optimise it too.
         .target(name: "CLeaves", cSettings: [.unsafeFlags(["-O3"])]),
