@@ -1,4 +1,4 @@
-internal import Primitives
+public import Primitives
 
 /// A map of the Earth in dots, with the nodes, the places of clients, and the transfers between them.
 public struct WorldMapDrawing {
@@ -16,7 +16,7 @@ public struct WorldMapDrawing {
 
     /// Equal Earth projection (Šavrič, Patterson and Jenny, 2018): it shows the relative sizes of areas correctly, and
     /// looks familiar.
-    private static func project(_ place: Place) -> (x: Double, y: Double) {
+    public static func project(_ place: Place) -> (x: Double, y: Double) {
         let radians = Double.pi / 18_000
         let sine = 0.866_025_403_784_438_6 * DeterministicMath.sin(Double(place.latitude) * radians)
         let angle = sine < 0 ? -DeterministicMath.asin(-sine) : DeterministicMath.asin(sine)

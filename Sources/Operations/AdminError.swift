@@ -19,8 +19,11 @@ public struct AdminError: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var kind: Kind
     public var sentence: String
+    /// The field of a form that has caused the error.
+    public var field: String?
 
-    public init(_ kind: Kind, _ sentence: String) {
+    public init(_ kind: Kind, _ sentence: String, field: String? = nil) {
+        self.field = field
         self.kind = kind
         self.sentence = sentence
     }

@@ -28,10 +28,13 @@ extension Website {
     public func maintain(every interval: Duration, deliver: (DownloadReport, NodeID) async -> Bool) async {
         var schedule = ReportSchedule(shortestPause: interval)
         var nextTidying = limits.now + interval
+        try? await examineRemaining()
         while (try? await Task.sleep(for: interval)) != nil {
             // An old snapshot keeps the memory of all that has changed since.
             node.forgetSnapshot()
             let isTidying = limits.now >= nextTidying
+            try? await releaseScheduled()
+            try? await examineRemaining()
             try? await save(withTraffic: isTidying)
             try? await report(&schedule, deliver)
             try? await expireTreeFiles()
@@ -44,6 +47,7 @@ extension Website {
 
     /// Saves what is only in memory, and lets go of the node.
     public func detach() async {
+        await stopImports()
         try? await save(withTraffic: true)
         node.attach(nil)
         attachedLibrary.withLock { $0 = nil }

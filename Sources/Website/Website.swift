@@ -1,4 +1,5 @@
 public import Edge
+public import Foundation
 public import Operations
 public import Primitives
 public import Storage
@@ -15,6 +16,7 @@ public final class Website: Sendable {
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
         public var sources: @Sendable () -> [String: Source] = { [:] }
+        public var timeZone: @Sendable () -> TimeZone = { .gmt }
 
         public init(node: NodeID, name: String) {
             self.node = node
@@ -33,6 +35,10 @@ public final class Website: Sendable {
     let passwords = PasswordHasher()
     let limits = RequestLimits()
     let cache = PageCache()
+    let feeds = RecentValues<(feed: Feed, body: [UInt8])>(limit: .megabytes(32))
+    let delivery = Delivery()
+    /// The latest import of each account.
+    let imports = Mutex<[String: (job: ShowImport, task: Task<Void, Never>)]>([:])
     /// Files are posted and withdrawn one at a time. So uploads cannot take all memory, and the postings do not change
     /// while it is decided who relies on one.
     let postings = SerialTasks()
@@ -56,7 +62,14 @@ public final class Website: Sendable {
 
 extension Website: WebsiteBackend {
     public func answers(below segment: String) -> Bool {
-        segment == "-" || store.read { $0.accounts[segment] != nil } || settings.sources()[segment] != nil
+        segment == "-" || store.read { $0.account(inPath: segment) != nil } || settings.sources()[segment] != nil
+    }
+
+    public func page(replacing file: FileID, account: String?) -> String? {
+        guard let next = store.read({ $0.successor(of: file, account: account, at: now()) }) else { return nil }
+        var link = FileLink(node: "", file: next.file, name: "")
+        link.account = next.accountInLinks
+        return link.pagePath
     }
 
     public func hasPaths(below segment: String) -> Bool {
@@ -87,7 +100,7 @@ extension Website: WebsiteBackend {
     public func file(named name: String, of account: String) -> NamedFile? {
         store.read { records in
             guard let publication = records.index.byName[StableName(account: account, name: name)],
-                !publication.hasEnded(at: now())
+                !publication.hasEnded(at: now()), records.index.nextRelease > now()
             else { return nil }
             return records.namedFile(publication)
         }

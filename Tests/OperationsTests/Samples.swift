@@ -246,3 +246,7 @@ extension SampleOperator {
         return manifests
     }
 }
+
+extension SampleOperator {
+    func open(_ file: FileID) throws -> Int32 { throw AdminError(.failed, "The API reads no files.") }
+}

@@ -62,7 +62,7 @@ struct DownloadCounterTests {
             "Mozilla/5.0 (compatible; bingbot/2.0)", "Baiduspider", "atc/1.0 watchOS/9", "facebookexternalhit/1",
         ]
         let people = ["AntennaPod/3.4", "Mozilla/5.0 (Linux; Android 10; CUBOT X30)", "curl/8.0", ""]
-        #expect((robots + people).filter(DownloadCounter.isRobot) == robots)
+        #expect((robots + people).filter { UserAgent($0).isRobot } == robots)
     }
 
     @Test

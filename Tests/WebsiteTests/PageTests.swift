@@ -47,10 +47,57 @@ struct PageTests {
         #expect(try await site.visitor.request("GET", "/olga/feed.xml", [], known).text.contains("song.mp3"))
     }
 
-    @Test func `the form for settings has the node's fields, and passes on only those that are filled`() async throws {
-        #expect(try await olga.page("/-/settings").text.contains("Daily limit: unlimited"))
+    @Test func `the form for settings has the node's fields, and passes on only those that have changed`() async throws
+    {
+        #expect(try await olga.page("/-/settings").text.contains(#"name="daily" value="unlimited""#))
+        try await olga.submit("/-/settings", ["daily": "unlimited", "was-daily": "unlimited"])
         try await olga.submit("/-/settings", ["daily": ""])
         try await olga.submit("/-/settings", ["daily": "7GB", "listen": "[::]:80"])
         #expect(site.node.changes.withLock { $0 } == [["daily": "7GB"]])
+    }
+
+    @Test func `an error stands beside its field, which keeps what was entered`() async throws {
+        let replies = [
+            try await olga.submit("/-/settings", ["daily": "much"]),
+            try await olga.submit("/-/accounts", ["action": "invite", "disk": "much"]),
+            try await olga.submitParts("/-/feeds/-", ["title": "A", "language": "much", "category": "News"]),
+            try await olga.submitParts(olga.publish("a.mp3", "a").page, ["date": "much"]),
+        ]
+        for reply in replies {
+            #expect(reply.status == .badRequest)
+            #expect(
+                try reply.find(/value="much"[^>]+aria-invalid.+?id="refusal"[^>]+>(“much” is not)/) == "“much” is not")
+        }
+    }
+
+    @Test func `an invite has limits, and says that it works only on localhost`() async throws {
+        #expect(try await olga.submit("/-/accounts", ["action": "invite"]).text.contains("own machine (localhost)"))
+        #expect(
+            site.website.store.current.accessLinks.all.map(\.limits) == [
+                AccountLimits(disk: .gigabytes(10), allowance: .gigabytes(2))
+            ])
+    }
+
+    @Test func `the list of files is searched and sorted`() async throws {
+        for title in ["Café 10", "Tea", "CAFE 9"] { try await olga.publish("a.bin", title, ["title": title]) }
+        let page = try await olga.page("/?q=cafe&sort=title").text
+        #expect(page.matches(of: #/files/\w+" dir="auto">([^<]+)/#).map(\.1) == ["CAFE 9", "Café 10"])
+    }
+
+    @Test func `a page has a preview and a player that fits a phone, and folds its checksum away`() async throws {
+        let file = try await olga.publish("a.mp4", "a", ["title": "Bees", "description": "<p>In <b>winter</b></p>"])
+        let page = try await site.visitor.page("/f/\(file.id)/")
+        #expect(try page.find(/og:description" content="([^"]+)/) == "In winter")
+        #expect(page.text.contains("<summary>Check your download"))
+        let embedding = try await site.visitor.page(page.find(#/(/-/oembed[^"]+)/#) + "&maxwidth=320").text
+        #expect(embedding.contains("width:100%;max-width:320px") && embedding.contains(#""title":"Bees""#))
+        #expect(try await olga.page(file.page).text.contains("width:100%;max-width:720px"))
+    }
+
+    @Test func `an account opens by the name that was typed`() async throws {
+        #expect(try await site.website.perform(AccountRequest(.add, name: "Radio Zürich")).name == "radio-zurich")
+        for name in ["Radio%20Z%C3%BCrich", "Radio-Zurich"] {
+            #expect(try await site.visitor.page("/\(name)/feed.xml").fields["Location"] == "/radio-zurich/feed.xml")
+        }
     }
 }

@@ -40,7 +40,11 @@ struct PageTextTests {
 
     @Test
     func `a collection's title gives its name`() {
-        #expect(["Café  Nuit!", "../a", "日本"].map(Channel.collectionName) == ["cafe-nuit", "a", ""])
+        #expect(
+            ["Café  Nuit!", "../a", "日本", "Ночной эфир", "Straße, Łódź, Ærø", "Anna’s", "🐝", "?"].map(
+                Channel.collectionName) == [
+                    "cafe-nuit", "a", "ri-ben", "nocnoj-efir", "strasse-lodz-aero", "annas", "honeybee", "collection",
+                ])
     }
 
     @Test
@@ -68,5 +72,13 @@ struct PageTextTests {
         let plots = TrafficPlots(allowance, samples: [TrafficSample(allowance)])
         #expect(plots.forecast.text.contains("At this pace, the share is used up on 21 December 2026."))
         #expect(plots.days.text.contains("11 Dec: 4.3\u{A0}GB for files and pages"))
+    }
+
+    @Test func `a map names members at one place below each other`() throws {
+        let place = try #require(Place("0,0"))
+        let text = Markup.marks(
+            naming: ["a", "b"].map { WorldMap.Node(name: $0, place: place, share: .zero, spent: .zero, isUp: true) }
+        ).text
+        #expect(Set(text.matches(of: /\sy="(\d+)">[ab]</).map(\.1)).count == 2)
     }
 }

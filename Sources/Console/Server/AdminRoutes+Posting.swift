@@ -39,6 +39,18 @@ extension AdminRoutes {
         return try TreeChange(body) { query.optionalText($0) ?? "" }
     }
 
+    func importRequest(in request: Request) async throws -> ImportRequest {
+        let query = try QueryParameters(request)
+        guard let body = try? await request.body.collect(upTo: Int(ImportRequest.feedLimit.bytes)) else {
+            throw ImportRequest.tooLarge
+        }
+        var question = ImportRequest(
+            query.optionalText("url").map { .url($0) } ?? .document(Array(buffer: body)), as: try query.text("as"))
+        question.replicas = try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit)
+        question.isWatched = query.optionalText("watched") != nil
+        return question
+    }
+
     private func batch(in request: Request) async throws -> (
         files: [(request: PostRequest, content: [UInt8])], NodeSnapshot
     ) {

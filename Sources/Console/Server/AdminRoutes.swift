@@ -104,7 +104,15 @@ struct AdminRoutes: Sendable {
             accept(AdminAPI.Path.sources) { try await accounts.perform($0 as SourceRequest) }
             add(accounts, to: router)
             get(AdminAPI.Path.names) { try await accounts.stableNames() }
-            accept(AdminAPI.Path.names) { try await accounts.assign($0) }
+            router.post(RouterPath(AdminAPI.Path.names)) { request, _ in
+                try await answer(accounts.assign(question(request, limit: PublishedText.byteLimit)))
+            }
+            router.post(RouterPath(AdminAPI.Path.imports)) { request, _ in
+                try await answer(accounts.begin(importRequest(in: request)))
+            }
+            router.get(RouterPath(AdminAPI.Path.imports)) { request, _ in
+                try answer(accounts.progress(ofImportFor: QueryParameters(request).text("account")))
+            }
         }
         addMetrics(to: router)
         // Added last, so that it handles only requests that match no route.
@@ -168,12 +176,14 @@ struct AdminRoutes: Sendable {
         }
     }
 
-    private func question<Question: Decodable>(_ request: Request) async throws -> Question {
+    private func question<Question: Decodable>(_ request: Request, limit: Int = AdminAPI.requestBodyLimit) async throws
+        -> Question
+    {
         let body: ByteBuffer
         do {
-            body = try await request.body.collect(upTo: AdminAPI.requestBodyLimit)
+            body = try await request.body.collect(upTo: limit)
         } catch {
-            throw AdminError(.tooLarge, "The request is longer than \(AdminAPI.requestBodyLimit) bytes.")
+            throw AdminError(.tooLarge, "The request is longer than \(limit) bytes.")
         }
         do {
             return try JSONDecoder().decode(Question.self, from: Data(body.readableBytesView))

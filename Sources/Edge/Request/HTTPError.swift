@@ -25,6 +25,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
     case created = 201
     case noContent = 204
     case partialContent = 206
+    case movedPermanently = 301
     case found = 302
     case seeOther = 303
     case notModified = 304
@@ -61,6 +62,7 @@ public enum HTTPStatus: Int, Hashable, Sendable {
         case .created: "Created"
         case .noContent: "No Content"
         case .partialContent: "Partial Content"
+        case .movedPermanently: "Moved Permanently"
         case .found: "Found"
         case .seeOther: "See Other"
         case .notModified: "Not Modified"

@@ -1,3 +1,4 @@
+import Allowance
 import Catalogue
 import NIOCore
 import Primitives
@@ -139,6 +140,13 @@ extension Connection {
         } catch {
             return refuse(error)
         }
+        let asksForPage =
+            link.name.isEmpty && (head.only("range") == nil && wantsPage || head.isForPreview && mayGetPage)
+        if asksForPage, let path = services.website?.page(replacing: link.file, account: head.publishingAccount) {
+            return respond(
+                WebResponse(.found, fields: [("Location", path), ("Cache-Control", "no-store")]), traffic: .answers
+            ) { _ in }
+        }
         guard let file = file(link, for: signer) else {
             return answerUnknownFile(link, isMember: signer != nil, outcome)
         }
@@ -175,7 +183,7 @@ extension Connection {
                 HTTPError(.notFound, "This link leads to one file only; other files have links of their own."))
         }
         if head.queryValue("why") != nil { return explainDecision(about: file, at: link, toMember: signer != nil) }
-        if link.name.isEmpty, head.only("range") == nil, wantsPage, let website = services.website {
+        if asksForPage, let website = services.website {
             return pass(to: website, segments: (try? head.segments()) ?? [], file: file)
         }
         answerBytes(

@@ -81,6 +81,9 @@ extension Connection {
             file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
         (download.name, download.account) = (request.link.name, head.publishingAccount)
         download.path = pathFile
+        download.isLikeAudit =
+            PeerClient.isLikeAudit(request.bytes, userAgent: userAgent) && head.queryValue("via") != nil
+            && head.value(of: "range")?.last?.isNumber == true
         if request.isForWebSeed { download.name.removeLast(FileResourceKind.webSeedEnding.count) }
         if request.isForWebSeed || head.queryValue("part") != nil { download.extent = .part }
         if head.queryValue("finished") != nil { download.extent = .lastPart }

@@ -41,7 +41,8 @@ public struct EdgeCounts: Equatable, Sendable {
             case .methodNotAllowed, .notImplemented: self = .method
             case .requestTimeout: self = .late
             case .unauthorized, .forbidden, .misdirected: self = .signature
-            case .continue, .ok, .created, .noContent, .partialContent, .found, .seeOther, .notModified,
+            case .continue, .ok, .created, .noContent, .partialContent, .found, .movedPermanently, .seeOther,
+                .notModified,
                 .notFound, .conflict, .gone, .preconditionFailed, .rangeNotSatisfiable,
                 .tooManyRequests, .unavailableForLegalReasons, .internalError, .badGateway, .unavailable:
                 return nil

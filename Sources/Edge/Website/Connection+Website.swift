@@ -14,10 +14,12 @@ extension Connection {
         return (website, segments)
     }
 
-    /// Whether a person with a browser asks for a page, and there is allowance for one. The last half of the allowance
-    /// for answers is kept for redirects and short texts.
-    var wantsPage: Bool {
-        guard services.website != nil, head.acceptsHTML, !head.isSignedByNode else { return false }
+    /// Whether a person with a browser asks for a page, and there is allowance for one.
+    var wantsPage: Bool { head.acceptsHTML && mayGetPage }
+
+    /// The last half of the allowance for answers is kept for redirects and short texts.
+    var mayGetPage: Bool {
+        guard services.website != nil, !head.isSignedByNode else { return false }
         let usage = services.allowance.usage
         return !usage.cannotLease
             && (usage.spareForAnswers > .zero || usage.promise > usage.limits.guaranteed(.answers))

@@ -29,6 +29,8 @@ public struct ReaderDownload: Sendable {
     public var name: [UInt8] = []
     public var account: String?
     public var extent = Extent.unknown
+    /// Whether the request looks like a member's audit, which statistics leave out.
+    public var isLikeAudit = false
     /// Set if the reader has asked for a path of a tree or a source.
     public var path: PathFile?
 

@@ -9,6 +9,8 @@ public protocol WebsiteBackend: Sendable {
     /// What a stable name leads to; nil if it needs another answer than a redirect. Called on the event loop.
     func file(named name: String, of account: String) -> NamedFile?
 
+    /// The path of the page that has taken the place of a replaced file's. Called on the event loop.
+    func page(replacing file: FileID, account: String?) -> String?
     /// Whether a tree or a source has this name. Called on the event loop.
     func hasPaths(below segment: String) -> Bool
 

@@ -10,6 +10,9 @@ public protocol PublishingOperations: Sendable {
     /// Posts small files together: either all of them, or none.
     func post(_ files: [(request: PostRequest, content: [UInt8])]) async throws -> [Verified<Manifest>]
 
+    /// Opens a file that was posted here, for reading. The caller closes the descriptor.
+    func open(_ file: FileID) async throws -> Int32
+
     /// Withdraws a file that was posted here. Returns once the withdrawal is on disk.
     func withdraw(_ file: FileID) async throws
 

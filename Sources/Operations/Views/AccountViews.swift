@@ -2,7 +2,7 @@ public import Primitives
 
 /// The operations on the accounts of a node's website, and on their stable names. Failures are thrown as an
 /// `AdminError`.
-public protocol AccountAdministration: TreeAdministration, SourceAdministration {
+public protocol AccountAdministration: TreeAdministration, SourceAdministration, ShowImporting {
     /// All accounts, ordered by name.
     func accounts() async throws -> [AccountView]
     func perform(_ request: AccountRequest) async throws -> AccountView
@@ -93,6 +93,10 @@ public struct StableNameRequest: Codable, Equatable, Sendable {
     /// `<account>/<name>`
     public var name: String
     public var file: FileID
+    public var title: String?
+    public var description: String?
+    /// Whether the file takes the place of the name's latest one, as the same episode.
+    public var isCorrection: Bool?
 
     public init(name: String, file: FileID) {
         self.name = name

@@ -45,6 +45,11 @@ public struct StableName: Hashable, Sendable, CustomStringConvertible {
     /// The path of the stable link.
     public var path: String { "/\(account)/\(TreePath.encoded(name))" }
 
+    public var nothingToCorrect: AdminError {
+        AdminError(
+            .unknown, "No file is published as “\(description.excerpt)”, so none can be corrected; check the name.")
+    }
+
     /// Whether the name lies in a folder.
     public var isPath: Bool { name.utf8.contains(UInt8(ascii: "/")) }
 

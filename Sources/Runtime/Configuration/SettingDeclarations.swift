@@ -115,6 +115,7 @@ public struct SettingDeclarations: Sendable {
         default: { _ in Settings.Quota(limit: .gigabytes(10), period: .month) },
         change: .byCommand("Allowance", "All that this machine may send, such as 100GB/month, or unlimited.") {
             $0.allowance.limit.asLimit
+                + ($0.allowance.limit == BillingTerms.unlimited ? "" : "/\($0.allowance.period.rawValue)")
         },
         "How much this machine may send per 'month', 'week', 'day' or 'hour', or 'unlimited' for an unmetered server. "
             + "Amounts take decimal (GB) or binary (GiB) units. Default: 10GB/month.")

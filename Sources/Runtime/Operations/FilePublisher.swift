@@ -64,6 +64,8 @@ struct FilePublisher: PublishingOperations {
         }
     }
 
+    func open(_ file: FileID) async throws -> Int32 { try await disk.perform { [folder] in try folder.open(file) } }
+
     func withdraw(_ file: FileID) async throws {
         let name = await inbox.ask { $0.catalogue.posting(here: file)?.name } ?? nil
         try await commands.perform(.withdraw(file), "withdrawn")

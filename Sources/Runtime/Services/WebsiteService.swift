@@ -42,6 +42,7 @@ extension Website.Settings {
         details = OperatorDetails(contact: settings.contact, notice: settings.notice)
         networkName = settings.networkName
         sources = { live.current.sources }
+        timeZone = { live.current.timeZone }
         country = { locator.country(of: $0) }
     }
 }

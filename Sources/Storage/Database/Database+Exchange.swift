@@ -13,6 +13,13 @@ public struct ExchangeTotals: Equatable, Sendable {
     /// The downloads of this node's files, and how many of them other members have sent.
     public let downloads: Int
     public let downloadsByOthers: Int
+
+    public static func + (left: Self, right: Self) -> Self {
+        Self(
+            own: left.own + right.own, given: left.given + right.given, received: left.received + right.received,
+            downloads: left.downloads + right.downloads,
+            downloadsByOthers: left.downloadsByOthers + right.downloadsByOthers)
+    }
 }
 
 extension Database {

@@ -17,6 +17,11 @@ extension PeerClient {
         HeaderField(name: "Accept-Encoding", value: "identity"),
     ]
 
+    /// Whether an audit could make this request for a range. A browser could make it too.
+    public static func isLikeAudit(_ bytes: Range<Int64>, userAgent: String) -> Bool {
+        ByteCount(bytes.count) <= .kibibytes(16) + AuditRequest.margin * 2 && userAgent == browserFields[0].value
+    }
+
     /// Downloads a block from a holder, and verifies the block. The request is unsigned and uses the file's link. Sends
     /// nothing if the block's Merkle proof is invalid.
     /// - Parameter via: the value of the link's `via` parameter.

@@ -12,6 +12,8 @@ struct Account: StoredRecord {
     /// Nil until the account's link has been used.
     var password: PasswordHash?
     var limits: AccountLimits
+    /// The name as its owner has typed it, in lower case; nil if that is `name`.
+    var typedName: String?
 
     var key: String { name }
 }

@@ -4,23 +4,33 @@ import Primitives
 // The rules for accounts, their links and their sessions.
 extension Records {
     func account(named name: String) throws(AdminError) -> Account {
-        guard let account = accounts[try StableName.account(named: name)] else {
+        guard let account = accounts[try StableName.account(typed: name)] else {
             throw AdminError(
                 .unknown, "There is no account “\(name.excerpt)”; `\(program) account list` shows all of them.")
         }
         return account
     }
 
+    /// The name of the account that a part of a path means.
+    func account(inPath segment: String) -> String? {
+        let lower = segment.lowercased()
+        return (accounts[lower] ?? accounts.all.first { $0.typedName == lower })?.name
+    }
+
     /// - Parameter site: the URL that the account's links begin with.
-    mutating func add(_ account: Account, at site: String) throws(AdminError) {
+    mutating func add(_ account: Account, typedAs text: String? = nil, at site: String) throws(AdminError) {
+        var account = account
+        let title = try PublishedText.title(text ?? account.name)
+        if title.lowercased() != account.name { account.typedName = title.lowercased() }
         guard accounts[account.name] == nil else {
-            throw AdminError(.conflict, "There is already an account “\(account.name)”; choose another name.")
+            throw AdminError(
+                .conflict, "There is already an account “\(account.name)”; choose another name.", field: "name")
         }
         guard accounts.all.count < Account.limit else {
             throw AdminError(.conflict, "This node has \(Account.limit) accounts, and takes no more.")
         }
         accounts.save(account)
-        channels.save(Channel(account: account.name, collection: nil, title: account.name, at: site))
+        channels.save(Channel(account: account.name, collection: nil, title: title, at: site))
         registration.retiredNames.removeAll { $0 == account.name }
     }
 

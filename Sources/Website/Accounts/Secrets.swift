@@ -52,7 +52,8 @@ final class PasswordHasher: Sendable {
     func hash(new password: String) async throws -> PasswordHash {
         guard Self.lengths.contains(password.unicodeScalars.count) else {
             throw AdminError(
-                .unusable, "A password needs \(Self.lengths.lowerBound) to \(Self.lengths.upperBound) characters.")
+                .unusable, "A password needs \(Self.lengths.lowerBound) to \(Self.lengths.upperBound) characters.",
+                field: "password")
         }
         var hashed = PasswordHash()
         hashed.hash = try await hash(password, like: hashed)

@@ -24,7 +24,7 @@ extension Visit {
     }
 
     func signIn() async throws -> WebResponse {
-        let name = (try? StableName.account(named: form["name"])) ?? ""
+        let name = (try? StableName.account(typed: form["name"])) ?? ""
         let password = records.accounts[name]?.password
         guard try await isRight(form["password"], for: name) else {
             return signInPage(problem: "The name or the password is wrong.")
@@ -66,7 +66,7 @@ extension Visit {
     // MARK: New accounts
 
     /// The form behind a link for a password or an invite, and for open registration.
-    func welcomePage(problem: String? = nil) throws -> WebResponse {
+    func welcomePage() throws -> WebResponse {
         let link: AccessLink?
         do {
             link = try Self.accessLink(parameters.first, in: records, at: site.now())
@@ -76,43 +76,41 @@ extension Visit {
         }
         let name: Markup =
             link?.account.map { .field("Name", "name", value: $0, #"readonly autocomplete="username""#) }
-            ?? .field(
-                "Name", "name", value: form["name"],
-                hint: "It is part of your links. Letters from a to z, digits and hyphens.",
+            ?? field(
+                "Name", "name", hint: "It becomes part of your links: “Radio Zürich” gets /radio-zurich/.",
                 Self.nameAttributes)
         let title = link?.account == nil ? "Create your account" : "Choose your password"
         let content = postForm(
-            to: request.head.pathText, "\(markup: name)\(markup: Self.newPasswordField("Password"))", button: "Continue"
+            to: request.head.pathText, "\(markup: name)\(markup: newPasswordField("Password"))", button: "Continue"
         )
-        return respond(
-            problem == nil ? .ok : .badRequest,
-            Page(title: title, content: "\(markup: Self.markup(of: problem))\(markup: content)"))
+        return respond(.ok, Page(title: title, content: content))
     }
 
     func welcome() async throws -> WebResponse {
         do {
             return redirect(to: .redirect(to: "/"), settingCookie: try await admit())
         } catch let error as AdminError {
-            return try welcomePage(problem: error.sentence)
+            return try refused(AdminError(.unusable, error.sentence, field: error.field), form).welcomePage()
         }
     }
 
     /// - Returns: the secret of a new session.
     private func admit() async throws -> String {
         let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL)
-        let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(named: form["name"])
+        let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(typed: form["name"])
         if records.accounts[name] == nil { try site.refuseSourceName(name) }
         let forgive = try site.limits.admitGuess(of: name, request, proof: secret.map(Secret.hash))
         let password = try await site.passwords.hash(new: form["password"])
         if secret == nil, records.accounts[name] == nil { try site.limits.admitRegistration(request) }
+        let typed = form["name"]
         let session = try await site.store.change { records in
             let link = try Self.accessLink(secret, in: records, at: now)
             if link?.account == nil {
                 guard !records.registration.retiredNames.contains(name) else {
-                    throw AdminError(.conflict, "The name “\(name)” was in use before; choose another.")
+                    throw AdminError(.conflict, "The name “\(name)” was in use before; choose another.", field: "name")
                 }
                 let limits = link?.limits ?? records.registration.limits
-                try records.add(Account(name: name, role: .publisher, limits: limits), at: url)
+                try records.add(Account(name: name, role: .publisher, limits: limits), typedAs: typed, at: url)
             }
             if let link { records.accessLinks[link.key] = nil }
             records.accounts[name]?.password = password
@@ -141,8 +139,8 @@ extension Visit {
     func ownAccountPage() async throws -> WebResponse {
         let view = site.view(of: account, records, try await site.node.recent())
         let fields: Markup = """
-            \(markup: .field("Current password", "current", Self.passwordAttributes))
-            \(markup: Self.newPasswordField("New password"))
+            \(markup: field("Current password", "current", Self.passwordAttributes))
+            \(markup: newPasswordField("New password"))
             """
         let password = Markup.section(
             "Password", "A new password signs you out in all other browsers.",
@@ -167,7 +165,7 @@ extension Visit {
     func changePassword() async throws -> WebResponse {
         let (name, now) = (account.name, site.now())
         guard try await isRight(form["current"], for: name) else {
-            throw AdminError(.unusable, "Your current password is wrong.")
+            throw AdminError(.unusable, "Your current password is wrong.", field: "current")
         }
         let (old, new) = (account.password, try await site.passwords.hash(new: form["password"]))
         let secret = try await site.store.change { records in
@@ -184,14 +182,14 @@ extension Visit {
     // MARK: Fields
 
     private static let nameAttributes: Markup = """
-        required maxlength="32" autocomplete="username" autocapitalize="none" spellcheck="false"
+        required autocomplete="username" autocapitalize="none" spellcheck="false"
         """
 
     private static let passwordAttributes: Markup = #"type="password" required autocomplete="current-password""#
 
-    private static func newPasswordField(_ label: String) -> Markup {
+    private func newPasswordField(_ label: String) -> Markup {
         let least = PasswordHasher.lengths.lowerBound
-        return .field(
+        return field(
             label, "password", hint: "At least \(least) characters.",
             #"type="password" required minlength="\#(least)" autocomplete="new-password""#)
     }

@@ -17,10 +17,10 @@ extension Website: AccountAdministration {
             case .add:
                 let hasOwner = records.accounts.all.contains { $0.role == .owner }
                 account = Account(
-                    name: try StableName.account(named: request.name),
+                    name: try StableName.account(typed: request.name),
                     role: request.role ?? (hasOwner ? .publisher : .owner), limits: request.limits ?? AccountLimits())
                 try self.refuseSourceName(account.name)
-                try records.add(account, at: snapshot.siteURL)
+                try records.add(account, typedAs: request.name, at: snapshot.siteURL)
             case .reset:
                 account = try records.account(named: request.name)
                 (account.role, account.password) = (request.role ?? account.role, nil)
@@ -47,7 +47,7 @@ extension Website: AccountAdministration {
     }
 
     public func assign(_ request: StableNameRequest) async throws -> StableNameView {
-        let (name, snapshot, now) = (try StableName(checking: request.name), try await node.current(), now())
+        let (name, snapshot) = (try StableName(checking: request.name), try await node.current())
         guard let posting = snapshot.posting(here: request.file) else {
             throw AdminError(.unknown, "This file is not posted here; post it first.")
         }
@@ -60,15 +60,28 @@ extension Website: AccountAdministration {
         var view = StableNameView(name: "\(name)", link: snapshot.siteURL + name.path, file: posting.file)
         view.isNewAccount = try await addAccountIfMissing(name.account) ? true : nil
         guard name.isPath else {
-            try await store.change {
-                try $0.add(Publication(of: posting, by: name.account, named: name.name, role: .listed, at: now), .own)
-            }
+            try await publish(posting, as: name, request)
             return view
         }
         guard try await apply(TreeChange(name, leadingTo: posting.file), mayNameAnyFile: true).missing.isEmpty else {
             throw AdminError(.conflict, "This file is not complete here; post it again.")
         }
         return view
+    }
+
+    private func publish(_ posting: Posting, as name: StableName, _ request: StableNameRequest) async throws {
+        let old = request.isCorrection == true ? try store.current.corrected(by: name) : nil
+        var new = Publication(
+            of: posting, by: name.account, named: old?.name(forFileCalled: posting.name) ?? name.name, role: .listed,
+            at: now())
+        (new.title, new.summary) = try (
+            PublishedText.title(request.title ?? ""), PublishedText.description(request.description ?? "")
+        )
+        new.media = try? await examine(new, posting)
+        note(originalName: posting.name, in: &new)
+        try await store.change { [new] records in
+            try old.map { try records.replaceFile(of: $0.id, with: new, .own) } ?? records.add(new, .own)
+        }
     }
 
     /// - Returns: whether the account is new.
@@ -104,7 +117,7 @@ extension Website: AccountAdministration {
     func view(of account: Account, _ records: Records, _ snapshot: NodeSnapshot) -> AccountView {
         AccountView(
             name: account.name, role: account.role, hasPassword: account.password != nil, limits: account.limits,
-            files: records.offered(by: account.name, snapshot).count { $0.role != .image }
+            files: records.offered(by: account.name, snapshot).count(where: \.standsAlone)
                 + (records.trees[account.name]?.paths ?? 0),
             stored: records.stored(by: account.name, snapshot), sent: allowances.sent(by: account.name))
     }

@@ -32,14 +32,19 @@ for (const part of all(".unscripted")) part.remove();
 
 for (const button of all(".copy button")) {
     button.hidden = false;
+    const [label, done] = [button.textContent || "", button.dataset.done || "Copied"];
     /** @param {string} text */
     const show = text => button.replaceChildren(text);
     button.addEventListener("click", async () => {
         const [input] = /** @type {HTMLElement} */ (button.parentElement).querySelectorAll("input");
         input.select();
-        show(await navigator.clipboard.writeText(input.value).then(() => "Copied", () => "Selected"));
+        // Pages without https have no clipboard.
+        const isCopied = navigator.clipboard
+            ? await navigator.clipboard.writeText(input.value).then(() => true, () => false)
+            : document.execCommand("copy");
+        show(isCopied ? done : "Selected");
         await sleep(2);
-        show("Copy");
+        show(label);
     });
 }
 
@@ -202,7 +207,7 @@ class Upload {
     async begin() {
         if (!this.url) {
             const query = new URLSearchParams({name: this.name.value, fingerprint: this.fingerprint});
-            for (const name of ["title", "collection", "audience", "days", "copies"]) {
+            for (const name of ["title", "collection", "audience", "date", "days", "copies"]) {
                 query.set(name, this.option(name));
             }
             const fields = {"Upload-Complete": "?0", "Upload-Length": this.file.size};
@@ -359,8 +364,8 @@ class FolderUpload extends Upload {
 
     /** @returns {Promise<number>} how many bytes the node has. */
     async begin() {
-        if (this.option("audience") !== "everybody" || this.option("days")) {
-            throw new Refusal("Folders are always public and never expire; choose “Everybody” and “Never”.");
+        if (this.option("audience") !== "everybody" || this.option("days") || this.option("date")) {
+            throw new Refusal("Folders are always public and never expire; choose “Everybody”, “Never” and no date.");
         }
         if (this.files.length === 0) throw new Refusal("This folder has no files to publish.");
         const odd = this.files.find(({path}) => /\p{Cc}/u.test(path));

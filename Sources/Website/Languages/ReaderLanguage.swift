@@ -25,6 +25,7 @@ enum ReaderWord: CaseIterable {
     case download, size, publisher, published, expires, copies, privateLink
     case checkHeading, checkAdvice, placeholder, checkCommandAdvice, fileID
     case feed, noFiles, newer, older, pages, frontPage, details
+    case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
     case otherWays, torrentPrivacy, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
 }
 
@@ -67,6 +68,15 @@ func preferredLanguage(in field: String?) -> any ReaderLanguage {
 
 extension ReaderLanguage {
     func date(_ time: WallTime) -> String { date(CalendarDate(time)) }
+
+    /// `"Season 2 · Episode 5 · 3 May 2026 · 41:10"`
+    func facts(of publication: Publication) -> String {
+        [
+            publication.episode?.season.map { "\(word(.season)) \($0)" },
+            publication.episode?.number.map { "\(word(.episode)) \($0)" },
+            date(publication.shownDate), publication.duration.map(PlayerKind.clock) ?? size(publication.length),
+        ].compactMap(\.self).joined(separator: " · ")
+    }
 
     func retry(after pause: Duration) -> String {
         let seconds = Int(max(1, pause.components.seconds))

@@ -8,6 +8,8 @@ extension Visit {
     private static let accountsPath = "/-/accounts"
     /// The most invites that wait to be used.
     private static let inviteLimit = 100
+    private static let onlyLocal =
+        "This link works only on the node’s own machine (localhost). Others can sign in once the node has https."
 
     /// - Parameter link: a link that was just made. It is shown only once.
     func accountsPage(showing link: (title: String, url: String)? = nil) async throws -> WebResponse {
@@ -15,7 +17,10 @@ extension Visit {
         let (accounts, pages) = paginate(records.accounts.all.sorted { $0.name < $1.name })
         let items = accounts.map { item(for: site.view(of: $0, records, snapshot)) }
         let new: Markup? = link.map {
-            .section($0.title, "Send it privately. It works once, within a week.", .copyable("Link", $0.url))
+            .section(
+                $0.title, "Send it privately. It works once, within a week.",
+                "\(markup: .copyable("Link", $0.url))\(markup: .warning($0.url.hasPrefix("https:") ? nil : Self.onlyLocal))"
+            )
         }
         let waiting = records.accessLinks.all.count { $0.account == nil && $0.expires > site.now() }
         let revocation = button(
@@ -24,7 +29,7 @@ extension Visit {
         let invite = Markup.section(
             "Invite a publisher", "The person who opens the link chooses a name and a password.",
             """
-            \(markup: form("invite", Self.fields(for: AccountLimits()), button: "Make a link"))\
+            \(markup: form("invite", fields(for: Self.usualLimits(snapshot), in: "invite"), button: "Make a link"))\
             \(if: waiting > 0, revocation)
             """
         )
@@ -32,7 +37,8 @@ extension Visit {
         let registration = Markup.section(
             "Open registration", "You answer for what strangers publish here, and members hold copies of it.",
             form(
-                "registration", "\(markup: isOpen)\(markup: Self.fields(for: records.registration.limits))",
+                "registration",
+                "\(markup: isOpen)\(markup: fields(for: records.registration.limits, in: "registration"))",
                 button: "Save"))
         return respond(
             .ok,
@@ -57,11 +63,12 @@ extension Visit {
         let reset = action("Reset the password", "reset", "End the password and the sessions of \(view.name)?")
         let remove = action("Remove", "remove", "Remove \(view.name) with its pages and feeds? Its files stay posted.")
         let others: Markup = #"<div class="actions">\#(each: [reset, remove])</div>"#
-        let limits: Markup = "\(markup: .hidden("name", view.name))\(markup: Self.fields(for: view.limits))"
+        let limits: Markup =
+            "\(markup: .hidden("name", view.name))\(markup: fields(for: view.limits, in: "limits", of: view.name))"
         return """
             <li><a href="/\(view.name)/">\(view.name)</a>\
             <small>\(facts.compactMap(\.self).joined(separator: " · "))</small>
-            <details><summary>Change \(view.name)</summary>\(markup: form("limits", limits, button: "Save"))\
+            <details\(if: refusal?.entered["name"] == view.name, " open")><summary>Change \(view.name)</summary>\(markup: form("limits", limits, button: "Save"))\
             \(if: view.name != account.name, others)</details></li>
             """
     }
@@ -70,7 +77,20 @@ extension Visit {
         postForm(to: Self.accountsPath, "\(markup: .hidden("action", action))\(markup: fields)", button: button)
     }
 
-    private static func fields(for limits: AccountLimits) -> Markup {
+    /// About a quarter of the free disk and of the share, so that one guest cannot take all of either.
+    private static func usualLimits(_ snapshot: NodeSnapshot) -> AccountLimits {
+        func quarter(_ size: ByteCount) -> ByteCount {
+            var step: Int64 = 1
+            while size.bytes / 4 / step >= 10 { step *= 10 }
+            return min(size / 4 / step * step, .gigabytes(1000))
+        }
+        return AccountLimits(disk: quarter(snapshot.facts.freeDisk), allowance: quarter(snapshot.facts.share))
+    }
+
+    private func fields(for limits: AccountLimits, in action: String, of name: String = "") -> Markup {
+        // Several forms of the page have these fields.
+        var own = self
+        if form["action"] != action || form["name"] != name { own.refusal = nil }
         // The usual way to write a size rounds it, and saving the form again must not change a limit.
         func text(_ limit: ByteCount?) -> String {
             limit.map { ByteCount(NumberFormat.size($0)) == $0 ? NumberFormat.size($0) : "\($0.bytes) B" } ?? ""
@@ -78,8 +98,8 @@ extension Visit {
         let empty: Markup = #"placeholder="unlimited""#
         let hint = "What this node sends for the account’s files in a period."
         return """
-            \(markup: .field("Disk", "disk", value: text(limits.disk), hint: "For example 5 GB.", empty))
-            \(markup: .field("Allowance", "allowance", value: text(limits.allowance), hint: hint, empty))
+            \(markup: own.field("Disk", "disk", value: text(limits.disk), hint: "For example 5 GB.", empty))
+            \(markup: own.field("Allowance", "allowance", value: text(limits.allowance), hint: hint, empty))
             """
     }
 
@@ -87,6 +107,8 @@ extension Visit {
         let (name, limits, now) = (form["name"], try form.limits(), site.now())
         switch form["action"] {
         case "invite":
+            let limits =
+                form.has("disk") || form.has("allowance") ? limits : Self.usualLimits(try await site.node.recent())
             let path = try await site.store.change { records in
                 guard records.accessLinks.all.count(where: { $0.account == nil }) < Self.inviteLimit else {
                     throw AdminError(.conflict, "\(Self.inviteLimit) invites are unused; revoke them first.")

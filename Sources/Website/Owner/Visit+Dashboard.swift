@@ -33,6 +33,13 @@ extension Visit {
                     """, hasScript: true))
     }
 
+    func membersSection(_ snapshot: NodeSnapshot) async throws -> Markup {
+        let peers = Array(snapshot.peers().filter { $0.condition != .left }.prefix(Self.memberLimit))
+        return .section(
+            "Members", peers.count > 1 ? nil : "No other node has joined yet.",
+            Self.table(of: peers, try await site.periodExchange(snapshot).byMember))
+    }
+
     func exchangeTable() async throws -> WebResponse {
         let by = ExchangeView.Grouping(rawValue: form["by"]) ?? .member
         return .csv(try await site.exchange(by: by).csv, named: "exchange-by-\(by.rawValue)")
@@ -85,7 +92,7 @@ extension Visit {
         if status.ban != nil { problems.append("This node is banned from its network; ask the network’s founder.") }
         let raise: Markup = #"<a href="/-/settings">Raise the limits</a> if you can afford more."#
         if status.outlook?.leastToAnswer != nil || status.today?.leastToAnswer != nil {
-            problems.append("The allowance is used up, so this node answers no readers. \(markup: raise)")
+            problems.append("The allowance is used up, so this node serves no readers. \(markup: raise)")
         } else if let outlook = status.outlook, outlook.unaffordable > 0 {
             let files = NumberFormat.count(outlook.unaffordable, "file is", "files are")
             problems.append(
@@ -104,7 +111,7 @@ extension Visit {
         let members: Markup =
             status.members.alive == 0
             ? "It has no other members yet, so it serves its files alone."
-            : "\(NumberFormat.count(status.members.alive, "other member answers", "other members answer"))."
+            : "\(NumberFormat.count(status.members.alive, "other member is online", "other members are online"))."
         return #"<p class="notice"><b>Everything is all right.</b> \#(markup: members)</p>"#
     }
 
@@ -117,12 +124,12 @@ extension Visit {
                     note: "\(peer.shownRemaining) of \(peer.shownShare) left")
             }
         }
-        return Markup(trusted: WorldMapDrawing(map: WorldMap(nodes: nodes)).marks)
+        return .marks(naming: nodes)
     }
 
     private static func table(of peers: [PeerView], _ exchange: [NodeID: ExchangeTotals]) -> Markup {
         let rows: [[Markup]] = peers.map { peer in
-            let state = peer.isThisNode ? "this node" : peer.condition == .alive ? "answers" : "does not answer"
+            let state = peer.isThisNode ? "this node" : peer.condition == .alive ? "online" : "offline"
             let sizes = [exchange[peer.id]?.given, exchange[peer.id]?.received].map {
                 peer.isThisNode ? "" : ($0 ?? .zero).shown
             }

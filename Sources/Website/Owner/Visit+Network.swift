@@ -1,6 +1,7 @@
 import Catalogue
 import Drawing
 import Edge
+import Foundation
 import Operations
 import Primitives
 
@@ -11,6 +12,12 @@ extension Visit {
     /// - Parameter invite: an invite that was just made. It is shown only once.
     func networkPage(invite: String? = nil) async throws -> WebResponse {
         let snapshot = try await site.node.recent()
+        let url = URL(web: snapshot.facts.url)
+        let reach =
+            url?.isPrivate != true
+            ? nil
+            : "This invite works only \(url?.isLoopback == true ? "on this machine (localhost)" : "within your local network"), since "
+                + "the node’s address is \(snapshot.facts.url). Set “url” in node.yaml to its public address, and make a new one."
         let notice: Markup? = invite.map {
             .section(
                 "Your new invite", "Send it privately. It lets one node join within a week.",
@@ -21,7 +28,8 @@ extension Visit {
             Page(
                 title: "Network",
                 content: """
-                    \(markup: notice)\(markup: invites(try await site.node.operations.members.invites()))
+                    \(markup: notice)\(markup: invite == nil ? nil : .warning(reach))\(markup: try await membersSection(snapshot))
+                    \(markup: invites(try await site.node.operations.members.invites()))
                     \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
                     """, hasScript: true))
     }

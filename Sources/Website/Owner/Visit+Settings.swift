@@ -7,10 +7,12 @@ import Primitives
 extension Visit {
     /// - Parameter notes: the node's advice after a change.
     func settingsPage(notes: [String] = []) async throws -> WebResponse {
-        let fields = try site.node.operations.limits.fields.map { field in
-            Markup.field(
-                "\(field.label): \(field.value.replacing(" ", with: "\u{A0}"))", field.key, hint: field.hint,
-                #"placeholder="unchanged""#)
+        let fields = try site.node.operations.limits.fields.map { setting -> Markup in
+            // A value with a comma describes a default, and cannot be typed.
+            let value = setting.value.contains(",") ? "" : setting.value
+            let input = field(
+                setting.label, setting.key, value: value, hint: setting.hint, #"placeholder="\#(setting.value)""#)
+            return "\(markup: input)\(markup: .hidden("was-" + setting.key, value))"
         }
         return respond(
             .ok,
@@ -26,8 +28,23 @@ extension Visit {
 
     func changeSettings() async throws -> WebResponse {
         let limits = try site.node.operations.limits
-        let values = try limits.fields.map { ($0.key, try form.line($0.key, limit: 100)) }.filter { !$1.isEmpty }
-        let notes = values.isEmpty ? [] : try await limits.change(Dictionary(uniqueKeysWithValues: values))
+        // Shown values are rounded, or follow from others, so only changed ones are saved.
+        let values = try limits.fields.map { ($0.key, try form.line($0.key, limit: 100)) }.filter {
+            !$1.isEmpty && $1 != form["was-" + $0]
+        }
+        let notes: [String]
+        do {
+            notes = values.isEmpty ? [] : try await limits.change(Dictionary(uniqueKeysWithValues: values))
+        } catch let error as AdminError {
+            // The sentence begins with the flag of the command that does the same.
+            let flag = error.sentence.prefixMatch(of: #/--([a-z-]+): /#)
+            let cause =
+                values.first { key, _ in key.lowercased() == flag?.1.filter { $0 != "-" } }
+                ?? values.first { error.sentence.contains($0.1) }
+            let sentence = error.sentence.dropFirst(flag?.0.count ?? 0)
+            throw AdminError(
+                error.kind, sentence.prefix(1).uppercased() + sentence.dropFirst(), field: (cause ?? values[0]).0)
+        }
         site.node.forgetSnapshot()
         return notes.isEmpty ? .redirect(to: "/-/settings", .saved) : try await settingsPage(notes: notes)
     }

@@ -12,12 +12,6 @@ extension Markup {
         """
     }
 
-    /// Text from a user, with its line breaks, and with links for its URLs.
-    static func prose(_ text: String) -> Markup {
-        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { String($0).linkedHTML }
-        return Markup(trusted: lines.joined(separator: "<br>"))
-    }
-
     static func figures(_ figures: [(value: String, meaning: String)]) -> Markup {
         let items: [Markup] = figures.map { #"<dl><dt>\#($0.meaning)</dt><dd><bdi>\#($0.value)</bdi></dd></dl>"# }
         return #"<div class="figures">\#(each: items)</div>"#
@@ -26,10 +20,16 @@ extension Markup {
     /// A list of `<li>` elements; nothing if there are none.
     static func list(_ items: [Markup]) -> Markup { items.isEmpty ? "" : #"<ul class="items">\#(each: items)</ul>"# }
 
-    /// A description as a paragraph; nothing if it is empty.
-    static func paragraph(_ text: String) -> Markup {
-        text.isEmpty ? "" : #"<p class="prose" dir="auto">\#(markup: prose(text))</p>"#
+    /// Nothing if the description is empty.
+    static func notes(_ text: String) -> Markup {
+        text.isEmpty ? "" : #"<div class="prose" dir="auto">\#(markup: Notes(text).html)</div>"#
     }
+
+    static func folded(_ summary: String, isOpen: Bool = false, _ content: Markup) -> Markup {
+        #"<details class="fold"\#(if: isOpen, " open")><summary>\#(summary)</summary>\#(markup: content)</details>"#
+    }
+
+    static func warning(_ sentence: String?) -> Markup? { sentence.map { #"<p class="problem">\#($0)</p>"# } }
 
     /// A table whose first column names the rows.
     static func table(_ heads: [String], _ rows: [[Markup]]) -> Markup {
@@ -62,12 +62,6 @@ extension Markup {
         #"<rect class="bar \#(colour)" x="4" y="4" width="12" height="12"/>"#
     }
 
-    /// A player for audio and video; nil for other types. It loads nothing until it is started.
-    static func player(for mediaType: String, at link: String) -> Markup? {
-        guard let kind = ["audio", "video"].first(where: { mediaType.hasPrefix($0 + "/") }) else { return nil }
-        return #"<\#(kind) controls preload="none" src="\#(link)"></\#(kind)>"#
-    }
-
     // MARK: Forms
 
     /// - Parameter attributes: further attributes of the input element.
@@ -75,23 +69,6 @@ extension Markup {
         _ label: String, _ name: String, value: String = "", hint: String? = nil, _ attributes: Markup = ""
     ) -> Markup {
         labelled(label, hint, #"<input name="\#(name)" value="\#(value)" dir="auto" \#(markup: attributes)>"#)
-    }
-
-    static func descriptionField(_ value: String = "") -> Markup {
-        labelled(
-            "Description", nil,
-            """
-            <textarea name="description" rows="4" dir="auto" maxlength="\(PublishingOptions.summaryLimit)">\
-            \(value)</textarea>
-            """)
-    }
-
-    static func imageField(has image: Bool, hint: String) -> Markup {
-        let input: Markup = #"<input type="file" name="image" accept="image/png,image/jpeg">"#
-        return """
-            \(markup: labelled(image ? "Replace the image" : "Image", hint, input))\
-            \(if: image, checkbox("Remove the image", "removeImage", isOn: false))
-            """
     }
 
     static func choice(
@@ -119,7 +96,14 @@ extension Markup {
         """
     }
 
-    private static func labelled(_ label: String, _ hint: String?, _ input: Markup) -> Markup {
+    /// Like `copyable`, for the one link of a page that most people want.
+    static func mainLink(_ label: String, _ link: String, button: String = "Copy link", done: String = "Copied")
+        -> Markup
+    {
+        #"<div class="copy"><label>\#(label)<input readonly value="\#(link)"></label><button type="button" hidden data-done="\#(done)">\#(button)</button></div>"#
+    }
+
+    static func labelled(_ label: String, _ hint: String?, _ input: Markup) -> Markup {
         "<label>\(label)\(markup: input)\(markup: hint.map { "<small>\($0)</small>" })</label>"
     }
 }
@@ -145,16 +129,19 @@ extension Visit {
     }
 
     /// The part of a long list that the query asks for, and the links to the parts before and after it.
-    func paginate<Item>(_ items: [Item], in language: any ReaderLanguage = English()) -> (items: [Item], links: Markup)
+    func paginate<Item>(_ items: [Item], in language: any ReaderLanguage = English(), keeping fields: [String] = [])
+        -> (items: [Item], links: Markup)
     {
         let size = 50
+        let query = fields.filter { !form[$0].isEmpty }.map { "&\($0)=\(PercentEncoding.encode(form[$0]))" }.joined()
+        let (back, on) = fields.isEmpty ? (language.word(.newer), language.word(.older)) : ("Previous", "Next")
         let count = max(1, (items.count + size - 1) / size)
         let number = min(max(Int(form["page"]) ?? 1, 1), count)
         let links: Markup = """
             <nav class="pages" aria-label="\(language.word(.pages))">\
-            \(if: number > 1, #"<a rel="prev" href="?page=\#(number - 1)">\#(language.word(.newer))</a>"#)\
+            \(if: number > 1, #"<a rel="prev" href="?page=\#(number - 1)\#(query)">\#(back)</a>"#)\
             <span>\(number) / \(count)</span>\
-            \(if: number < count, #"<a rel="next" href="?page=\#(number + 1)">\#(language.word(.older))</a>"#)</nav>
+            \(if: number < count, #"<a rel="next" href="?page=\#(number + 1)\#(query)">\#(on)</a>"#)</nav>
             """
         return (Array(items.dropFirst((number - 1) * size).prefix(size)), count > 1 ? links : "")
     }

@@ -3,13 +3,27 @@ import Primitives
 extension String {
     /// The text as HTML, with URLs and e-mail addresses turned into links.
     var linkedHTML: String {
-        split(separator: " ", omittingEmptySubsequences: false).map { Self.link($0) }.joined(separator: " ")
+        guard utf8.contains(where: { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "@") }) else {
+            return escapedForHTML
+        }
+        var (html, rest) = ("", self[...])
+        // Chinese and Japanese have no spaces around their punctuation.
+        while let end = rest.firstIndex(where: {
+            $0.isWhitespace || !$0.isASCII && "，。、：；！？（）「」“”„«»،\u{200E}\u{200F}".contains($0)
+        }) {
+            html += Self.link(rest[..<end]) + rest[end...end].escapedForHTML
+            rest = rest[end...].dropFirst()
+        }
+        return html + Self.link(rest)
     }
 
     private static func link(_ word: Substring) -> String {
         // Punctuation around an address does not belong to it.
         let start = word.drop { "(<".contains($0) }
-        guard let end = start.lastIndex(where: { !".,;:!?)>".contains($0) }) else { return word.escapedForHTML }
+        guard var end = start.lastIndex(where: { !".,;:!?)>".contains($0) }) else { return word.escapedForHTML }
+        if start[...end].last(where: "()".contains) == "(", start[end...].dropFirst().first == ")" {
+            end = start.index(after: end)
+        }
         let address = start[...end]
         guard let target = target(of: address) else { return word.escapedForHTML }
         return word[..<address.startIndex].escapedForHTML

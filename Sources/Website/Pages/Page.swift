@@ -16,6 +16,8 @@ struct Page {
     /// Whether search engines may list the page.
     var isListed = false
     var hasScript = false
+    /// The path of an image that stands beside the title.
+    var cover: String?
 
     /// Posted files have the same origin as the pages. So the policy names the scripts by their hashes, and not by their
     /// origin. Images and media may be redirected to any node.
@@ -44,8 +46,9 @@ struct Page {
         \(if: !isListed, #"<meta name="robots" content="noindex">"#)\(if: hasScript, Asset.script.scriptElement)\(markup: head)
         <header><a class="brand" href="/"><b>Potluck</b> · <bdi>\(site.name)</bdi></a>\(markup: navigation)</header>
         <main>\(markup: notice.map { #"<p class="notice" role="status">\#(markup: $0)</p>"# })
+        <div class="heading">\(markup: cover.map { #"<img src="\#($0)" alt="">"# })<div>
         <h1\(if: title.count > 60, #" class="long""#)><bdi>\(title)</bdi></h1>
-        \(markup: lead.map { #"<p class="lead">\#(markup: $0)</p>"# })
+        \(markup: lead.map { #"<p class="lead">\#(markup: $0)</p>"# })</div></div>
         \(markup: content)
         </main>
         \(markup: footer(site.details))

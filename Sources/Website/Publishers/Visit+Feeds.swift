@@ -1,5 +1,6 @@
 import Drawing
 import Edge
+import Foundation
 import Operations
 import Primitives
 
@@ -15,7 +16,10 @@ extension Visit {
                 <small>\(channel.collection == nil ? "All your public files" : "Collection") · \(count)</small></li>
                 """
         }
-        let title = Markup.field("Title", "title", #"required maxlength="\#(PublishingOptions.titleLimit)""#)
+        let title = field("Title", "title", "required")
+        let moving = Markup.section(
+            "Move a show here", account.role == .owner ? nil : "The owner of this node can import it for you.",
+            account.role == .owner ? #"<p><a href="/-/import">Import a podcast from another host</a></p>"# : "")
         let new = Markup.section(
             "New collection", "A collection has its own page and feed, for example for one podcast.",
             postForm(to: "/-/feeds", title, button: "Create"))
@@ -23,49 +27,21 @@ extension Visit {
             .ok,
             Page(
                 title: "Your feeds", lead: "Podcast apps and feed readers can follow what you publish.",
-                content: "\(markup: .list(items))\(markup: new)"))
+                content: "\(markup: .list(items))\(markup: new)\(markup: moving)"))
     }
 
     func addCollection() async throws -> WebResponse {
         let (account, title) = (account.name, try Self.title(in: form))
         let url = try await site.node.recent().siteURL
-        let name = try await site.store.change { records in
-            let taken = Set(records.collections(of: account).compactMap(\.collection))
-            guard taken.count < Channel.collectionLimit else {
-                throw AdminError(.conflict, "An account can have \(Channel.collectionLimit) collections.")
-            }
-            let plain = Channel.collectionName(for: title)
-            let stem = plain.isEmpty ? "collection" : plain
-            var (name, number) = (stem, 1)
-            while taken.contains(name) { (name, number) = ("\(stem)-\(number + 1)", number + 1) }
-            records.channels.save(Channel(account: account, collection: name, title: title, at: url))
-            return name
-        }
+        let name = try await site.store.change { try $0.addCollection(title, to: account, at: url) }
         return .redirect(to: "/-/feeds/\(name)", .saved)
     }
 
     func feedPage() async throws -> WebResponse {
         let (channel, snapshot) = (try ownChannel(), try await site.node.recent())
-        let (path, image) = ("/-/feeds/\(parameters[0])", records.imageLink(channel.image, snapshot))
-        let limit: Markup = #"maxlength="\#(PublishingOptions.titleLimit)""#
-        let imageHint =
-            "Podcast directories need a square PNG or JPEG of 1400 to 3000 pixels; at most \(Self.imageLimit.shown)."
-        let emailHint = "Some directories send their confirmation there. Everybody can see it in the feed."
-        let languageHint = "A code such as en, de or pt-BR."
-        let fields: Markup = """
-            \(markup: .field("Title", "title", value: channel.title, "required \(markup: limit)"))
-            \(markup: .descriptionField(channel.summary))
-            \(markup: .field("Author", "author", value: channel.author, limit))
-            \(markup: .field("E-mail address", "email", value: channel.email, hint: emailHint, #"type="email""#))
-            \(markup: .field("Language", "language", value: channel.language, hint: languageHint, "required"))
-            \(markup: .choice("Category", "category", Channel.categories.map { ($0, $0) }, chosen: channel.category))
-            \(markup: .checkbox("Contains explicit content", "explicit", isOn: channel.isExplicit))
-            \(markup: .checkbox("Also offer each file as a torrent", "torrents", isOn: channel.offersTorrents == true))
-            \(markup: image.map { #"<img class="cover small" src="\#($0.path)" alt="The feed’s image">"# })
-            \(markup: .imageField(has: image != nil, hint: imageHint))
-            """
+        let (path, fields) = ("/-/feeds/\(parameters[0])", fields(of: channel, snapshot))
         let links: Markup = """
-            \(markup: .copyable("Feed", snapshot.siteURL + channel.feedPath))\
+            \(markup: .mainLink("Feed", snapshot.siteURL + channel.feedPath))\
             \(markup: .copyable("Page for readers", snapshot.siteURL + channel.path))
             """
         let removal = Markup.section(
@@ -76,52 +52,127 @@ extension Visit {
             Page(
                 title: channel.title, lead: #"<a href="\#(channel.path)">Open the page for readers</a>"#,
                 content: """
-                    \(markup: .section("Share", nil, links))
+                    \(each: warnings(about: channel, snapshot))\(markup: .section("Share", nil, links))
                     \(markup: .section("Details", nil, postForm(to: path, hasFiles: true, fields, button: "Save")))
                     \(if: channel.collection != nil, removal)
                     """, hasScript: true))
     }
 
+    private func warnings(about channel: Channel, _ snapshot: NodeSnapshot) -> [Markup] {
+        let episodes = FeedItem.all(in: channel, records, snapshot).filter(\.isEpisode).map {
+            $0.publication.episode ?? EpisodeDetails()
+        }
+        let unnumbered = channel.isSerial == true ? episodes.count { $0.kind == .full && $0.number == nil } : 0
+        return [
+            coverWarning(channel.image), .warning(channel.movedTo.map { "This feed sends its subscribers to \($0)." }),
+            .warning(
+                channel.image == nil && !episodes.isEmpty ? "Podcast directories refuse a show without an image." : nil),
+            .warning(
+                unnumbered > 0
+                    ? "Apps order a serial by numbers, and \(NumberFormat.count(unnumbered, "episode has", "episodes have")) none."
+                    : nil),
+        ].compactMap(\.self)
+    }
+
+    private func fields(of channel: Channel, _ snapshot: NodeSnapshot) -> Markup {
+        // An imported show may have a category that directories no longer list.
+        let categories = (Channel.categories.contains(channel.category) ? [] : [channel.category]) + Channel.categories
+        let moving = [
+            field(
+                "Address of the new feed", "movedTo", value: channel.movedTo ?? "",
+                hint: "Check it first: apps follow it, and do not come back."),
+            checkbox(
+                "Only announce it in the feed, without a redirect", "onlyAnnounces",
+                isOn: channel.onlyAnnouncesMove == true),
+        ]
+        let fields: [Markup?] = [
+            field("Title", "title", value: channel.title, "required"), descriptionField(channel.summary),
+            field("Author", "author", value: channel.author),
+            field(
+                "E-mail address", "email", value: channel.email,
+                hint: "Some directories send their confirmation there. Everybody can see it in the feed.",
+                #"inputmode="email""#),
+            field(
+                "Web page", "webPage", value: channel.webPage ?? "",
+                hint: "If apps should link to a page on another site."),
+            field("Language", "language", value: channel.language, hint: "A code such as en, de or pt-BR.", "required"),
+            choice(
+                "Category", "category", categories.map { ($0, $0.replacing("/", with: " › ")) },
+                chosen: channel.category),
+            checkbox(
+                "A serial: listeners should begin with the first episode", "serial", isOn: channel.isSerial == true),
+            checkbox("Contains explicit content", "explicit", isOn: channel.isExplicit),
+            checkbox("Also offer each file as a torrent", "torrents", isOn: channel.offersTorrents == true),
+            imageField(channel.image, snapshot), extrasField(channel.extras),
+            .folded(
+                "Move to another host", isOpen: channel.movedTo != nil || refusal?.error.field == "movedTo",
+                "\(each: moving)"),
+        ]
+        return "\(each: fields.compactMap(\.self))"
+    }
+
     func changeFeed() async throws -> WebResponse {
         let old = try ownChannel()
-        return try await withFiles(limit: 1, each: Self.imageLimit) { form, files in
-            let changed = try Self.channel(old, changedBy: form)
-            try await replaceImage(form, files) { records, replace in
-                guard let current = records.channels[old.key] else { return }
-                var new = changed
-                new.image = current.image
-                replace(&new.image)
-                records.channels.save(new)
-            }
-            return .redirect(to: "/-/feeds/\(parameters[0])", .saved)
+        return try await withFiles(
+            limit: 1, each: { _ in Self.imageLimit },
+            { form, files in
+                try await saving(form, or: { try await $0.feedPage() }, { try await change(old, by: form, files) })
+            })
+    }
+
+    private func change(_ old: Channel, by form: Form, _ files: [Upload]) async throws -> WebResponse {
+        let changed = try Self.channel(old, changedBy: form)
+        let hosts = [URL(web: try await site.node.recent().siteURL)?.host()?.lowercased(), request.head.hostName]
+        if let new = changed.movedTo.flatMap({ URL(web: $0) }), new.path().lowercased() == old.feedPath,
+            hosts.contains(new.host()?.lowercased()),
+            try await new.port == URL(web: site.node.recent().siteURL)?.port
+        {
+            throw AdminError(
+                .unusable, "This is the feed's present address; give the one at its new host.", field: "movedTo")
         }
+        try await replaceImage(form, files) { records, replace in
+            guard let current = records.channels[old.key] else { return }
+            var new = changed
+            new.image = current.image
+            replace(&new.image)
+            records.channels.save(new)
+        }
+        return .redirect(to: "/-/feeds/\(parameters[0])", .saved)
     }
 
     private static func channel(_ old: Channel, changedBy form: Form) throws(AdminError) -> Channel {
         var channel = old
         channel.title = try title(in: form)
-        channel.summary = try form.text("description", limit: PublishingOptions.summaryLimit)
-        channel.author = try form.line("author", limit: PublishingOptions.titleLimit)
+        channel.summary = try form.texts(after: (old.title, old.summary)).1
+        if form.has("webPage") { channel.webPage = try form.url("webPage") }
+        if form.has("movedTo") {
+            (channel.movedTo, channel.onlyAnnouncesMove) = (try form.url("movedTo"), !form["onlyAnnounces"].isEmpty)
+        }
+        if form.has("removeExtras") { channel.extras = "" }
+        channel.isSerial = !form["serial"].isEmpty
+        channel.author = try form.line("author", limit: PublishedText.titleLimit)
         channel.email = try form.line("email", limit: 254)
         channel.language = try form.line("language", limit: 20).lowercased().replacing("_", with: "-")
         channel.category = form["category"]
         channel.isExplicit = !form["explicit"].isEmpty
         channel.offersTorrents = !form["torrents"].isEmpty
         guard channel.email.isEmpty || channel.email.wholeMatch(of: #/[^@\s]+@[^@\s]+\.[^@\s]+/#) != nil else {
-            throw AdminError(.unusable, "“\(channel.email.excerpt)” is not an e-mail address.")
+            throw AdminError(.unusable, "“\(channel.email.excerpt)” is not an e-mail address.", field: "email")
         }
         guard channel.language.wholeMatch(of: #/[a-z]{2,3}(-[a-z0-9]{2,8})*/#) != nil else {
-            throw AdminError(.unusable, "“\(channel.language)” is not a language code; give one such as en or pt-BR.")
+            throw AdminError(
+                .unusable, "“\(channel.language)” is not a language code; give one such as en or pt-BR.",
+                field: "language")
         }
-        guard Channel.categories.contains(channel.category) else {
+        guard Channel.categories.contains(channel.category) || channel.category == old.category else {
             throw AdminError(.unusable, "“\(channel.category.excerpt)” is not a category; choose one from the list.")
         }
         return channel
     }
 
     private static func title(in form: Form) throws(AdminError) -> String {
-        let title = try form.line("title", limit: PublishingOptions.titleLimit)
-        guard !title.isEmpty else { throw AdminError(.unusable, "A feed needs a title.") }
+        let title = try form.title
+        guard !title.isEmpty else { throw AdminError(.unusable, "A feed needs a title.", field: "title") }
         return title
     }
 

@@ -1,6 +1,7 @@
 import Catalogue
 import Drawing
 import Edge
+import Foundation
 import Operations
 import Primitives
 import Storage
@@ -9,14 +10,14 @@ import Storage
 extension Visit {
     func filesPage() async throws -> WebResponse {
         let snapshot = try await site.node.recent()
-        let all = records.offered(by: account.name, snapshot).filter { $0.role != .image }
-        let (publications, pages) = paginate(all)
-        let files = publications.map(\.statisticsID)
-        let totals = try await site.downloadTotals(of: files)
+        let all = records.offered(by: account.name, snapshot).filter(\.standsAlone)
+        let found = try await chosen(among: all)
+        let (publications, pages) = paginate(found, keeping: ["q", "sort"])
+        let totals = try await site.downloadTotals(of: publications)
         let (exchange, allowance) = (try await site.periodExchange(snapshot), snapshot.allowance())
         let items = publications.map {
             item(
-                for: $0, totals[$0.statisticsID] ?? .zero, exchange.byFile[$0.statisticsID],
+                for: $0, totals[$0.id] ?? .zero, exchange.byFile[$0.statisticsID],
                 SavingsView.time(of: allowance.outlook?.period))
         }
         // The owner's figure includes the files of all accounts, and those posted with a command.
@@ -28,7 +29,8 @@ extension Visit {
             savings: account.role == .owner ? SavingsView(exchange.byDay.values) : SavingsView(own),
             hasMembers: snapshot.status().members.alive > 0, isForOwner: account.role == .owner)
         let list = Markup.section(
-            English().files(all.count), nil, "\(markup: .list(items))\(markup: pages)")
+            (found.count < all.count ? "\(found.count) of " : "") + English().files(all.count), nil,
+            "\(markup: searchForm)\(markup: .list(items))\(markup: pages)")
         let troubles = snapshot.facts.troubles.count
         let warning: Markup = """
             <p class="problem"><a href="/-/node">\(NumberFormat.count(troubles, "problem needs", "problems need")) \
@@ -46,14 +48,48 @@ extension Visit {
                     """, hasScript: true))
     }
 
+    private var searchForm: Markup {
+        let orders = [
+            ("newest", "Newest first"), ("oldest", "Oldest first"), ("title", "Title"), ("downloads", "Most downloads"),
+            ("size", "Largest first"),
+        ]
+        return """
+            <form id="search" class="row" role="search" action="/#search">\(markup: .field("Search", "q", value: form["q"], #"type="search""#))\
+            \(markup: .choice("Order", "sort", orders, chosen: form["sort"]))<button class="plain">Show</button></form>
+            """
+    }
+
+    /// Those that have all words of the search in their title or name, in the chosen order.
+    private func chosen(among all: [Publication]) async throws -> [Publication] {
+        func folded(_ text: String) -> String {
+            text.folding(options: [.caseInsensitive, .diacriticInsensitive, .widthInsensitive], locale: nil)
+        }
+        let words = folded(form["q"]).split(whereSeparator: \.isWhitespace).prefix(10)
+        let found = all.filter {
+            words.isEmpty || words.allSatisfy(folded("\($0.shownTitle) \($0.name) \($0.state ?? "")").contains)
+        }.sorted { $0.shownDate > $1.shownDate }
+        switch form["sort"] {
+        case "oldest": return found.reversed()
+        case "size": return found.sorted { $0.length > $1.length }
+        case "title":
+            return found.map { (folded($0.shownTitle), $0) }.sorted {
+                $0.0.compare($1.0, options: .numeric) == .orderedAscending
+            }.map(\.1)
+        case "downloads":
+            let totals = try await site.downloadTotals(of: found)
+            return found.sorted { totals[$0.id]?.count ?? 0 > totals[$1.id]?.count ?? 0 }
+        default: return found
+        }
+    }
+
     private func item(
         for publication: Publication, _ totals: DownloadTotals, _ exchange: ExchangeTotals?, _ time: String
     ) -> Markup {
         let facts = [
-            publication.postedAt.shownDate, publication.length.shown,
+            publication.shownDate.shownDate, publication.length.shown,
             NumberFormat.count(totals.count, "download", "downloads"),
             exchange.flatMap { $0.received > .zero ? "\($0.received.shown) saved \(time)" : nil },
-            publication.file.isPrivate ? "private" : publication.role == .unlisted ? "not listed" : nil,
+            publication.state,
         ]
         return """
             <li><a href="/-/files/\(publication.id)" dir="auto">\(publication.shownTitle)</a>\
@@ -68,10 +104,6 @@ extension Visit {
         let room = max(.zero, min(estimate.freeDisk / 2, account.limits.disk.map { $0 - view.stored } ?? .max))
         let left = max(
             .zero, min(estimate.remainingForReplication, account.limits.allowance.map { $0 - view.sent } ?? .max))
-        let lists = account.role == .owner ? snapshot.facts.lists.keys.sorted() : []
-        let audiences =
-            [("everybody", "Everybody: on your page and in your feed"), ("private", "Only people with the link")]
-            + lists.map { (PublishingOptions.listPrefix + $0, "People with the link; copies only at “\($0)”") }
         let lifetimes = [
             ("", "Never"), ("1", "After a day"), ("7", "After a week"), ("30", "After 30 days"),
             ("365", "After a year"),
@@ -88,11 +120,11 @@ extension Visit {
             The disk has room for \(room.shown).</p>
             <ul id="queue" class="items"></ul>
             <details><summary>Title, audience and other options</summary><div class="fields">
-            \(markup: .field("Title", "title", #"maxlength="\#(PublishingOptions.titleLimit)""#))
+            \(markup: .field("Title", "title"))
             <div class="unscripted">\(markup: .field("Name in the link", "name", hint: "If you upload one file."))</div>
-            \(markup: .descriptionField())
+            \(markup: descriptionField())
             \(markup: collectionField(of: account.name, chosen: nil))
-            \(markup: .choice("Audience", "audience", audiences))
+            \(markup: .choice("Audience", "audience", audiences(snapshot)))\(markup: dateField(nil))
             \(markup: .choice("The link expires", "days", lifetimes))
             \(markup: .field("Copies on other nodes", "copies", value: "\(min(estimate.replicas, most))", range))
             </div></details>
@@ -103,7 +135,7 @@ extension Visit {
     func collectionField(of account: String, chosen: String?) -> Markup? {
         let collections = records.collections(of: account).map { ($0.collection ?? "", $0.title) }
         guard !collections.isEmpty else { return nil }
-        return .choice("Collection", "collection", [("", "None")] + collections, chosen: chosen ?? "")
+        return choice("Collection", "collection", [("", "None")] + collections, chosen: chosen ?? "")
     }
 
     private var unfinishedUploads: Markup? {
@@ -111,7 +143,7 @@ extension Visit {
         let items: [Markup] = uploads.map { upload in
             """
             <li data-upload="/-/uploads/\(upload.id)" data-fingerprint="\(upload.fingerprint)" \
-            data-audience="\(upload.options.role == .listed ? "everybody" : "people with the link")">\
+            data-audience="\(upload.options.role == .listed && upload.options.isDraft != true ? "everybody" : "people with the link")">\
             <bdi>\(upload.options.name)</bdi><small>\(ByteCount(upload.offset).shown) of \(upload.length.shown)</small>\
             \(markup: button("Discard", to: "/-/uploads/\(upload.id)/discard"))</li>
             """
@@ -121,4 +153,8 @@ extension Visit {
             "Unfinished uploads", "Choose the same file again, and its upload continues where it stopped.",
             #"<ul id="unfinished" class="items">\#(each: items)</ul>"#)
     }
+}
+
+extension Publication {
+    fileprivate var state: String? { file.isPrivate ? "private" : role == .unlisted ? "not listed" : hold?.rawValue }
 }

@@ -1,6 +1,7 @@
 import Catalogue
 import Drawing
 import Edge
+import Foundation
 import Operations
 import Primitives
 import Storage
@@ -11,9 +12,17 @@ extension Visit {
         let (publication, snapshot) = (try ownPublication(), try await site.node.recent())
         let path = "/-/files/\(publication.id)"
         guard let link = publication.link(in: snapshot), let posting = publication.posting(in: snapshot) else {
-            throw AdminError(.gone, "“\(publication.name)” was withdrawn, or has expired.")
+            let statistics = try await statistics(of: publication)
+            let downloads = Markup.section(
+                "Downloads", Self.countingAdvice, statistics.markup(csv: path + "/downloads.csv"))
+            return respond(
+                .ok,
+                Page(
+                    title: publication.shownTitle, lead: "This file was withdrawn, or has expired.",
+                    content: "\(markup: .figures(statistics.figures))\(markup: downloads)"))
         }
         let live = try await liveSections(of: publication)
+        let player = PlayerKind(publication.mediaType(of: posting))
         let copies = Markup.section(
             "Copies", nil,
             """
@@ -25,7 +34,8 @@ extension Visit {
             "Withdraw", "Its links stop working, and other nodes delete their copies.",
             button("Withdraw this file", to: path + "/withdraw", asking: "Withdraw “\(publication.name)” for good?"))
         let facts = [
-            publication.length.shown, "published on \(publication.postedAt.shownDate)",
+            publication.length.shown, publication.duration.map(PlayerKind.clock),
+            publication.hold == nil ? "published on \(publication.shownDate.shownDate)" : nil,
             (publication.endsAt ?? posting.expires).map { "expires on \($0.shownDate)" },
             posting.file.isPrivate ? "private" : nil,
         ].compactMap(\.self).joined(separator: " · ")
@@ -34,17 +44,40 @@ extension Visit {
             Page(
                 title: publication.shownTitle,
                 lead:
-                    #"\#(facts) · <a href="\#(link.pagePath)">page for readers</a>"#,
+                    #"\#(facts) · <a href="\#(link.pagePath)">page for readers</a>\#(if: publication.standsAlone, ##" · <a href="#details">edit</a>"##)"#,
                 content: """
                     <div data-events="\(path)/events?state=\(live.state)"></div>
-                    \(markup: live[0].markup)\(markup: embedding(publication, link, snapshot))\(markup: copies)
+                    \(markup: state(of: publication))\(markup: player == nil ? nil : coverWarning(publication.image))
+                    \(markup: sharing(publication, link, player, snapshot))\(markup: live[0].markup)
                     \(markup: .section("Downloads", Self.countingAdvice, live[3].markup))
-                    \(markup: .section("Details", nil, detailsForm(of: publication, snapshot)))\(markup: withdrawal)
+                    \(if: publication.standsAlone, detailsForm(of: publication, posting, snapshot))
+                    \(markup: copies)\(markup: earlierVersions(of: publication, snapshot))\(markup: withdrawal)
                     """, hasScript: true))
     }
 
-    private static let countingAdvice =
-        "All requests of one listener on one day are one download. Other nodes report theirs within three hours."
+    private func state(of publication: Publication) -> Markup? {
+        let zone = site.settings.timeZone()
+        let time =
+            publication.shownDate.fieldText(in: zone).replacing("T", with: " at ")
+            + " (\(zone == .gmt ? "UTC" : zone.identifier))"
+        let sentence = publication.hold.map {
+            $0 == .draft ? "This is a draft: it is on no page and in no feed." : "This appears on \(time)."
+        }
+        return sentence.map { #"<p class="notice">\#($0) Its link works already.</p>"# }
+    }
+
+    private func earlierVersions(of publication: Publication, _ snapshot: NodeSnapshot) -> Markup? {
+        let items: [Markup] = records.earlierVersions(of: publication).compactMap { old in
+            old.link(in: snapshot).map {
+                """
+                <li><a href="\($0.path)" dir="auto">\(old.name)</a><small>\(old.length.shown)</small>\
+                \(markup: button("Withdraw", to: "/-/files/\(old.id)/withdraw", asking: "Withdraw this replaced file?"))</li>
+                """
+            }
+        }
+        return items.isEmpty
+            ? nil : .section("Replaced files", "Apps and pages that have their links still get them.", .list(items))
+    }
 
     func publicationEvents() async throws -> WebResponse {
         let publication = try ownPublication()
@@ -56,12 +89,10 @@ extension Visit {
         let detail = try await site.node.recent().file(publication.file)
         let statistics = try await statistics(of: publication)
         let holders = (detail?.holders ?? []).filter(\.isAlive)
-        let figures = [
-            (NumberFormat.count(statistics.totals.complete), "complete downloads"),
-            (NumberFormat.count(statistics.totals.partial), "partial downloads"),
-            (statistics.totals.bytes.shown, "sent to readers, by all nodes"),
-            ("\(detail?.file.replicas ?? 0) of \(detail?.file.replicasWanted ?? 0)", "copies on other nodes"),
-        ]
+        let figures =
+            statistics.figures + [
+                ("\(detail?.file.replicas ?? 0) of \(detail?.file.replicasWanted ?? 0)", "copies on other nodes")
+            ]
         let nodes = holders.compactMap { holder in
             holder.place.map {
                 WorldMap.Node(
@@ -74,7 +105,7 @@ extension Visit {
             LiveSection(id: "figures", content: "\(markup: statistics.savings)\(markup: .figures(figures))"),
             LiveSection(
                 id: "holders", content: #"<p class="take">\#(Self.sentence(about: holders, detail?.file))</p>"#),
-            LiveSection(id: "marks", content: Markup(trusted: WorldMapDrawing(map: WorldMap(nodes: nodes)).marks)),
+            LiveSection(id: "marks", content: .marks(naming: nodes)),
             LiveSection(id: "downloads", content: statistics.markup(csv: "/-/files/\(publication.id)/downloads.csv")),
         ]
     }
@@ -93,8 +124,12 @@ extension Visit {
     }
 
     private func statistics(of publication: Publication) async throws -> FileStatistics {
-        let counts = try await site.downloads(of: publication)
-        let exchange = try await site.store.database.perform { try $0.exchangeByDay(of: publication.statisticsID) }
+        let counts = try await site.downloads(of: publication.statisticsIDs)
+        let exchange = try await site.store.database.perform { database in
+            try publication.statisticsIDs.reduce(into: [Int: ExchangeTotals]()) {
+                try $0.merge(database.exchangeByDay(of: $1), uniquingKeysWith: +)
+            }
+        }
         return FileStatistics(counts, exchange: exchange, today: site.now().day)
     }
 
@@ -103,75 +138,42 @@ extension Visit {
         return .csv(try await statistics(of: publication).csv(of: publication.name), named: "downloads")
     }
 
-    private func embedding(_ publication: Publication, _ link: FileLink, _ snapshot: NodeSnapshot) -> Markup {
+    /// People who get a link to audio or video want its page, and those who get another link want the file.
+    private func sharing(_ publication: Publication, _ link: FileLink, _ player: PlayerKind?, _ snapshot: NodeSnapshot)
+        -> Markup
+    {
         let title = publication.shownTitle
-        var snippets = [Markup.copyable("Link", "\(link)")]
+        var links = [("Link", "\(link)"), ("Link to its page", snapshot.siteURL + link.pagePath)]
+        if player != nil { links = [links[1], ("Link to the file itself", "\(link)")] }
+        var snippets = [Markup.copyable(links[1].0, links[1].1)]
         if let name = publication.stableName, records.index.byName[name]?.id == publication.id {
             snippets.append(.copyable("Link to the latest file of this name", snapshot.siteURL + name.path))
         }
         snippets.append(.copyable("HTML link", (#"<a href="\#(link)">\#(title)</a>"# as Markup).text))
-        if let player = Markup.player(for: publication.mediaType, at: "\(link)") {
-            snippets.append(.copyable("HTML player", player.text))
+        if let player {
+            let poster = records.cover(of: publication, snapshot)?.link(in: snapshot)?.description
+            snippets.append(
+                .copyable(
+                    "HTML player", player.markup(playing: "\(link)", poster: poster, width: PlayerKind.usualWidth).text)
+            )
         }
         let escaped = title.unicodeScalars.map { "\\[]<>*_`&~".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)" }
         snippets.append(.copyable("Markdown", "[\(escaped.joined())](\(link))"))
         let warning = "This node has no certificate yet, so browsers block these links on pages with https."
-        return .section("Share", link.node.hasPrefix("https:") ? nil : warning, "\(each: snippets)")
-    }
-
-    // MARK: Changes
-
-    private func detailsForm(of publication: Publication, _ snapshot: NodeSnapshot) -> Markup {
-        let image = records.imageLink(publication.image, snapshot)
-        let limit: Markup = #"maxlength="\#(PublishingOptions.titleLimit)""#
-        let fields: Markup = """
-            \(markup: .field("Title", "title", value: publication.title, limit))
-            \(markup: .descriptionField(publication.summary))
-            \(markup: collectionField(of: publication.account, chosen: publication.collection))
-            \(markup: image.map { #"<img class="cover small" src="\#($0.path)" alt="The file’s image">"# })
-            \(markup: .imageField(has: image != nil, hint: "PNG or JPEG, at most \(Self.imageLimit.shown)."))
-            """
-        return postForm(to: "/-/files/\(publication.id)", hasFiles: true, fields, button: "Save")
-    }
-
-    func changePublication() async throws -> WebResponse {
-        let old = try ownPublication()
-        return try await withFiles(limit: 1, each: Self.imageLimit) { form, files in
-            let title = try form.line("title", limit: PublishingOptions.titleLimit)
-            let summary = try form.text("description", limit: PublishingOptions.summaryLimit)
-            let collection = try form.collection(of: old.account, in: records)
-            try await replaceImage(form, files, isPrivate: old.role != .listed) { records, replace in
-                guard var new = records.publications[old.id], !new.isWithdrawn else { return }
-                (new.title, new.summary, new.collection) = (title, summary, collection)
-                replace(&new.image)
-                records.publications.save(new)
-            }
-            return .redirect(to: "/-/files/\(old.id)", .saved)
-        }
-    }
-
-    /// Posts the form's image if it has one, saves a change, and withdraws the image that is then unused.
-    /// - Parameter change: calls its second argument with the place where the image's ID is stored.
-    func replaceImage(
-        _ form: Form, _ files: [Upload], isPrivate: Bool = false,
-        change: @escaping @Sendable (inout Records, _ replace: (inout String?) -> Void) -> Void
-    ) async throws {
-        let new = files.isEmpty ? nil : try await publish(image: files[0], isPrivate: isPrivate)
-        let isReplaced = new != nil || !form["removeImage"].isEmpty
-        let unused = try await site.store.change { records in
-            var other = new
-            change(&records) { image in if isReplaced { swap(&image, &other) } }
-            return other
-        }
-        if let unused { try await site.withdraw(publication: unused) }
+        if !link.node.hasPrefix("https:") { snippets.append(#"<p class="take">\#(warning)</p>"#) }
+        return
+            "\(markup: .mainLink(links[0].0, links[0].1))\(markup: .folded("More links, and code for your site", "\(each: snippets)"))"
     }
 
     func withdrawPublication() async throws -> WebResponse {
-        .redirect(to: "/", try await site.withdraw(publication: ownPublication().id) ? .shared : .withdrawn)
+        let publication = try ownPublication()
+        return .redirect(
+            to: publication.replacedIn.map { "/-/files/\($0)" } ?? "/",
+            try await site.withdraw(publication: publication.id) ? .shared : .withdrawn)
     }
 
     /// An owner may open the publications of all accounts.
-    private func ownPublication() throws(HTTPError) -> Publication {
+    func ownPublication() throws(HTTPError) -> Publication {
         guard let publication = records.publications[parameters[0]],
             publication.account == account.name || account.role == .owner
         else { throw .notFound }

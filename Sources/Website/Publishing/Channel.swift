@@ -9,13 +9,6 @@ struct Channel: StoredRecord {
     /// The most collections of an account.
     static let collectionLimit = 50
 
-    /// The top-level categories of Apple Podcasts, which other directories use too.
-    static let categories = [
-        "Arts", "Business", "Comedy", "Education", "Fiction", "Government", "Health & Fitness", "History",
-        "Kids & Family", "Leisure", "Music", "News", "Religion & Spirituality", "Science", "Society & Culture",
-        "Sports", "Technology", "True Crime", "TV & Film",
-    ]
-
     var account: String
     /// The collection's name in links; nil for the account's own channel.
     var collection: String?
@@ -31,7 +24,16 @@ struct Channel: StoredRecord {
     /// The ID of the image's publication.
     var image: String?
     /// Identifies the podcast even after its feed has moved.
-    private(set) var guid = ""
+    var guid = ""
+    var isSerial: Bool?
+    /// Nil for the channel's page.
+    var webPage: String?
+    /// The URL of the feed at its new host.
+    var movedTo: String?
+    /// True if the feed names its new URL, but does not redirect.
+    var onlyAnnouncesMove: Bool?
+    /// Elements of an imported feed that are passed on unchanged, as XML; nil unless it was imported.
+    var extras: String?
 
     /// - Parameter site: the URL that the channel's links begin with.
     init(account: String, collection: String?, title: String, at site: String) {
@@ -47,12 +49,10 @@ struct Channel: StoredRecord {
     var path: String { "/\(key)/" }
     var feedPath: String { path + StableName.feed }
 
-    /// The name in links for a collection with this title: its letters from a to z and its digits, with hyphens between
-    /// words. Empty if the title has none.
+    /// The name in links for a collection with this title.
     static func collectionName(for title: String) -> String {
-        let plain = title.folding(options: [.diacriticInsensitive, .caseInsensitive], locale: nil)
-        let words = plain.split { !$0.isASCII || !$0.isLetter && !$0.isNumber }
-        return String(words.joined(separator: "-").prefix(40))
+        let name = Slug.of(title, limit: 40)
+        return name.isEmpty ? "collection" : name
     }
 
     /// The UUID of version 5 (RFC 9562) of a feed's URL without its scheme, as `<podcast:guid>` requires.
@@ -73,5 +73,24 @@ extension Records {
     func collections(of account: String) -> [Channel] {
         channels.all.filter { $0.account == account && $0.collection != nil }
             .sorted { ($0.title, $0.key) < ($1.title, $1.key) }
+    }
+
+    /// - Returns: its name in links.
+    mutating func addCollection(_ title: String, to account: String, at site: String) throws(AdminError) -> String {
+        let taken = Set(collections(of: account).compactMap(\.collection))
+        guard taken.count < Channel.collectionLimit else {
+            throw AdminError(.conflict, "An account can have \(Channel.collectionLimit) collections.")
+        }
+        let stem = Channel.collectionName(for: title)
+        var (name, number) = (stem, 1)
+        while taken.contains(name) { (name, number) = ("\(stem)-\(number + 1)", number + 1) }
+        channels.save(Channel(account: account, collection: name, title: title, at: site))
+        return name
+    }
+
+    /// The collection of a publication, or else its account's channel.
+    func channel(of publication: Publication) -> Channel? {
+        channels[Channel.key(account: publication.account, collection: publication.collection)]
+            ?? channels[publication.account]
     }
 }

@@ -12,9 +12,9 @@ extension Records {
     /// The publications that readers see on a channel's page and in its feed, the newest first.
     func listed(in channel: Channel, _ snapshot: NodeSnapshot) -> [Publication] {
         (index.byAccount[channel.account] ?? []).filter { publication in
-            publication.role == .listed && (channel.collection == nil || publication.collection == channel.collection)
+            publication.isListed && (channel.collection == nil || publication.collection == channel.collection)
                 && publication.posting(in: snapshot)?.isPublic == true
-        }
+        }.sorted { ($0.shownDate, $0.postedAt) > ($1.shownDate, $1.postedAt) }
     }
 
     /// The disk space of an account's files and unfinished uploads.
@@ -37,11 +37,14 @@ extension Records {
     /// that feeds do not list the file twice.
     @discardableResult
     mutating func add(_ new: Publication, _ origin: Publication.Origin) throws(AdminError) -> Publication {
-        // Earlier publications of the content ended with its earlier posting, and must not come back.
-        if origin == .new { for old in index.byFile[new.file] ?? [] { publications[old.id]?.isWithdrawn = true } }
+        try checkRoom(forDescription: new.summary + (new.episode?.extras ?? ""), by: new.account)
         let own = index.byAccount[new.account] ?? []
-        let latest = own.first { $0.name == new.name && $0.role == new.role }
-        if var same = latest, origin != .new, same.file == new.file, !same.isWithdrawn, new.role != .image {
+        let latest = own.first { $0.firstName ?? $0.name == new.name && $0.role == new.role && $0.replacedIn == nil }
+        if var same = latest, origin != .new, same.file == new.file, !same.isWithdrawn, new.role != .image,
+            new.episode?.guid == nil
+        {
+            same.date = new.date ?? same.date
+            same.schedule(asDraft: new.hold == .draft, at: new.postedAt)
             if !new.title.isEmpty { same.title = new.title }
             if !new.summary.isEmpty { same.summary = new.summary }
             same.collection = new.collection ?? same.collection
@@ -53,18 +56,48 @@ extension Records {
             return same
         }
         try checkRoomForPublication(by: new.account)
-        var new = new
+        var new = claimingFile(new, origin)
         // The order of publications decides where a stable name leads, so it must survive a clock that goes back.
         if let latest { new.postedAt = max(new.postedAt, latest.postedAt + .milliseconds(2)) }
-        new.isOperatorsFile = origin == .postedBefore && index.byFile[new.file]?.first?.isOperatorsFile ?? true
-        if isPlainLinkTaken(from: new, origin) { new.namesAccount = true }
+
         publications.save(new)
         for old in own.filter(\.isWithdrawn).dropFirst(Publication.withdrawnLimit) { publications[old.id] = nil }
         return new
     }
 
+    /// Settles whose file and whose link a new publication has.
+    mutating func claimingFile(_ new: Publication, _ origin: Publication.Origin) -> Publication {
+        // Earlier publications of the content ended with its earlier posting, and must not come back.
+        if origin == .new {
+            for old in index.byFile[new.file] ?? [] { publications[old.id]?.isWithdrawn = true }
+        }
+        var new = new
+        new.isOperatorsFile = origin == .postedBefore && index.byFile[new.file]?.first?.isOperatorsFile ?? true
+        if isPlainLinkTaken(from: new, origin) { new.namesAccount = true }
+        return new
+    }
+
+    func checkRoom(forDescription text: String, replacing old: String = "", by account: String) throws(AdminError) {
+        let more = text.utf8.count - old.utf8.count
+        let size = (index.byAccount[account] ?? []).reduce(more) {
+            $0 + $1.summary.utf8.count + ($1.episode?.extras?.utf8.count ?? 0)
+        }
+        guard more > 0, ByteCount(size) > Publication.descriptionsLimit else { return }
+        throw AdminError(
+            .conflict,
+            "The descriptions of an account can have \(Publication.descriptionsLimit) together; shorten some.",
+            field: "description")
+    }
+
+    /// Imported episodes may share an image.
+    func isInUse(image id: String) -> Bool {
+        publications.all.contains { $0.image == id && !$0.isWithdrawn } || channels.all.contains { $0.image == id }
+    }
+
     func checkRoomForPublication(by account: String) throws(AdminError) {
-        guard (index.byAccount[account] ?? []).count(where: { !$0.isWithdrawn }) >= Publication.limit else { return }
+        guard
+            (index.byAccount[account] ?? []).count(where: { !$0.isWithdrawn && $0.role != .image }) >= Publication.limit
+        else { return }
         throw AdminError(.conflict, "An account can have \(Publication.limit) files; withdraw some first.")
     }
 

@@ -19,7 +19,7 @@ extension Records {
                 meant = all.filter(hasName)
             }
         }
-        let current = meant.filter { !$0.hasEnded(at: now) }
+        let current = meant.filter { !$0.hasEnded(at: now) }.sorted { $0.isListed && !$1.isListed }
         return current.first(where: hasName) ?? current.first ?? meant.last
     }
 

@@ -1,4 +1,5 @@
 import Catalogue
+import Foundation
 import Operations
 import Primitives
 
@@ -18,6 +19,8 @@ struct Upload: StoredRecord {
     var offset: Int64 = 0
     /// Identifies the file on the browser's disk, so that the upload can continue when the same file is chosen again.
     var fingerprint = ""
+    /// The field that has the file, if it comes in a form.
+    var field: String?
     var expires: WallTime
     /// When the node first began to post the file. After a crash, this shows that the posting belongs to this upload.
     var postingBegan: WallTime?
@@ -49,10 +52,14 @@ struct PublishingOptions: Codable, Equatable, Sendable {
     /// The list of the nodes that may hold the file; nil for all members.
     var list: String?
     var isImage = false
+    var isDraft: Bool?
+    var date: WallTime?
+    var originalName: String?
+    /// The ID of the publication whose file this one replaces.
+    var replaces: String?
+    /// Whether the file gets the audience of these options, and not that of the publication which it replaces.
+    var changesAudience: Bool?
 
-    static let titleLimit = 300
-    /// Apple Podcasts accepts descriptions of this many characters.
-    static let summaryLimit = 4000
     /// Copies cost other members disk and allowance, so only an owner may ask for more.
     static let publisherReplicasLimit = 10
 
@@ -65,7 +72,9 @@ struct PublishingOptions: Codable, Equatable, Sendable {
 
 extension PublishingOptions {
     /// Reads the fields of the upload form.
-    init(_ form: Form, name: String, by account: Account, _ records: Records, _ snapshot: NodeSnapshot) throws {
+    init(_ form: Form, name: String, by account: Account, _ records: Records, _ snapshot: NodeSnapshot, zone: TimeZone)
+        throws
+    {
         guard (try? FileNameCheck.check(name)) != nil, name != StableName.feed else {
             throw AdminError(
                 .unusable,
@@ -73,18 +82,34 @@ extension PublishingOptions {
                     + "and no control characters, and is not \(StableName.feed).")
         }
         self.init(
-            name: name, title: try form.line("title", limit: Self.titleLimit),
-            summary: try form.text("description", limit: Self.summaryLimit),
+            name: name, title: try form.title,
+            summary: try form.description,
             collection: try form.collection(of: account.name, in: records),
             replicas: try form.number("copies", in: 0...Self.replicasLimit(for: account)),
             days: try form.number("days", in: 1...36_500))
-        switch form["audience"] {
+        date = try form.date(in: zone)
+        try choose(audience: form["audience"], by: account, snapshot)
+    }
+
+    /// The options for a file that takes the place of a publication's.
+    init(replacing old: Publication, withFileCalled name: String) {
+        self.init(
+            name: old.name(forFileCalled: name), replicas: old.copies, isPrivate: old.file.isPrivate,
+            isImage: old.role == .image, replaces: old.id)
+    }
+
+    mutating func choose(audience: String, by account: Account, _ snapshot: NodeSnapshot) throws {
+        (isPrivate, list, isDraft) = (false, nil, nil)
+        switch audience {
+        case "draft": isDraft = true
         case "", "everybody": break
         case "private": isPrivate = true
         case let choice where choice.hasPrefix(Self.listPrefix) && account.role == .owner:
             list = String(choice.dropFirst(Self.listPrefix.count))
             _ = try snapshot.audience(named: list)
-        case let choice: throw AdminError(.unusable, "“\(choice.excerpt)” is not an audience that you can choose.")
+        case let choice:
+            throw AdminError(
+                .unusable, "“\(choice.excerpt)” is not an audience that you can choose.", field: "audience")
         }
     }
 
@@ -104,6 +129,11 @@ extension Records {
     /// Adds an upload, if the account and the disk have room for it.
     /// - Parameter sent: how much of its allowance the account has used.
     mutating func add(_ upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {
+        try checkRoom(for: upload, sent: sent, snapshot)
+        uploads.save(upload)
+    }
+
+    func checkRoom(for upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {
         let (account, length) = (try account(named: upload.account), upload.length)
         try checkRoomForPublication(by: account.name)
         guard unfinishedUploads(of: account.name).count < Upload.limit else {
@@ -141,6 +171,6 @@ extension Records {
             throw AdminError(
                 .noRoom, "The node's disk has no room for this file: an upload needs twice the file's \(length).")
         }
-        uploads.save(upload)
+
     }
 }

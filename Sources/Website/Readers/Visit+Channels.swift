@@ -29,7 +29,10 @@ extension Visit {
     func channelPage() async throws -> WebResponse {
         guard let channel = try? requestedChannel() else { return try await folderPage() }
         let hasIndex = try await isFolder()
-        if hasIndex, records.index.byAccount[channel.account] == nil || redirectToSlash != nil {
+        if hasIndex,
+            channel.key != parameters.joined(separator: "/") || records.index.byAccount[channel.account] == nil
+                || redirectToSlash != nil
+        {
             return try await folderPage()
         }
         return try await respondToVisitor { snapshot in
@@ -44,46 +47,52 @@ extension Visit {
             return Page(
                 title: channel.title,
                 content: """
-                    \(markup: image.map { #"<img class="cover" src="\#($0.path)" alt="">"# })
-                    \(markup: .paragraph(channel.summary))
-                    <p class="actions"><a class="button" href="\(channel.feedPath)">\(text.word(.feed))</a>\
+                    \(markup: .notes(channel.summary))
+                    <p class="actions"><a class="button" href="\(channel.feedPath)">\(text.word(.subscribe))</a>\
                     \(each: collections)</p>
                     \(markup: items.isEmpty && !hasIndex ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
                     \(markup: pages)\(markup: index)
                     """, language: text,
-                head: #"<link rel="alternate" type="application/rss+xml" href="\#(channel.feedPath)">"#, isListed: true)
+                head: head(of: channel, snapshot), isListed: true, cover: image?.path)
         }
     }
 
     private func item(for publication: Publication, _ snapshot: NodeSnapshot, in text: any ReaderLanguage) -> Markup? {
         guard let link = publication.link(in: snapshot) else { return nil }
-        let start = publication.summary.prefix(200) + (publication.summary.count > 200 ? "…" : "")
+        let start = Notes(publication.summary).excerpt
         return """
             <li><a href="\(link.pagePath)" dir="auto">\(publication.shownTitle)</a>\
-            <small>\(text.date(publication.postedAt)) · \(text.size(publication.length))</small>\
+            <small>\(text.facts(of: publication))</small>\
             \(if: !start.isEmpty, #"<p dir="auto">\#(start)</p>"#)</li>
             """
     }
 
-    /// Podcast apps ask for a feed many times a day. If it has not changed, they get only a head.
-    func feed() async throws -> WebResponse {
-        let channel = try requestedChannel()
-        let response = try await site.cache.response(for: channel.feedPath, version: records.version) {
-            let xml = Feed(of: channel, records, try await site.node.recent()).xml.text
-            return WebResponse(
-                .ok, contentType: "application/rss+xml; charset=utf-8", body: Array(xml.utf8),
-                fields: [
-                    ("ETag", "\"\(Secret.hash(xml).prefix(20))\""), ("Cache-Control", "no-cache"),
-                    ("Access-Control-Allow-Origin", "*"), ("Content-Security-Policy", "sandbox; default-src 'none'"),
-                ])
-        }
-        let isKnown = request.head.value(of: "if-none-match")?.contains(response.fields[0].value) == true
-        return isKnown ? WebResponse(.notModified, fields: response.fields) : response
+    func head(of channel: Channel, _ snapshot: NodeSnapshot) -> Markup {
+        let preview = LinkPreview(
+            title: channel.title, summary: channel.summary, site: site.settings.name,
+            page: snapshot.siteURL + channel.path, image: records.imageLink(channel.image, snapshot)?.description)
+        return #"<link rel="alternate" type="application/rss+xml" href="\#(channel.feedPath)">\#(markup: preview.tags)"#
     }
 
-    private func requestedChannel() throws(HTTPError) -> Channel {
-        guard let channel = records.channels[parameters.joined(separator: "/")] else { throw .notFound }
+    /// A collection can also be opened by its title, and in capitals.
+    func requestedChannel() throws(HTTPError) -> Channel {
+        if let channel = records.channels[parameters.joined(separator: "/")] { return channel }
+        let typed = parameters.dropFirst().joined().lowercased()
+        guard
+            let channel = records.collections(of: parameters[0]).first(where: {
+                $0.collection == typed || $0.title.lowercased() == typed
+            })
+        else { throw .notFound }
         return channel
+    }
+
+    /// Leads from an account's name as people type it to the name in its links.
+    var redirectToAccount: WebResponse? {
+        guard let name = records.account(inPath: parameters[0]), name != parameters[0] else { return nil }
+        let rest =
+            request.head.pathText.drop { $0 == "/" }.drop { $0 != "/" }
+            + (request.head.queryText.map { "?" + $0 } ?? "")
+        return WebResponse(.found, fields: [("Location", "/\(name)\(rest)"), ("Cache-Control", "no-cache")])
     }
 }
 

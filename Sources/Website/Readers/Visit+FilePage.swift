@@ -8,6 +8,7 @@ import Routing
 extension Visit {
     /// Images up to this size are shown on their page. Larger ones would cost allowance without being asked for.
     private static let previewLimit = ByteCount.megabytes(2)
+    private static let pictureTypes = ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"]
     /// From this size on, the button fetches from several holders and verifies.
     private static let leastVerified = ByteCount.megabytes(32)
 
@@ -24,47 +25,57 @@ extension Visit {
         guard let file = request.file else { throw HTTPError.notFound }
         var snapshot = try await site.node.recent()
         if snapshot.posting(of: file.id) == nil { snapshot = try await site.node.current() }
-        let (text, posting) = (language, snapshot.posting(of: file.id))
-        let publication = linkedPublication
-        let channel = publication.flatMap { records.channels[$0.account] }
-        let name = publication?.name ?? file.name
-        let path =
-            "/f/\(PercentEncoding.encode(parameters[0]))/\(PercentEncoding.encode(name))"
-            + (publication?.accountInLinks.map { "?by=\($0)" } ?? "")
+        let (text, posting, publication) = (language, snapshot.posting(of: file.id), linkedPublication)
+        guard var link = FileLink("\(snapshot.siteURL)/f/\(parameters[0])/") else { throw HTTPError.notFound }
+        (link.name, link.account) = (publication?.name ?? file.name, publication?.accountInLinks)
+        let (path, type) = (link.path, posting.flatMap { publication?.mediaType(of: $0) } ?? file.mediaType)
+        let (player, cover) = (PlayerKind(type), records.cover(of: publication, snapshot)?.link(in: snapshot)?.path)
+        let isPicture = Self.pictureTypes.contains(type) && file.length <= Self.previewLimit
+        var preview = preview(of: link, type: type, publication, snapshot)
+        if isPicture { preview.image = "\(link)" }
 
+        let channel = publication.flatMap(records.channel)
+        let subscription: Markup? = channel.map {
+            #"<a class="button plain" href="\#($0.feedPath)">\#(text.word(.subscribe))</a>"#
+        }
+        let origin: Markup =
+            channel.map { #"<a href="\#($0.path)" dir="auto">\#($0.title)</a>"# }
+            ?? "<bdi>\(snapshot.name(of: file.publisher).shown)</bdi>"
+        let lines = [
+            publication.map(text.facts) ?? text.size(file.length),
+            (publication?.endsAt ?? posting?.expires).map { "\(text.word(.expires)) \(text.date($0))" },
+            file.id.isPrivate ? text.word(.privateLink) : nil,
+        ].compactMap(\.self)
+        let oEmbed = "\(snapshot.siteURL)/-/oembed?url=\(PercentEncoding.encode(link.page))"
+        let page = Page(
+            title: preview.title, lead: "\(markup: origin)\(each: lines.map { "<br>\($0)" })",
+            content: """
+                \(if: isPicture, #"<img class="cover" src="\#(path)" alt="">"#)\(markup: player?.markup(playing: path, poster: cover))
+                <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\
+                \(markup: publication?.isListed == true ? subscription : nil)</p>
+                \(if: file.length >= Self.leastVerified, verifiedDownload(of: file, at: path))
+                \(markup: .notes(preview.summary))
+                <div class="folds">\(markup: details(of: file, called: link.name, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
+                \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })</div>
+                """, language: text,
+            head: #"\#(markup: preview.tags)<link rel="alternate" type="application/json+oembed" href="\#(oEmbed)">"#,
+            isListed: publication?.isListed == true, cover: player == .video || isPicture ? nil : cover)
+        return page.response(.ok, at: site.settings)
+    }
+
+    private func details(of file: RoutingFile, called name: String, _ snapshot: NodeSnapshot) -> Markup {
+        let text = language
         let copies =
             file.holders.count { $0.isComplete && $0.id != snapshot.facts.id } + (file.own == .complete ? 1 : 0)
-        var figures = [
-            (text.size(file.length), text.word(.size)),
-            (channel?.title ?? snapshot.name(of: file.publisher).shown, text.word(.publisher)),
+        let facts: [(ReaderWord, String?)] = [
+            (.size, text.size(file.length)), (.publisher, snapshot.name(of: file.publisher).shown),
+            (.published, (linkedPublication?.shownDate ?? file.postedAt).map { text.date($0) }),
+            (.copies, text.copies(copies)),
         ]
-        if let time = publication?.postedAt ?? file.postedAt {
-            figures.append((text.date(time), text.word(.published)))
+        let rows: [Markup] = facts.compactMap { word, value in
+            value.map { "<dt>\(text.word(word))</dt><dd><bdi>\($0)</bdi></dd>" }
         }
-        if let time = publication?.endsAt ?? posting?.expires { figures.append((text.date(time), text.word(.expires))) }
-        figures.append((text.copies(copies), text.word(.copies)))
-
-        let isPicture = ["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"].contains(file.mediaType)
-        let image =
-            records.imageLink(publication?.image, snapshot)?.path
-            ?? (isPicture && file.length <= Self.previewLimit ? path : nil)
-        let more: Markup? = channel.map { #"<a class="button plain" href="\#($0.path)" dir="auto">\#($0.title)</a>"# }
-        let summary = publication?.summary ?? ""
-        var notes: [Markup] = publication?.title.isEmpty == false ? ["<bdi>\(name)</bdi><br>"] : []
-        if file.id.isPrivate { notes.append("\(text.word(.privateLink))") }
-        let page = Page(
-            title: publication?.shownTitle ?? name, lead: notes.isEmpty ? nil : "\(each: notes)",
-            content: """
-                \(markup: image.map { #"<img class="cover" src="\#($0)" alt="">"# })
-                \(markup: .paragraph(summary))
-                \(markup: .player(for: file.mediaType, at: path))
-                <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\
-                \(markup: more)</p>
-                \(if: file.length >= Self.leastVerified, verifiedDownload(of: file, at: path))
-                \(markup: .figures(figures))\(markup: otherWays(to: snapshot.siteURL + path, snapshot))
-                \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: name, at: snapshot.siteURL + path) })
-                """, language: text, isListed: publication?.role == .listed)
-        return page.response(.ok, at: site.settings)
+        return .folded(text.word(.details), #"<p><bdi>\#(name)</bdi></p><dl class="facts">\#(each: rows)</dl>"#)
     }
 
     /// What `download.js` shows, and the words for it.
@@ -86,9 +97,10 @@ extension Visit {
         let buttons: [Markup] = formats.named.map {
             #"<a class="button plain" rel="nofollow" lang="en" href="\#($1)">\#($0)</a>"#
         }
-        return .section(
-            language.word(.otherWays), formats.torrent.map { _ in language.word(.torrentPrivacy) },
-            #"<p class="actions">\#(each: buttons)</p>"#)
+        let advice: Markup = #"<p class="take">\#(language.word(.torrentPrivacy))</p>"#
+        return .folded(
+            language.word(.otherWays),
+            #"\#(if: formats.torrent != nil, advice)<p class="actions">\#(each: buttons)</p>"#)
     }
 
     /// People paste the commands on this page. So the publisher's name for the file is used only if no shell gives it a
@@ -104,10 +116,11 @@ extension Visit {
 
     private func checking(_ digest: Bytes32, of name: String, at link: String) -> Markup {
         let file = Self.shellWord(for: name)
-        return .section(
+        let advice = language.word(.checkAdvice) + (file == "FILE" ? " " + language.word(.placeholder) : "")
+        return .folded(
             language.word(.checkHeading),
-            language.word(.checkAdvice) + (file == "FILE" ? " " + language.word(.placeholder) : ""),
             """
+            <p class="take">\(advice)</p>
             <dl class="facts"><dt>SHA-256</dt><dd><code>\(digest.hexadecimal)</code></dd>
             <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>
             <dt>macOS</dt><dd><code>shasum -a 256 <bdi>\(file)</bdi></code></dd>

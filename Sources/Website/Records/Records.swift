@@ -73,6 +73,8 @@ struct PublicationIndex: Sendable {
     private(set) var earlierNamings: [StableName: WallTime] = [:]
     /// The newest publication of each name, even if it was withdrawn.
     private(set) var byName: [StableName: Publication] = [:]
+    /// The earliest date of a scheduled publication.
+    private(set) var nextRelease = WallTime.latest
 
     init(_ publications: some Sequence<Publication>) {
         for publication in publications.sorted(by: { ($0.postedAt, $0.id) < ($1.postedAt, $1.id) }) {
@@ -80,6 +82,7 @@ struct PublicationIndex: Sendable {
             if !publication.isWithdrawn { byFile[publication.file, default: []].append(publication) }
             everByFile[publication.file, default: []].append(publication)
             if publication.namesAccount == true { statisticsIDs.insert(publication.statisticsID) }
+            if publication.hold == .scheduled { nextRelease = min(nextRelease, publication.shownDate) }
             if let name = publication.stableName {
                 earlierNamings[name] = byName.updateValue(publication, forKey: name)?.postedAt
             }

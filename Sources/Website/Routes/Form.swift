@@ -5,7 +5,7 @@ import Primitives
 
 /// The fields of a form or of a query. A missing field is empty.
 struct Form: Equatable, Sendable {
-    /// The longest body of a form without files: enough for the longest description in any script.
+    /// For all fields together, without a description.
     static let byteLimit = 64 << 10
     static let fieldLimit = 50
 
@@ -30,26 +30,54 @@ struct Form: Equatable, Sendable {
     mutating func add(_ value: String, as name: String) throws(HTTPError) {
         guard fields.count < Self.fieldLimit else { throw HTTPError(.badRequest, "The form has too many fields.") }
         fields[name] = value
-        guard fields.reduce(0, { $0 + $1.key.utf8.count + $1.value.utf8.count }) <= Self.byteLimit else {
+        guard
+            fields.reduce(0, { $0 + $1.key.utf8.count + ($1.key == "description" ? 0 : $1.value.utf8.count) })
+                <= Self.byteLimit
+        else {
             throw HTTPError(.contentTooLarge, "The fields of the form are longer than \(ByteCount(Self.byteLimit)).")
         }
     }
 
     subscript(name: String) -> String { fields[name] ?? "" }
 
-    /// Text with line breaks, without other control characters and without spaces at its ends.
-    func text(_ name: String, limit: Int) throws(AdminError) -> String {
-        let lines = self[name].split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-        let text = lines.map { $0.replacing("\t", with: " ").printable }.joined(separator: "\n")
-            .trimmingCharacters(in: .whitespacesAndNewlines)
-        guard text.unicodeScalars.count <= limit else {
-            throw AdminError(.unusable, "The \(name) can have at most \(limit) characters.")
-        }
-        return text
+    func has(_ name: String) -> Bool { fields[name] != nil }
+
+    var title: String { get throws(AdminError) { try PublishedText.title(self["title"]) } }
+    var description: String { get throws(AdminError) { try PublishedText.description(self["description"]) } }
+
+    /// The title and the description. Imported ones may be longer than the limits, so unchanged ones are not checked.
+    func texts(after old: (title: String, description: String)) throws(AdminError) -> (String, String) {
+        (
+            self["title"] == old.title ? old.title : try title,
+            self["description"].replacing("\r\n", with: "\n") == old.description ? old.description : try description
+        )
     }
 
     func line(_ name: String, limit: Int) throws(AdminError) -> String {
-        try text(name, limit: limit).replacing("\n", with: " ")
+        try PublishedText.lines(self[name], in: name, limit: limit).replacing("\n", with: " ")
+    }
+
+    /// Nil if the field is empty.
+    func url(_ name: String) throws(AdminError) -> String? {
+        let text = try line(name, limit: 2000)
+        guard !text.isEmpty else { return nil }
+        guard let url = URL(web: text.withoutOuterQuotes) else {
+            throw AdminError(
+                .unusable, "“\(text.excerpt)” is not an address; give one that begins with https://.", field: name)
+        }
+        return url.absoluteString
+    }
+
+    /// The field `date`; nil if it is empty.
+    func date(in zone: TimeZone) throws(AdminError) -> WallTime? {
+        let text = try line("date", limit: 60)
+        guard !text.isEmpty else { return nil }
+        guard let date = WallTime(written: text, zone: zone) else {
+            throw AdminError(
+                .unusable, "“\(text.excerpt)” is not a date from 1970 on; give one such as 2027-01-31 18:00.",
+                field: "date")
+        }
+        return date
     }
 
     /// Nil if the field is empty.
@@ -58,15 +86,20 @@ struct Form: Equatable, Sendable {
         guard !text.isEmpty else { return nil }
         guard let number = Int(text), range.contains(number) else {
             throw AdminError(
-                .unusable, "For “\(name)”, give a whole number from \(range.lowerBound) to \(range.upperBound).")
+                .unusable, "For “\(name)”, give a whole number from \(range.lowerBound) to \(range.upperBound).",
+                field: name)
         }
         return number
     }
 
     /// The fields `disk` and `allowance`.
     func limits() throws(AdminError) -> AccountLimits {
-        AccountLimits(
-            disk: try AccountLimits.limit(in: self["disk"]), allowance: try AccountLimits.limit(in: self["allowance"]))
+        func limit(_ name: String) throws(AdminError) -> ByteCount? {
+            do { return try AccountLimits.limit(in: self[name]) } catch {
+                throw AdminError(error.kind, error.sentence, field: name)
+            }
+        }
+        return AccountLimits(disk: try limit("disk"), allowance: try limit("allowance"))
     }
 
     /// The field `collection`; nil if it is empty.

@@ -78,11 +78,11 @@ struct MultipartReader {
     }
 
     /// The rest of the current part as text.
-    mutating func text() async throws(HTTPError) -> String {
+    mutating func text(limit: Int = Form.byteLimit) async throws(HTTPError) -> String {
         var all: [UInt8] = []
         while let bytes = try await nextBytes() {
             all += bytes
-            guard all.count <= Form.byteLimit else {
+            guard all.count <= limit else {
                 throw HTTPError(.contentTooLarge, "A field of the form is too long.")
             }
         }

@@ -4,7 +4,7 @@ import Synchronization
 /// Keeps the pages of visitors for a moment, and makes each only once for all who ask at the same time. So a crowd costs
 /// little processor time.
 final class PageCache: Sendable {
-    /// Beyond this many pages, the one that expires first is dropped. The longest feed has 3 MB; most pages have 10 kB.
+    /// Beyond this many pages, the one that expires first is dropped. Most pages have 10 kB.
     private static let limit = 32
     /// A page is kept at least this many times as long as it took to make.
     private static let lifetimeFactor = 10

@@ -62,7 +62,10 @@ final class RequestLimits: Sendable {
     }
 
     func admit(_ response: WebResponse, to request: WebRequest, by account: String?) throws(HTTPError) {
-        let count = response.body.count / Self.bytesPerToken
+        // The request itself has cost a token, so even the longest feed must not need all of them.
+        let count =
+            request.head.method == .head
+            ? 0 : min(response.body.count / Self.bytesPerToken, parties(of: request, account)[0].rate.burst - 50)
         if count > 0 { try spend(count, of: parties(of: request, account), "You have asked for too many pages") }
     }
 

@@ -43,6 +43,8 @@ struct Route: Sendable {
         segments = path.split(separator: "/").map(String.init)
     }
 
+    var hasDescription: Bool { body == .form && path == "/-/uploads/:id" }
+
     /// The segments that take the place of the variables; nil if the path is another one.
     func parameters(in path: [String]) -> [String]? {
         guard path.count == segments.count || path.count > segments.count && segments.last == "*path" else {
@@ -64,6 +66,7 @@ struct Route: Sendable {
     static let all: [Route] = [
         Route("GET", "/", .anyone) { try await $0.frontPage() },
         Route("GET", "/f/:file", .anyone) { try await $0.readersFilePage() },
+        Route("GET", "/-/oembed", .anyone) { try await $0.embedding() },
         Route("GET", "/-/assets/:name", .anyone) { try Asset.response(named: $0.parameters[0]) },
 
         Route("GET", "/-/sign-in", .signingIn) { $0.signInPage() },
@@ -74,7 +77,9 @@ struct Route: Sendable {
         Route("POST", "/-/welcome/:secret", .signingIn, .form) { try await $0.welcome() },
         Route("POST", "/-/sign-out", .publisher, .form) { try await $0.signOut() },
         Route("GET", "/-/account", .publisher) { try await $0.ownAccountPage() },
-        Route("POST", "/-/account", .publisher, .form) { try await $0.changePassword() },
+        Route("POST", "/-/account", .publisher, .form) { visit in
+            try await visit.saving(visit.form, or: { try await $0.ownAccountPage() }, visit.changePassword)
+        },
 
         Route("POST", "/-/uploads", .publisher, .bytes) { try await $0.createUpload() },
         Route("HEAD", "/-/uploads/:id", .publisher) { try await $0.uploadOffset() },
@@ -88,26 +93,37 @@ struct Route: Sendable {
         Route("GET", "/-/files/:id/events", .publisher) { try await $0.publicationEvents() },
         Route("GET", "/-/files/:id/downloads.csv", .publisher) { try await $0.downloadsTable() },
         Route("POST", "/-/files/:id/withdraw", .publisher, .form) { try await $0.withdrawPublication() },
+        Route("GET", "/-/statistics", .publisher) { try await $0.statisticsPage() },
+        Route("GET", "/-/statistics/downloads.csv", .publisher) { try await $0.accountDownloadsTable() },
         Route("POST", "/-/trees", .program, .bytes) { try await $0.changeTree() },
         Route("POST", "/-/trees/files", .program, .bytes) { try await $0.stageFiles() },
         Route("POST", "/-/trees/delete", .publisher, .form) { try await $0.deletePath() },
         Route("GET", "/-/trees/downloads.csv", .publisher) { try await $0.pathDownloadsTable() },
 
         Route("GET", "/-/feeds", .publisher) { try await $0.feedsPage() },
-        Route("POST", "/-/feeds", .publisher, .form) { try await $0.addCollection() },
+        Route("POST", "/-/feeds", .publisher, .form) { visit in
+            try await visit.saving(visit.form, or: { try await $0.feedsPage() }, visit.addCollection)
+        },
         Route("GET", "/-/feeds/:name", .publisher) { try await $0.feedPage() },
         Route("POST", "/-/feeds/:name", .publisher, .multipart) { try await $0.changeFeed() },
         Route("POST", "/-/feeds/:name/remove", .publisher, .form) { try await $0.removeCollection() },
 
+        Route("GET", "/-/import", .owner) { $0.importPage() },
+        Route("POST", "/-/import", .owner, .multipart) { try await $0.changeImport() },
+        Route("GET", "/-/import/events", .owner) { try await $0.importEvents() },
         Route("GET", "/-/node", .owner) { try await $0.dashboardPage() },
         Route("GET", "/-/node/exchange.csv", .owner) { try await $0.exchangeTable() },
         Route("GET", "/-/node/events", .owner) { try await $0.dashboardEvents() },
         Route("GET", "/-/network", .owner) { try await $0.networkPage() },
         Route("POST", "/-/network", .owner, .form) { try await $0.changeNetwork() },
         Route("GET", "/-/accounts", .owner) { try await $0.accountsPage() },
-        Route("POST", "/-/accounts", .owner, .form) { try await $0.changeAccounts() },
+        Route("POST", "/-/accounts", .owner, .form) { visit in
+            try await visit.saving(visit.form, or: { try await $0.accountsPage() }, visit.changeAccounts)
+        },
         Route("GET", "/-/settings", .owner) { try await $0.settingsPage() },
-        Route("POST", "/-/settings", .owner, .form) { try await $0.changeSettings() },
+        Route("POST", "/-/settings", .owner, .form) { visit in
+            try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.changeSettings)
+        },
 
         Route("GET", "/:account", .anyone) { try await $0.channelPage() },
         Route("GET", "/:account/feed.xml", .anyone) { try await $0.feed() },

@@ -14,7 +14,9 @@ extension Visit {
         guard let length = stated else { throw HTTPError(.badRequest, "An upload needs the field Upload-Length.") }
         let snapshot = try await site.node.recent()
         var upload = newUpload(
-            try PublishingOptions(form, name: form["name"], by: account, records, snapshot), length: length)
+            try PublishingOptions(
+                form, name: form["name"], by: account, records, snapshot, zone: site.settings.timeZone()),
+            length: length)
         upload.fingerprint = try form.line("fingerprint", limit: 400)
         try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), snapshot)
         request.announceUpload("/-/uploads/\(upload.id)")
@@ -28,8 +30,14 @@ extension Visit {
     func publishBody(as name: String) async throws {
         let snapshot = try await site.node.recent()
         var upload = newUpload(
-            try PublishingOptions(form, name: name, by: account, records, snapshot),
+            try PublishingOptions(form, name: name, by: account, records, snapshot, zone: site.settings.timeZone()),
             length: Int64(request.head.contentLength))
+        let original = form.has("original") ? try form.line("original", limit: FileNameCheck.limit) : nil
+        upload.options.originalName = original
+        if form.has("correction") {
+            let old = try records.corrected(by: StableName(account: account.name, name: name))
+            (upload.options.replaces, upload.options.name) = (old.id, old.name(forFileCalled: original ?? name))
+        }
         upload.expires = site.now() + .seconds(3600)
         try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), snapshot)
         do {
@@ -65,8 +73,10 @@ extension Visit {
 
     /// Sets the description, which may be too long for the URL that creates the upload.
     func describeUpload() async throws -> WebResponse {
-        let (id, summary) = (try ownUpload().id, try form.text("description", limit: PublishingOptions.summaryLimit))
-        try await site.store.change { $0.uploads[id]?.options.summary = summary }
+        let (id, summary) = (try ownUpload().id, try form.description)
+        try await site.store.change {
+            if $0.uploads[id]?.publication == nil { $0.uploads[id]?.options.summary = summary }
+        }
         return WebResponse(.noContent)
     }
 
@@ -148,17 +158,22 @@ extension Visit {
     /// Large enough for the 3000 × 3000 pixels that podcast directories accept.
     static let imageLimit = ByteCount.megabytes(5)
 
+    private static func anySize(field: String) -> ByteCount { .max }
+
     func uploadForm() async throws -> WebResponse {
-        try await withFiles(limit: Upload.limit, each: .max) { form, files in
+        try await withFiles(limit: Upload.limit, each: Self.anySize) { form, files in
             guard !files.isEmpty else { throw AdminError(.unusable, "Choose at least one file.") }
             let snapshot = try await site.node.recent()
             let options = try files.map { file in
                 let name = files.count == 1 && !form["name"].isEmpty ? form["name"] : file.options.name
-                return try PublishingOptions(form, name: name, by: account, records, snapshot)
+                return try PublishingOptions(
+                    form, name: name, by: account, records, snapshot, zone: site.settings.timeZone())
             }
             var published: [Publication] = []
             for (file, options) in zip(files, options) { published.append(try await publish(file, with: options)) }
-            return .redirect(to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", .posted)
+            return .redirect(
+                to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", published[0].hold == nil ? .posted : nil
+            )
         }
     }
 
@@ -170,13 +185,13 @@ extension Visit {
             ("png", [0x89, 0x50, 0x4E, 0x47]), ("jpg", [0xFF, 0xD8, 0xFF]),
         ]
         guard let ending = signatures.first(where: { start.starts(with: $0.start) })?.ending else {
-            throw AdminError(.unusable, "“\(file.options.name.excerpt)” is not a PNG or JPEG image.")
+            throw AdminError(.unusable, "“\(file.options.name.excerpt)” is not a PNG or JPEG image.", field: "image")
         }
         let options = PublishingOptions(name: "image.\(ending)", isPrivate: isPrivate, isImage: true)
         return try await publish(file, with: options).id
     }
 
-    private func publish(_ file: Upload, with options: PublishingOptions) async throws -> Publication {
+    func publish(_ file: Upload, with options: PublishingOptions) async throws -> Publication {
         try await site.store.change { $0.uploads[file.id]?.options = options }
         return try await site.publish(upload: file.id)
     }
@@ -184,7 +199,7 @@ extension Visit {
     /// Receives a form with files, and passes its fields and files on. The files are then removed, unless they were
     /// posted.
     func withFiles(
-        limit: Int, each sizeLimit: ByteCount, _ body: (Form, [Upload]) async throws -> WebResponse
+        limit: Int, each sizeLimit: (_ field: String) -> ByteCount, _ body: (Form, [Upload]) async throws -> WebResponse
     ) async throws -> WebResponse {
         var files: [Upload] = []
         let result: Result<WebResponse, any Error>
@@ -198,20 +213,26 @@ extension Visit {
         return try result.get()
     }
 
-    private func receive(into files: inout [Upload], limit: Int, each sizeLimit: ByteCount) async throws -> Form {
+    private func receive(into files: inout [Upload], limit: Int, each sizeLimit: (_ field: String) -> ByteCount)
+        async throws -> Form
+    {
         guard var parts else { preconditionFailure("the route reads a form with files") }
         var form = Form()
         for _ in 0...Form.fieldLimit + limit {
             guard let part = try await parts.nextPart() else { return form }
             guard let name = part.fileName else {
-                try form.add(await parts.text(), as: part.name)
+                try form.add(
+                    await parts.text(limit: part.name == "description" ? PublishedText.byteLimit : Form.byteLimit),
+                    as: part.name)
                 continue
             }
             // Browsers send a file without a name if none was chosen.
             guard !name.isEmpty else { continue }
             guard files.count < limit else { break }
             // The file's length is known only at its end. Until then, the rest of the request counts as its length.
-            var upload = newUpload(PublishingOptions(name: name), length: min(Int64(parts.remaining), sizeLimit.bytes))
+            var upload = newUpload(
+                PublishingOptions(name: name), length: min(Int64(parts.remaining), sizeLimit(part.name).bytes))
+            upload.field = part.name
             upload.expires = site.now() + .seconds(3600)
             try await site.uploads.begin(upload, sent: site.allowances.sent(by: account.name), site.node.recent())
             files.append(upload)

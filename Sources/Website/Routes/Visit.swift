@@ -21,6 +21,8 @@ struct Visit {
     /// The rest of a form with files, after its token.
     var parts: MultipartReader?
     let user: User?
+    /// Set if a form is shown again, with what was entered.
+    var refusal: (error: AdminError, entered: Form)?
 
     /// The account that has signed in. Only for routes that require one.
     var account: Account {
@@ -40,7 +42,12 @@ struct Visit {
             page.navigation = navigation
             page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
         }
-        var response = page.response(status, at: site.settings)
+        if let error = refusal?.error {
+            let isAtField = page.content.text.contains(#"id="refusal""#)
+            page.content =
+                #"<p class="problem" role="alert">\#(isAtField ? "Nothing was saved. Correct the marked field." : error.sentence)</p>\#(markup: page.content)"#
+        }
+        var response = page.response(refusal.map { HTTPStatus($0.error.kind) } ?? status, at: site.settings)
         response.replace(["Cache-Control": "no-store"])
         return response
     }
@@ -54,7 +61,7 @@ struct Visit {
     }
 
     private var navigation: Markup {
-        var links = [("/", "Files"), ("/-/feeds", "Feeds")]
+        var links = [("/", "Files"), ("/-/feeds", "Feeds"), ("/-/statistics", "Statistics")]
         if account.role == .owner {
             links += [
                 ("/-/node", "Node"), ("/-/network", "Network"), ("/-/accounts", "Accounts"),

@@ -17,6 +17,7 @@ extension Website {
             })
         else { return .methodNotAllowed(allowing: matches.map(\.0.method)) }
 
+        try? await releaseScheduled()
         let records = store.current
         var visit = Visit(
             site: self, request: request, records: records, parameters: parameters,
@@ -34,17 +35,19 @@ extension Website {
             response = refusal
         } else {
             let endForm =
-                route.body == .multipart || route.access == .program
+                route.body == .multipart || route.hasDescription || route.access == .program
                 ? try limits.admitForm(of: visit.account.name) : nil
             defer { endForm?() }
             try await readBody(of: &visit, as: route)
             response = try await respond(to: visit, at: route)
         }
-        try limits.admit(response, to: request, by: account)
-        try charge(response, to: visit, at: route)
+
         if route.path.hasSuffix(":secret") || request.file?.id.isPrivate == true {
             response.replace(["Cache-Control": "no-store", "Referrer-Policy": "strict-origin"])
         }
+        response = delivery.finish(response, of: visit)
+        try limits.admit(response, to: request, by: account)
+        try charge(response, to: visit, at: route)
         response.isEssential = account != nil || route.access == .signingIn
         return response
     }
@@ -73,6 +76,9 @@ extension Website {
     /// People who have signed in see errors with their navigation, and with a way back to their form.
     private func respond(to visit: Visit, at route: Route) async throws -> WebResponse {
         do {
+            if route.method == "GET", route.path.hasPrefix("/:account"), let redirect = visit.redirectToAccount {
+                return redirect
+            }
             return try await route.respond(visit)
         } catch let error as AdminError where visit.user != nil && visit.request.head.acceptsHTML {
             return visit.respond(HTTPStatus(error.kind), Page(failure: error.sentence))
@@ -167,8 +173,10 @@ extension Website {
         case .none: return
         case .bytes: token = head.value(of: "potluck-token") ?? ""
         case .form:
-            guard head.contentLength <= Form.byteLimit else {
-                throw HTTPError(.contentTooLarge, "The form is longer than \(ByteCount(Form.byteLimit)).")
+            // Only one form has a description, whose bytes may all be percent-encoded.
+            let limit = route.hasDescription ? 3 * PublishedText.byteLimit : Form.byteLimit
+            guard head.contentLength <= limit else {
+                throw HTTPError(.contentTooLarge, "The form is longer than \(ByteCount(limit)).")
             }
             var bytes: [UInt8] = []
             while let part = try await body.next() { bytes += part }

@@ -49,10 +49,10 @@ struct DownloadCounter {
         if download.account != nil, accountLinks.count < Self.accountLinkLimit { accountLinks.insert(id) }
         if !accountLinks.contains(id) { id = download.file.id }
         let row = Row(file: id, publisher: download.file.publisher, day: today, country: country)
-        guard sent > 0, pending.count < Self.pendingLimit || pending[row] != nil else { return }
+        guard sent > 0, !download.isLikeAudit, pending.count < Self.pendingLimit || pending[row] != nil else { return }
 
         var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
-        if !Self.isRobot(download.userAgent) {
+        if !UserAgent(download.userAgent).isRobot {
             let (before, after) = advance(download, sent: sent)
             totals.complete = before != .complete && after == .complete ? 1 : 0
             totals.partial = (after == .partial ? 1 : 0) - (before == .partial ? 1 : 0)
@@ -104,19 +104,6 @@ struct DownloadCounter {
         return Array((others + [merged]).sorted { $0.count > $1.count }.prefix(rangeLimit))
     }
 
-    /// Whether the user agent is a crawler, a link preview, or an Apple Watch, which repeats its phone's downloads.
-    static func isRobot(_ userAgent: String) -> Bool {
-        let agent = userAgent.prefix(300).lowercased()
-        let words = agent.utf8.split { $0 < UInt8(ascii: "a") || $0 > UInt8(ascii: "z") }
-        return agent.hasPrefix("atc/") || agent.hasPrefix("(null)/(null) watchos")
-            || words.contains { word in
-                let word = String(decoding: word, as: UTF8.self)
-                // Cubot makes phones.
-                return word != "cubot" && robotEndings.contains(where: word.hasSuffix)
-            }
-    }
-
-    private static let robotEndings = ["bot", "crawler", "spider", "preview", "facebookexternalhit"]
 }
 
 extension WallTime {

@@ -5,7 +5,7 @@ import Operations
 import Primitives
 import Storage
 
-/// The downloads of one file, as a plot, as tables and as CSV.
+/// The downloads of one or more files, as a plot, as tables and as CSV.
 struct FileStatistics {
     private static let plottedDays = 30
 
@@ -20,6 +20,14 @@ struct FileStatistics {
         self.counts = counts
         days = today - Self.plottedDays + 1...today
         totals = counts.reduce(.zero) { $0 + $1.totals }
+    }
+
+    var figures: [(value: String, meaning: String)] {
+        [
+            (NumberFormat.count(totals.complete), "complete downloads"),
+            (NumberFormat.count(totals.partial), "partial downloads"),
+            (totals.bytes.shown, "sent to readers, by all nodes"),
+        ]
     }
 
     /// What other nodes have done for this file; nil if nothing.

@@ -95,7 +95,9 @@ extension Website: DownloadObserver {
         let counts = report.counts.filter { count in
             (today - DownloadReport.days...today + 1).contains(count.day) && count.country == Self.known(count.country)
                 && (snapshot.posting(here: count.file) != nil || snapshot.facts.withdrawnNames[count.file] != nil
-                    || store.read { $0.index.statisticsIDs.contains(count.file) })
+                    || store.read {
+                        $0.index.statisticsIDs.contains(count.file) || $0.index.everByFile[count.file] != nil
+                    })
         }
         do {
             try await store.database.perform { try $0.replace(downloads: counts, servedBy: member) }
@@ -105,12 +107,38 @@ extension Website: DownloadObserver {
         }
     }
 
-    func downloads(of publication: Publication) async throws -> [DownloadCount] {
-        try await store.database.perform { try $0.downloads(of: publication.statisticsID) }
+    /// The downloads of these files together, ordered by day and country.
+    func downloads(of files: [FileID]) async throws -> [DownloadCount] {
+        var days: [Int: [String: DownloadCount]] = [:]
+        for part in Self.parts(of: files) {
+            for var count in try await store.database.perform({ try part.flatMap($0.downloads) }) {
+                count.totals = count.totals + (days[count.day]?[count.country]?.totals ?? .zero)
+                days[count.day, default: [:]][count.country] = count
+            }
+        }
+        return days.values.flatMap(\.values).sorted { ($0.day, $0.country) < ($1.day, $1.country) }
     }
 
     func downloadTotals(of files: [FileID]) async throws -> [FileID: DownloadTotals] {
-        try await store.database.perform { try $0.downloadTotals(of: files) }
+        var totals: [FileID: DownloadTotals] = [:]
+        for part in Self.parts(of: files) {
+            totals.merge(try await store.database.perform { try $0.downloadTotals(of: part) }) { $1 }
+        }
+        return totals
+    }
+
+    /// By the IDs of the publications, with their earlier files.
+    func downloadTotals(of publications: [Publication]) async throws -> [String: DownloadTotals] {
+        let totals = try await downloadTotals(of: publications.flatMap(\.statisticsIDs))
+        return publications.reduce(into: [:]) {
+            $0[$1.id] = $1.statisticsIDs.compactMap { totals[$0] }.reduce(.zero, +)
+        }
+    }
+
+    /// Each file once, in parts between which the database can do other work.
+    private static func parts(of files: [FileID]) -> [[FileID]] {
+        let (all, size) = (Array(Set(files)), 25)
+        return stride(from: 0, to: all.count, by: size).map { Array(all.dropFirst($0).prefix(size)) }
     }
 
     /// The code of a country in capitals; empty for anything else.

@@ -221,7 +221,7 @@ extension DaemonClient: TreeReceiver {
         )
     }
 
-    private func tell<Value: Codable & Sendable>(_ path: String, _ parameters: [String: String], _ body: [UInt8])
+    func tell<Value: Codable & Sendable>(_ path: String, _ parameters: [String: String], _ body: [UInt8])
         async throws -> Value
     {
         var request = request("POST", path, parameters)

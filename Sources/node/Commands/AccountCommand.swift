@@ -42,7 +42,7 @@ struct AccountCommand: AsyncParsableCommand {
             abstract: "Create an account, and print a link at which its password can be set once.",
             discussion: "The first account owns the node. Later ones are publishers, unless you add --owner.")
 
-        @Argument(help: "The account's name, which is part of its links: letters from a to z, digits and hyphens.")
+        @Argument(help: "The account's name. Its links have it in letters from a to z, digits and hyphens.")
         var name: String
 
         @Flag(help: "Let the account operate the node.")
@@ -139,6 +139,9 @@ struct AccountCommand: AsyncParsableCommand {
             Terminal.remark(
                 "With this link, the \(account.role.rawValue) “\(account.name)” chooses a password. It works once, "
                     + "until \(HumanReadable.time(expires)).")
+            if request.action == .add, account.role == .publisher, account.limits == AccountLimits() {
+                Terminal.remark("The account may use all of this node's disk and share; the page Accounts sets limits.")
+            }
             guard link.hasPrefix("http:"), let port = link.split(separator: "/")[1].split(separator: ":").last else {
                 return
             }

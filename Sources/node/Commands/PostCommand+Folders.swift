@@ -10,6 +10,7 @@ extension PostCommand {
     }
 
     func validateFolderOptions() throws {
+        if isFolder || files.count > 1 { try episode.check(for: nil) }
         guard isFolder || !delete && keep == nil else {
             throw ValidationError(
                 "--delete and --keep apply to a folder with --as, and “\(files.first?.excerpt ?? "")” is none.")
@@ -39,7 +40,9 @@ extension PostCommand {
         defer { if json, !posted.isEmpty { try? Terminal.printJSON(posted) } }
         for source in try Self.sources(files, name: nil, mediaType: nil) {
             let name = try Self.stableName(stableName ?? remote.account + "/", for: source.name)
-            let link = try await remote.put(source, as: name, postingOptions())
+            try episode.check(for: name)
+            let link = try await remote.put(
+                source, as: name, postingOptions().merging(episode.parameters(for: source)) { $1 })
             posted.append(["name": source.name, "stableLink": link])
             if !json { Terminal.print(link) }
         }

@@ -50,7 +50,7 @@ struct PostCommand: AsyncParsableCommand {
               \(program) post --name "Urlaub 2026.mp4" /tmp/export.mp4
               \(program) post --to friends --expires 30d party.mp4
               \(program) post --private contract.pdf
-              \(program) post --as podcast/latest.mp3 episode-12.mp3
+              \(program) post --as podcast/latest.mp3 --title "Bees in winter" episode-12.mp3
               \(program) post --as project/ --delete ./downloads
               \(program) post --node https://potluck.example.org --as project/nightly/ ./build
             """)
@@ -72,7 +72,17 @@ struct PostCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "Let this stable name lead to the file from now on, and list the file on the account's page and in its feed.",
             valueName: "account/name"))
-    var stableName: String?
+    var target: String?
+
+    /// `--as`, with the account's name as it is stored.
+    var stableName: String? {
+        target.map { text in
+            let account = String(text.prefix { $0 != "/" })
+            return ((try? StableName.account(typed: account)) ?? account) + text.drop { $0 != "/" }
+        }
+    }
+
+    @OptionGroup var episode: EpisodeOptions
 
     @Option(
         name: .customLong("type"),
@@ -157,9 +167,15 @@ struct PostCommand: AsyncParsableCommand {
             TreePath.segments(of: $0).count == 2
                 ? try StableName(checking: $0) : try Self.stableName($0, for: sources[0].name)
         }
+        try episode.check(for: stableName)
         let longest = sources.map(\.length).max() ?? .zero
         postingOptions["budget"] = try budget.map { "\(try Self.budget($0, forFilesUpTo: longest).bytes)" }
         let daemon = try data.daemon()
+        if episode.correction, let stableName, await StableNameLookup.file(named: "\(stableName)", at: daemon) == nil,
+            try await daemon.answers()
+        {
+            throw stableName.nothingToCorrect
+        }
         let interrupt = InterruptHandler { "Nothing was posted; run the command again to share it." }
         try await estimate(sources, postingOptions, daemon)
         var sender = FileSender(
@@ -230,7 +246,7 @@ struct PostCommand: AsyncParsableCommand {
     /// - Returns: the stable link.
     private func assign(_ name: StableName, to file: PostedView, _ daemon: DaemonClient) async throws -> String {
         let view: StableNameView = try await daemon.tell(
-            AdminAPI.Path.names, StableNameRequest(name: name.description, file: file.id))
+            AdminAPI.Path.names, episode.request(naming: file.id, name))
         Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
         if view.isNewAccount == true {
             Terminal.remark(

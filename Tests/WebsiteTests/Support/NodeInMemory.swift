@@ -55,9 +55,11 @@ final class NodeInMemory: StatusOperations, PublishingOperations, LimitOperation
 
     func usage() -> AllowanceSnapshot { AllowanceMeter(limits: Self.limits, spent: .zero, durable: .zero).usage }
     func repeatFailedChecks() {}
+    func open(_ file: FileID) throws -> Int32 { try folder.open(file) }
     func withdraw(_ file: FileID) { handle(.file(.withdraw(file))) }
 
-    func change(_ values: [String: String]) -> [String] {
+    func change(_ values: [String: String]) throws -> [String] {
+        guard values["daily"] != "much" else { throw AdminError(.unusable, "--daily: “much” is not an amount.") }
         changes.withLock { $0.append(values) }
         return []
     }
@@ -69,6 +71,7 @@ final class NodeInMemory: StatusOperations, PublishingOperations, LimitOperation
         for try await chunk in body { try await ingest.write(chunk) }
         let (file, catalogue) = (try await ingest.finish(), overlay.withLock { $0.catalogue })
         let id = file.digests.fileID
+        try file.commit()
         let request = catalogue.posting(here: id).map(request.keeping) ?? request
         let posting = Posting(
             file: id, publisher: identity.nodeID, length: request.length, name: request.name,

@@ -2,6 +2,7 @@ import Foundation
 import Operations
 import Primitives
 import Storage
+import Synchronization
 import Transport
 
 @testable import Website
@@ -14,7 +15,12 @@ final class Site: Sendable {
 
     let website: Website
     let node: NodeInMemory
+    let clock = Clock()
     private let path = NSTemporaryDirectory() + "potluck-\(UUID())"
+
+    final class Clock: Sendable {
+        let now = Mutex(NodeInMemory.now)
+    }
 
     private actor Access: DatabaseAccess {
         private let database: Database
@@ -32,7 +38,7 @@ final class Site: Sendable {
         website = Website(
             Website.Settings(node: node.identity.nodeID, name: "attic"), stored: [],
             database: try Access(at: path + "/potluck.sqlite"), uploads: UploadFolder(at: path + "/uploads"),
-            now: { NodeInMemory.now })
+            now: { [clock] in clock.now.withLock { $0 } })
         await website.attach(node.operations)
     }
 

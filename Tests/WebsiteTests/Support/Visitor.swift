@@ -59,14 +59,17 @@ struct Visitor {
     }
 
     @discardableResult
-    func submitParts(_ path: String, _ form: [String: String] = [:], file: (name: String, bytes: [UInt8])? = nil)
+    func submitParts(
+        _ path: String, _ form: [String: String] = [:], file: (name: String, bytes: [UInt8])? = nil,
+        in field: String = "files"
+    )
         async throws -> Reply
     {
         func part(_ name: String, _ more: String = "", _ bytes: some Sequence<UInt8>) -> [UInt8] {
             Array("--edge\r\nContent-Disposition: form-data; name=\"\(name)\"\(more)\r\n\r\n".utf8) + bytes + [13, 10]
         }
         var body = part("token", "", token.utf8)
-        if let file { body += part("files", "; filename=\"\(file.name)\"", file.bytes) }
+        if let file { body += part(field, "; filename=\"\(file.name)\"", file.bytes) }
         for (name, value) in form { body += part(name, "", value.utf8) }
         return try await request(
             "POST", path, body + "--edge--\r\n".utf8,

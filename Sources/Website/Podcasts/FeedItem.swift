@@ -1,0 +1,84 @@
+import Catalogue
+import Drawing
+import Edge
+import Foundation
+import Operations
+import Primitives
+
+/// A publication in a feed.
+struct FeedItem: Equatable, Sendable {
+    private static let transcriptTypes = ["text/vtt", "application/x-subrip"]
+
+    let publication: Publication
+    /// The link to this version of the file, so that an enclosure never changes its length or content.
+    private let link: FileLink
+    private let type: String
+    private let image: FileLink?
+    private var date: WallTime
+    private var transcripts: [FeedItem] = []
+
+    /// The newest first.
+    static func all(in channel: Channel, _ records: Records, _ snapshot: NodeSnapshot) -> [FeedItem] {
+        let files: [FeedItem] = records.listed(in: channel, snapshot).compactMap {
+            guard let link = $0.link(in: snapshot), let posting = $0.posting(in: snapshot) else { return nil }
+            return FeedItem(
+                publication: $0, link: link, type: $0.mediaType(of: posting),
+                image: records.imageLink($0.image, snapshot), date: $0.shownDate)
+        }
+        let isShow = files.contains(where: \.isEpisode)
+        var transcripts = Dictionary(grouping: files.filter { transcriptTypes.contains($0.type) }, by: \.stem)
+        var items = files.filter {
+            $0.publication.feedChoice == .automatic ? !isShow || !$0.isCompanion : $0.publication.feedChoice != .never
+        }
+        for index in items.indices where items[index].isEpisode {
+            let own = transcripts.removeValue(forKey: items[index].stem) ?? []
+            items[index].transcripts = transcriptTypes.compactMap { type in own.first { $0.type == type } }
+        }
+        // Apps sort by the second, and each has its own way with equal ones.
+        var latest: Int64 = -1
+        for index in items.indices.reversed() where items[index].publication.episode?.guid == nil {
+            latest = max(latest + 1, items[index].date.milliseconds / 1000)
+            items[index].date = WallTime(milliseconds: latest * 1000)
+        }
+        return items
+    }
+
+    var isEpisode: Bool { PlayerKind(type) != nil }
+
+    private var stem: [String?] {
+        [publication.collection, (publication.originalName ?? publication.name).withoutExtension]
+    }
+
+    private var isCompanion: Bool {
+        ["text/", "image/", "pdf", "json", "subrip", "ttml", "document", "msword", "rtf"].contains(where: type.contains)
+    }
+
+    func xml(at site: String, withTorrent: Bool) -> Markup {
+        let (episode, length) = (publication.episode, publication.length.bytes)
+        let torrent: Markup? = (withTorrent ? FormatLinks(link, withTorrents: true).torrent : nil).map {
+            """
+            <podcast:alternateEnclosure type="\(type)" length="\(length)" default="true">\
+            <podcast:source uri="\(link)"/><podcast:source uri="\($0)" contentType="application/x-bittorrent"/>\
+            </podcast:alternateEnclosure>
+            """
+        }
+        let optional: [Markup?] = [
+            Feed.element("itunes:episodeType", isEpisode ? (episode?.kind ?? .full).rawValue : nil),
+            Feed.element("itunes:duration", publication.duration), Feed.element("itunes:title", episode?.shortTitle),
+            Feed.element("itunes:season", episode?.season), Feed.element("itunes:episode", episode?.number),
+            torrent, image.map { #"<itunes:image href="\#($0)"/>"# }, episode?.extras.map(Markup.init(trusted:)),
+        ]
+        return """
+            <item>
+            <title>\(publication.shownTitle)</title>
+            \(markup: Feed.element("link", episode?.webPage == "" ? nil : episode?.webPage ?? site + link.pagePath))\
+            <guid isPermaLink="\(episode?.isPermalink == true)">\(publication.guid)</guid>
+            <pubDate>\(Feed.date(date))</pubDate>
+            \(markup: Feed.description(publication.summary, or: publication.shownTitle))
+            <enclosure url="\(link)" length="\(length)" type="\(type)"/>
+            \(each: transcripts.map { #"<podcast:transcript url="\#($0.link)" type="\#($0.type)"/>"# })\
+            \(each: optional.compactMap(\.self))</item>
+
+            """
+    }
+}

@@ -1,0 +1,165 @@
+import Catalogue
+import Drawing
+import Edge
+import Foundation
+import Operations
+import Primitives
+
+// The form that changes a publication. A field that a program leaves out stays as it is, except for the first three.
+extension Visit {
+    func detailsForm(of publication: Publication, _ posting: Posting, _ snapshot: NodeSnapshot) -> Markup {
+        let (episode, present) = (publication.episode ?? EpisodeDetails(), audience(of: publication, snapshot))
+        let number: Markup = #"type="number" min="0""#
+        let numbers: Markup = """
+            <div class="row"><div>\(markup: field("Season", "season", value: episode.season?.description ?? "", number))</div>\
+            <div>\(markup: field("Episode", "number", value: episode.number?.description ?? "", number))</div>\
+            \(markup: choice("Kind", "kind", EpisodeDetails.Kind.allCases.map { ($0.rawValue, $0.rawValue.capitalized) }, chosen: episode.kind.rawValue))</div>
+            """
+        let feedChoices = [
+            ("automatic", "Unless it only accompanies episodes"), ("always", "Always"), ("never", "Never"),
+        ]
+        let fields: [Markup?] = [
+            field("Title", "title", value: publication.title), descriptionField(publication.summary),
+            collectionField(of: publication.account, chosen: publication.collection),
+            PlayerKind(publication.mediaType(of: posting)).map { _ in numbers },
+            choice(
+                "Audience", "audience", (present.isEmpty ? [("", "As it is")] : []) + audiences(snapshot),
+                chosen: present),
+            dateField(publication.dateInForm),
+            choice("In the feed", "inFeed", feedChoices, chosen: (publication.feedChoice ?? .always).rawValue),
+            field(
+                "Web page", "webPage", value: episode.webPage ?? "",
+                hint: "If apps should link to a page on another site."),
+            imageField(publication.image, snapshot),
+            fileField(
+                "Replace the file", "file",
+                hint: "For a correction. It stays the same episode, with its date, notes and statistics."),
+            extrasField(episode.extras),
+        ]
+        let form = postForm(
+            to: "/-/files/\(publication.id)", hasFiles: true, "\(each: fields.compactMap(\.self))", button: "Save")
+        return #"<div id="details">\#(markup: .section("Details", nil, form))</div>"#
+    }
+
+    func audiences(_ snapshot: NodeSnapshot) -> [(value: String, text: String)] {
+        [
+            ("everybody", "Everybody: on your page and in your feed"), ("draft", "Draft: not listed yet"),
+            ("private", "Only people with the link"),
+        ]
+            + (account.role == .owner ? snapshot.facts.lists.keys.sorted() : []).map {
+                (PublishingOptions.listPrefix + $0, "People with the link; copies only at “\($0)”")
+            }
+    }
+
+    /// Empty if it is none of `audiences`.
+    private func audience(of publication: Publication, _ snapshot: NodeSnapshot) -> String {
+        if publication.file.isPrivate { return "private" }
+        if publication.role == .listed { return publication.hold == .draft ? "draft" : "everybody" }
+        let list = snapshot.facts.lists.keys.sorted().first {
+            (try? snapshot.audience(named: $0)) == publication.posting(in: snapshot)?.audience
+        }
+        return list.flatMap { account.role == .owner ? PublishingOptions.listPrefix + $0 : nil } ?? ""
+    }
+
+    func changePublication() async throws -> WebResponse {
+        let old = try ownPublication()
+        guard old.standsAlone else { throw HTTPError.notFound }
+        return try await withFiles(
+            limit: 2, each: { $0 == "file" ? .max : Self.imageLimit },
+            { form, files in
+                try await saving(
+                    form, or: { try await $0.publicationPage() }, { try await change(old, by: form, files) })
+            })
+    }
+
+    private func change(_ old: Publication, by form: Form, _ files: [Upload]) async throws -> WebResponse {
+        let (snapshot, now, edited) = (try await site.node.current(), site.now(), try edited(old, by: form))
+        let (file, present) = (files.first { $0.field == "file" }, audience(of: old, snapshot))
+        let wanted = form["audience"].isEmpty ? present : form["audience"]
+        guard file?.offset != 0 else {
+            throw AdminError(.unusable, "This file is empty; choose another.", field: "file")
+        }
+        var options = PublishingOptions(replacing: old, withFileCalled: file?.options.name ?? old.name)
+        options.date = edited.date
+        if wanted != present, Set([wanted, present]) != ["draft", "everybody"] {
+            try options.choose(audience: wanted, by: account, snapshot)
+            options.changesAudience = true
+        }
+
+        try await replaceImage(
+            form, files.filter { $0.field != "file" }, isPrivate: !["draft", "everybody"].contains(wanted)
+        ) { records, replace in
+            guard var new = records.publications[old.id], !new.isWithdrawn else { return }
+            (new.title, new.summary, new.collection) = (edited.title, edited.summary, edited.collection)
+            (new.episode, new.feedChoice) = (edited.episode, edited.feedChoice)
+            replace(&new.image)
+            records.publications.save(new)
+        }
+        if let file {
+            let owner = old.account
+            try await site.store.change { $0.uploads[file.id]?.account = owner }
+            _ = try await publish(file, with: options)
+        } else if options.changesAudience == true {
+            _ = try await site.publish(site.open(old), for: old.account, with: options)
+        }
+        try await site.store.change { records in
+            records.publications[old.id]?.date = edited.date
+            records.publications[old.id]?.schedule(asDraft: wanted == "draft", at: now)
+        }
+        guard options.changesAudience == true else { return .redirect(to: "/-/files/\(old.id)", .saved) }
+        if options.isPrivate { try await hideImage(of: old.id) }
+        try await site.endLapsedPublications()
+        let isStillPublic = try await site.node.current().posting(here: old.file) != nil && options.isPrivate
+        return .redirect(to: "/-/files/\(old.id)", isStillPublic ? .shared : .saved)
+    }
+
+    private func hideImage(of id: String) async throws {
+        let all = site.store.current.publications
+        guard let image = all[id]?.image.flatMap({ all[$0] }), !image.file.isPrivate, !image.isWithdrawn else { return }
+        let hidden = try await site.publish(
+            site.open(image), for: image.account,
+            with: PublishingOptions(name: image.name, isPrivate: true, isImage: true))
+        try await site.store.change { $0.publications[id]?.image = hidden.id }
+        try await site.withdraw(ifUnused: image.id)
+    }
+
+    private func edited(_ old: Publication, by form: Form) throws -> Publication {
+        var (new, episode, zone) = (old, old.episode ?? EpisodeDetails(), site.settings.timeZone())
+        (new.title, new.summary) = try form.texts(after: (old.title, old.summary))
+        try records.checkRoom(forDescription: new.summary, replacing: old.summary, by: old.account)
+        new.collection = try form.collection(of: old.account, in: records)
+        // The field has no seconds.
+        new.date =
+            form.has("date") && form["date"] != old.dateInForm?.fieldText(in: zone)
+            ? try form.date(in: zone) : old.dateInForm
+        new.feedChoice = Publication.FeedChoice(rawValue: form["inFeed"]) ?? old.feedChoice
+        if form.has("season") { episode.season = try form.number("season", in: EpisodeDetails.numbers) }
+        if form.has("number") { episode.number = try form.number("number", in: EpisodeDetails.numbers) }
+        if form.has("webPage"), form["webPage"] != episode.webPage { episode.webPage = try form.url("webPage") }
+        if form.has("removeExtras") { episode.extras = nil }
+        if new.title != old.title { episode.shortTitle = nil }
+        episode.kind = EpisodeDetails.Kind(rawValue: form["kind"]) ?? episode.kind
+        new.episode = episode
+        return new
+    }
+
+    /// Posts the form's image if it has one, saves a change, and withdraws the image that is then unused.
+    /// - Parameter change: calls its second argument with the place where the image's ID is stored.
+    func replaceImage(
+        _ form: Form, _ files: [Upload], isPrivate: Bool = false,
+        change: @escaping @Sendable (inout Records, _ replace: (inout String?) -> Void) -> Void
+    ) async throws {
+        let new = files.isEmpty ? nil : try await publish(image: files[0], isPrivate: isPrivate)
+        let isReplaced = new != nil || !form["removeImage"].isEmpty
+        let unused = try await site.store.change { records in
+            var other = new
+            change(&records) { image in if isReplaced { swap(&image, &other) } }
+            return other
+        }
+        try await site.withdraw(ifUnused: unused)
+    }
+}
+
+extension Publication {
+    fileprivate var dateInForm: WallTime? { hold == nil ? shownDate : date }
+}

@@ -1,0 +1,87 @@
+import Catalogue
+import Operations
+import Primitives
+
+// A publication can get another file. The earlier file then gets a record of its own.
+extension Records {
+    /// Gives a publication the file and the role of `new`, and its texts if it has any.
+    mutating func replaceFile(of id: String, with new: Publication, _ origin: Publication.Origin) throws(AdminError)
+        -> Publication
+    {
+        guard var current = publications[id], !current.isWithdrawn else {
+            throw AdminError(.gone, "The file that was to be replaced has been withdrawn.")
+        }
+        try checkRoom(forDescription: new.summary, replacing: current.summary, by: current.account)
+        if new.file != current.file {
+            try checkRoomForPublication(by: current.account)
+            let (new, earlier) = (claimingFile(new, origin), current.retired)
+            for old in earlierVersions(of: current) + [earlier] {
+                publications[old.id] = old.file == new.file ? nil : old
+                // The earlier files were for another audience.
+                if new.file.isPrivate != current.file.isPrivate {
+                    publications[old.id]?.endsAt = WallTime(milliseconds: 0)
+                }
+            }
+            current.earlierIDs = Array(
+                current.statisticsIDs.filter { $0 != new.statisticsID }.prefix(Publication.versionLimit))
+            (current.file, current.length, current.mediaType, current.expires) = (
+                new.file, new.length, new.mediaType, new.expires
+            )
+            (current.isOperatorsFile, current.namesAccount, current.media) = (
+                new.isOperatorsFile, new.namesAccount, new.media
+            )
+        } else if origin == .own {
+            current.isOperatorsFile = false
+        }
+        if new.name != current.name {
+            (current.title, current.firstName, current.name) = (
+                current.shownTitle, current.firstName ?? current.name, new.name
+            )
+        }
+        if !new.title.isEmpty { current.title = new.title }
+        if !new.summary.isEmpty { current.summary = new.summary }
+        if current.role != new.role { (current.role, current.hold) = (new.role, new.hold) }
+        publications.save(current)
+        return current
+    }
+
+    /// The publication whose file a correction under this name replaces.
+    func corrected(by name: StableName) throws(AdminError) -> Publication {
+        guard let old = index.byName[name], !old.isWithdrawn else { throw name.nothingToCorrect }
+        return old
+    }
+
+    /// The replaced files that are not withdrawn.
+    func earlierVersions(of publication: Publication) -> [Publication] {
+        (index.byAccount[publication.account] ?? []).filter { $0.replacedIn == publication.id && !$0.isWithdrawn }
+    }
+
+    /// The public publication to which the page of a replaced file leads.
+    func successor(of file: FileID, account: String?, at now: WallTime) -> Publication? {
+        let meant = (index.everByFile[file] ?? []).filter { $0.accountInLinks == account }
+        guard !meant.contains(where: { !$0.isWithdrawn && ($0.replacedIn == nil || $0.isOperatorsFile) }),
+            let next = meant.compactMap(\.replacedIn).last.flatMap({ publications[$0] }), next.isListed,
+            next.file != file, !next.hasEnded(at: now)
+        else { return nil }
+        return next
+    }
+}
+
+extension Publication {
+    /// Its name with the extension of a file that replaces it.
+    func name(forFileCalled other: String) -> String {
+        guard let ending = MediaTypeTable.ending(of: other), ending != MediaTypeTable.ending(of: name),
+            MediaTypeTable.common.type(of: other) != nil
+        else { return name }
+        return name.withoutExtension + "." + ending
+    }
+
+    fileprivate var retired: Publication {
+        var earlier = self
+        (earlier.id, earlier.replacedIn, earlier.role, earlier.hold) = (
+            Secret.make(byteCount: 10), id, role == .image ? .image : .unlisted, nil
+        )
+        (earlier.summary, earlier.image, earlier.episode, earlier.earlierIDs) = ("", nil, nil, nil)
+        return earlier
+    }
+}

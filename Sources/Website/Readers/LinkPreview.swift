@@ -1,0 +1,95 @@
+import Catalogue
+import Drawing
+import Edge
+import Foundation
+import Operations
+import Primitives
+
+/// What other sites show for a link to a page (Open Graph and oEmbed).
+struct LinkPreview {
+    var title: String
+    var summary: String
+    var site: String
+    var page: String
+    var image: String?
+    var imageFacts: ImageFacts?
+    var media: (kind: PlayerKind, link: String)?
+
+    var tags: Markup {
+        var values = [
+            ("type", "website"), ("title", title), ("description", summary.isEmpty ? site : Notes(summary).excerpt),
+            ("site_name", site), ("url", page),
+        ]
+        if let image { values.append(("image", image)) }
+        // With `og:audio` or `og:video`, messengers would fetch the whole file.
+        return
+            #"\#(each: values.map { #"<meta property="og:\#($0)" content="\#($1)">"# })<meta name="twitter:card" content="summary">"#
+    }
+
+    func oEmbed(maxWidth: Int?, maxHeight: Int?) throws -> [UInt8] {
+        var values: [String: Any] = [
+            "version": "1.0", "type": "link", "title": title, "author_name": site, "provider_name": "Potluck",
+        ]
+        if let image, let size = imageFacts, size.width <= maxWidth ?? .max, size.height <= maxHeight ?? .max {
+            values.merge(["thumbnail_url": image, "thumbnail_width": size.width, "thumbnail_height": size.height]) {
+                $1
+            }
+        }
+        if let (kind, link) = media {
+            let width = min(
+                PlayerKind.usualWidth, maxWidth ?? .max, kind == .video ? maxHeight.map { $0 * 16 / 9 } ?? .max : .max)
+            values["type"] = kind == .video ? "video" : "rich"
+            values["html"] = kind.markup(playing: link, poster: image, width: width).text
+            (values["width"], values["height"]) = (width, kind == .video ? width * 9 / 16 : 54)
+        }
+        return Array(
+            try JSONSerialization.data(withJSONObject: values, options: [.sortedKeys, .withoutEscapingSlashes]))
+    }
+}
+
+extension Records {
+    /// A publication's own image, or else that of its show.
+    func cover(of publication: Publication?, _ snapshot: NodeSnapshot) -> Publication? {
+        guard let publication else { return nil }
+        return [publication.image, channel(of: publication)?.image, channels[publication.account]?.image]
+            .compactMap { $0.flatMap { publications[$0] } }.first { $0.posting(in: snapshot) != nil }
+    }
+}
+
+extension Visit {
+    /// - Parameter link: at this node, with the file's name.
+    func preview(of link: FileLink, type: String, _ publication: Publication?, _ snapshot: NodeSnapshot) -> LinkPreview
+    {
+        let cover = records.cover(of: publication, snapshot)
+        return LinkPreview(
+            title: publication?.shownTitle ?? link.name, summary: publication?.summary ?? "",
+            site: publication.flatMap(records.channel)?.title ?? site.settings.name,
+            page: link.page, image: cover?.link(in: snapshot)?.description, imageFacts: cover?.media?.image,
+            media: PlayerKind(type).map { ($0, "\(link)") })
+    }
+
+    func embedding() async throws -> WebResponse {
+        guard ["", "json"].contains(form["format"]) else {
+            throw HTTPError(.notImplemented, "Only the format json is supported.")
+        }
+        let (snapshot, now) = (try await site.node.recent(), site.now())
+        guard var link = FileLink(form["url"]), !link.file.isPrivate else { throw HTTPError.notFound }
+        let meant = (records.index.everByFile[link.target] ?? []).filter { $0.accountInLinks == link.account }
+        let publication =
+            records.successor(of: link.target, account: link.account, at: now)
+            ?? meant.first { $0.isListed && !$0.hasEnded(at: now) } ?? meant.first { !$0.hasEnded(at: now) }
+        guard let posting = snapshot.posting(of: publication?.file ?? link.target),
+            publication != nil || meant.allSatisfy(\.isOperatorsFile)
+        else { throw HTTPError.notFound }
+        (link.node, link.name) = (snapshot.siteURL, posting.name)
+        let body = try preview(
+            of: publication?.link(in: snapshot) ?? link, type: publication?.mediaType(of: posting) ?? posting.mediaType,
+            publication, snapshot
+        )
+        .oEmbed(
+            maxWidth: form.number("maxwidth", in: 1...100_000), maxHeight: form.number("maxheight", in: 1...100_000))
+        return WebResponse(
+            .ok, contentType: "application/json", body: body,
+            fields: [("Cache-Control", "no-store"), ("Access-Control-Allow-Origin", "*")])
+    }
+}

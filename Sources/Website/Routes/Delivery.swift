@@ -1,0 +1,111 @@
+import CZlib
+import Crypto
+import Edge
+import Foundation
+import Primitives
+
+/// Saves allowance: compresses responses, and answers with only a head if the client has the content already.
+final class Delivery: Sendable {
+    private struct Version {
+        let body: [UInt8]
+        let tag: String
+        let modified: WallTime
+        let compressed: [UInt8]?
+        /// The latest date with which a client may have got this version.
+        var sent: WallTime
+    }
+
+    /// A shorter body fits into one packet anyway.
+    private static let leastCompressed = 500
+
+    /// A response that is forgotten counts as changed. Feeds have their own room, since visitors can ask for many pages.
+    private let feeds = RecentValues<Version>(limit: .megabytes(40))
+    private let pages = RecentValues<Version>(limit: .megabytes(4))
+
+    func finish(_ response: WebResponse, of visit: Visit) -> WebResponse {
+        let head = visit.request.head
+        guard response.status == .ok, [.get, .head].contains(head.method), let type = response.contentType?.description,
+            type != "text/event-stream"
+        else { return response }
+        var response = response
+        let vary = response.fields.filter { $0.name == "Vary" }.map(\.value) + ["Accept-Encoding"]
+        response.fields = response.fields.filter { $0.name != "Vary" } + [("Vary", vary.joined(separator: ", "))]
+        let acceptsGzip = Self.acceptsGzip(head.value(of: "accept-encoding"))
+        guard !response.fields.contains(where: { $0 == ("Cache-Control", "no-store") }) else {
+            // With text from another site's link, the compressed length would give away the page's token (BREACH).
+            let isSafe = head.queryText == nil || head.value(of: "sec-fetch-site") == "same-origin"
+            return response.with(gzip: acceptsGzip && isSafe ? Self.gzip(response.body) : nil)
+        }
+        let (path, now) = (
+            visit.request.segments.joined(separator: "/"),
+            WallTime(milliseconds: visit.site.now().milliseconds / 1000 * 1000)
+        )
+        let version =
+            type.hasPrefix("application/rss")
+            ? version(response.body, in: feeds, as: path, at: now)
+            : version(
+                response.body, in: pages, as: "\(visit.language.tag) \(path)?\(head.queryText?.prefix(300) ?? "")",
+                at: now)
+        let compressed = acceptsGzip ? version.compressed : nil
+        response.fields += [
+            ("ETag", "\"\(version.tag)\(compressed == nil ? "" : "-gzip")\""),
+            ("Last-Modified", Feed.date(min(version.modified, now))),
+        ]
+        let isKnown =
+            head.value(of: "if-none-match")?.contains(version.tag)
+            ?? head.value(of: "if-modified-since").flatMap(HTTPDate.second).map {
+                $0 >= version.modified.milliseconds / 1000 && $0 <= now.milliseconds / 1000
+            }
+        return isKnown == true ? WebResponse(.notModified, fields: response.fields) : response.with(gzip: compressed)
+    }
+
+    private func version(_ body: [UInt8], in versions: RecentValues<Version>, as key: String, at now: WallTime)
+        -> Version
+    {
+        let old = versions[key]
+        if let old, old.body == body, old.sent == now { return old }
+        // A client may have got the old version within the same second.
+        var new =
+            old.flatMap { $0.body == body ? $0 : nil }
+            ?? Version(
+                body: body, tag: String(Base32.encode(Array(SHA256.hash(data: body))).prefix(20)),
+                modified: old?.sent == now ? now + .seconds(1) : now, compressed: Self.gzip(body), sent: now)
+        new.sent = now
+        versions.keep(new, size: body.count + (new.compressed?.count ?? 0), as: key)
+        return new
+    }
+
+    static func acceptsGzip(_ field: String?) -> Bool {
+        (field ?? "").lowercased().filter { $0 != " " }.split(separator: ",").contains {
+            $0 == "gzip" || $0.hasPrefix("gzip;q=") && Double($0.dropFirst(7)) != 0
+        }
+    }
+
+    /// Nil if it saves nothing.
+    private static func gzip(_ bytes: [UInt8]) -> [UInt8]? {
+        guard bytes.count >= leastCompressed else { return nil }
+        var (stream, output) = (z_stream(), [UInt8](repeating: 0, count: bytes.count))
+        let result = withUnsafeMutablePointer(to: &stream) { stream in
+            guard czlib_begin_gzip(stream) == Z_OK else { return Z_MEM_ERROR }
+            defer { deflateEnd(stream) }
+            return bytes.withUnsafeBufferPointer { input in
+                output.withUnsafeMutableBufferPointer { output in
+                    (stream.pointee.next_in, stream.pointee.avail_in) = (
+                        UnsafeMutablePointer(mutating: input.baseAddress), uInt(input.count)
+                    )
+                    (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, uInt(output.count))
+                    return deflate(stream, Z_FINISH)
+                }
+            }
+        }
+        return result == Z_STREAM_END ? Array(output.prefix(Int(stream.total_out))) : nil
+    }
+}
+
+extension WebResponse {
+    fileprivate func with(gzip bytes: [UInt8]?) -> WebResponse {
+        bytes.map {
+            WebResponse(status, contentType: contentType, body: $0, fields: fields + [("Content-Encoding", "gzip")])
+        } ?? self
+    }
+}
