@@ -1,4 +1,3 @@
-import Foundation
 import Primitives
 
 /// The rules for titles and descriptions. Text that breaks one is refused, and never cut.
@@ -12,7 +11,7 @@ public enum PublishedText {
     /// The text with `\n` for each kind of line break, and without white space at its ends.
     public static func lines(_ text: String, in field: String, limit: Int) throws(AdminError) -> String {
         let text = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\n")
-            .trimmingCharacters(in: .whitespacesAndNewlines)
+            .trimmed
         let scalars = text.unicodeScalars
         guard scalars.count <= limit else {
             throw AdminError(
@@ -36,5 +35,12 @@ public enum PublishedText {
 
     public static func description(_ text: String) throws(AdminError) -> String {
         try lines(text, in: "description", limit: descriptionLimit)
+    }
+}
+
+extension StringProtocol {
+    /// Without white space at its ends. Unlike Foundation, this keeps a zero-width space.
+    public var trimmed: String {
+        lastIndex { !$0.isWhitespace }.map { String(self[...$0].drop(while: \.isWhitespace)) } ?? ""
     }
 }

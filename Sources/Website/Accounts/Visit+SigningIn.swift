@@ -90,6 +90,7 @@ extension Visit {
         do {
             return redirect(to: .redirect(to: "/"), settingCookie: try await admit())
         } catch let error as AdminError {
+            guard ![.gone, .unknown].contains(error.kind) else { return try welcomePage() }
             return try refused(AdminError(.unusable, error.sentence, field: error.field), form).welcomePage()
         }
     }

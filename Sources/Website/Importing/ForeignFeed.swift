@@ -11,6 +11,7 @@ struct ForeignFeed {
         var date: WallTime?
         var audio: URL?
         var hasEnclosure: Bool
+        var hasGUID: Bool
         var type: String
         var image: URL?
         var details: EpisodeDetails
@@ -31,7 +32,8 @@ struct ForeignFeed {
     let url: URL?
 
     init(_ bytes: [UInt8], at url: URL?) throws(AdminError) {
-        let root = try Self.root(of: bytes)
+        // Object storage sends a compressed feed as it is.
+        let root = try Self.root(of: Gzip.decompress(bytes, limit: Int(ImportRequest.feedLimit.bytes)) ?? bytes)
         guard root.name == "rss", let channel = root["channel"] else { throw Self.notRSS }
         self.channel = channel
         self.url = url ?? Self.link("self", in: channel).flatMap { URL(web: $0) }
@@ -114,6 +116,7 @@ struct ForeignFeed {
             title: title, notes: Self.notes(in: item),
             date: (item.line("pubDate") ?? item["date"]?.text.trimmed).flatMap { WallTime(written: $0) },
             audio: audio.flatMap { URL(web: $0, relativeTo: url) }, hasEnclosure: audio?.isEmpty == false,
+            hasGUID: item.text("guid") != nil,
             type: enclosure?["type"]?.lowercased() ?? "", image: image(in: item), details: details)
     }
 
@@ -140,10 +143,6 @@ struct ForeignFeed {
         let seconds = parts.count > 3 || parts.contains(nil) ? 0 : parts.reduce(0) { $0 * 60 + Int($1 ?? 0) }
         return seconds > 0 ? seconds : nil
     }
-}
-
-extension String {
-    fileprivate var trimmed: String { trimmingCharacters(in: .whitespacesAndNewlines) }
 }
 
 extension Element {

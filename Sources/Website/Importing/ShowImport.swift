@@ -56,7 +56,7 @@ final class ShowImport: Sendable {
         } catch {
             problem = HTTPError(describing: error).sentence
         }
-        state.withLock { ($0.isRunning, $0.problem) = (false, problem) }
+        state.withLock { ($0.isRunning, $0.problem) = (false, problem ?? $0.problem) }
     }
 
     private func remark(_ sentence: String) {
@@ -90,9 +90,17 @@ final class ShowImport: Sendable {
         // A saved feed may name files on this machine.
         host.trusted = host.trusted ?? items.compactMap(\.audio).first.flatMap { $0.isLoopback ? $0 : nil }
         while let url = next, !seen.contains(url) {
-            let page = try await page(at: url, from: host)
-            items += page.episodes
-            next = page.nextPage
+            do {
+                let page = try await page(at: url, from: host)
+                items += page.episodes
+                next = page.nextPage
+            } catch let failure as OldHost.Failure {
+                state.withLock {
+                    $0.problem =
+                        "The feed's further page \(url.absoluteString.excerpt) cannot be fetched: \(failure); its episodes are missing."
+                }
+                break
+            }
         }
         let episodes = try episodes(among: items)
         state.withLock { ($0.title, $0.episodes) = (first.title, episodes.count) }
@@ -120,6 +128,9 @@ final class ShowImport: Sendable {
             throw AdminError(
                 .unusable,
                 "This feed has \(episodes.count) episodes with a file; an import takes 1 to \(Publication.limit).")
+        }
+        if episodes.contains(where: { !$0.hasGUID }) {
+            remark("Some episodes have no GUID, so a few apps will take them for new.")
         }
         return episodes.sorted { $0.date ?? .latest > $1.date ?? .latest }
     }
@@ -171,6 +182,10 @@ final class ShowImport: Sendable {
             try Task.checkCancellation()
             let (guid, mark) = (episode.details.guid, episode.details.importedAs)
             var publication = present[guid ?? ""]?.first { inFeed[guid]?.count == 1 || $0.episode?.importedAs == mark }
+            // Links that expire differ each time.
+            if !episode.hasGUID {
+                publication = publication ?? own.first { $0.episode?.importedAs == mark && inFeed[$0.guid] == nil }
+            }
             if let publication {
                 forCopies -= publication.length
                 state.withLock { $0.present += 1 }
@@ -201,11 +216,12 @@ final class ShowImport: Sendable {
                 throw OldHost.Failure(description: "its address is not one of the web")
             }
             let file = try await host.fetch(url, limit: PieceGeometry.lengthLimit).file
-            let start = String(decoding: try await file.prefix(ByteCount(200)), as: UTF8.self).lowercased().drop {
-                $0.isWhitespace || $0 == "\u{FEFF}"
-            }
-            guard file.length > .zero,
-                episode.type.contains("ml") || !["<!doctype", "<html", "<?xml"].contains(where: start.hasPrefix)
+            // Sound and pictures have control characters among their first bytes.
+            let start = try await file.prefix(ByteCount(2000))
+            let isText =
+                !start.contains { $0 < 9 }
+                && (start.contains { "<{ ".utf8.contains($0) } && !start.starts(with: "ID3".utf8))
+            guard !start.isEmpty, !isText || PlayerKind(MediaType.of(name: episode.fileName(avoiding: []))) == nil
             else {
                 throw OldHost.Failure(description: "its server sends a page or nothing in its place")
             }

@@ -37,7 +37,9 @@ extension Website {
             for (id, posting, media) in found {
                 guard var publication = records.publications[id], publication.file == posting.file else { continue }
                 publication.media = media
-                if let name = publication.stableName, publication.namesAccount != true {
+                if let name = publication.stableName, publication.namesAccount != true,
+                    records.index.everByFile[posting.file]?.count == 1
+                {
                     publication.note(
                         originalName: posting.name, isNameReused: records.index.earlierNamings[name] != nil)
                 }

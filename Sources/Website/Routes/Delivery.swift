@@ -1,4 +1,3 @@
-import CZlib
 import Crypto
 import Edge
 import Foundation
@@ -84,21 +83,7 @@ final class Delivery: Sendable {
     /// Nil if it saves nothing.
     private static func gzip(_ bytes: [UInt8]) -> [UInt8]? {
         guard bytes.count >= leastCompressed else { return nil }
-        var (stream, output) = (z_stream(), [UInt8](repeating: 0, count: bytes.count))
-        let result = withUnsafeMutablePointer(to: &stream) { stream in
-            guard czlib_begin_gzip(stream) == Z_OK else { return Z_MEM_ERROR }
-            defer { deflateEnd(stream) }
-            return bytes.withUnsafeBufferPointer { input in
-                output.withUnsafeMutableBufferPointer { output in
-                    (stream.pointee.next_in, stream.pointee.avail_in) = (
-                        UnsafeMutablePointer(mutating: input.baseAddress), uInt(input.count)
-                    )
-                    (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, uInt(output.count))
-                    return deflate(stream, Z_FINISH)
-                }
-            }
-        }
-        return result == Z_STREAM_END ? Array(output.prefix(Int(stream.total_out))) : nil
+        return Gzip.compress(bytes)
     }
 }
 
