@@ -135,7 +135,11 @@ struct FeedTests {
 
     @Test func `a serial has numbers and a subcategory, and a small cover gets a warning`() async throws {
         let png: [UInt8] =
-            [0x89] + Array("PNG\r\n\u{1A}\n\0\0\0\rIHDR".utf8) + [0, 0, 2, 88, 0, 0, 1, 144, 8, 2, 0, 0, 0, 0, 0, 0, 0]
+            Array(
+                [
+                    [0x89], Array("PNG\r\n\u{1A}\n\0\0\0\rIHDR".utf8), [0, 0, 2, 88, 0, 0, 1, 144, 8, 2],
+                    [UInt8](repeating: 0, count: 11), Array("IDAT".utf8),
+                ].joined())
         try await olga.submitParts(olga.publish("a.mp3", "a").page, ["season": "2", "number": "5"])
         try await olga.submitParts("/-/feeds/-", Self.details.merging(["serial": "on"]) { $1 }, file: ("a.png", png))
         let show = try await channel()
@@ -162,5 +166,19 @@ struct FeedTests {
         let browser = ["Accept": "text/html", "Sec-Fetch-Dest": "document"]
         #expect(try await site.visitor.request("GET", Self.path, [], browser).text.contains("<h2>Subscribe"))
         #expect(try await site.visitor.request("GET", Self.path + "?xml", [], browser).text.hasPrefix("<?xml"))
+    }
+
+    @Test func `a scheduled episode is not mistaken in a correction, and takes no name once it is withdrawn`()
+        async throws
+    {
+        let live = try await olga.publish("latest.mp3", "a")
+        let later = try await olga.publish(
+            "latest.mp3", "b", ["date": (NodeInMemory.now + .seconds(60)).iso8601, "days": "1"])
+        #expect(try await olga.put("/olga/latest.mp3?correction", "c").status == .conflict)
+        #expect(try await olga.submitParts(later.page, ["date": "2030-01-01"]).status == .badRequest)
+        try await olga.submit(later.page + "/withdraw")
+        site.clock.now.withLock { $0 = $0 + .seconds(90) }
+        #expect(try await items().count == 1)
+        #expect(site.website.file(named: "latest.mp3", of: "olga")?.file == live.id)
     }
 }

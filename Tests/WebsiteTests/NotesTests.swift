@@ -13,6 +13,7 @@ struct NotesTests {
         ),
         ("<p>List<T> &eacute; <3 R&D 🐝</p>", "<p>List&lt;T&gt; é &lt;3 R&amp;D 🐝</p>"),
         ("<b>a</b> <i>b</i>\nc", "<b>a</b> <i>b</i><br>c"),
+        ("<p>a</p><!-- <p>b</p> -->c", "<p>a</p>c"),
         ("<p>a</p></body></html>b", "<p>a</p>b"),
         ("<p>a&NewLine;&check;</p>", "<p>a&NewLine;&check;</p>"),
         ("<p dir=rtl>שלום\u{200F}</p>", "<p dir=\"rtl\">שלום\u{200F}</p>"),

@@ -26,13 +26,20 @@ struct FeedItem: Equatable, Sendable {
                 image: records.imageLink($0.image, snapshot), date: $0.shownDate)
         }
         let isShow = files.contains(where: \.isEpisode)
-        var transcripts = Dictionary(grouping: files.filter { transcriptTypes.contains($0.type) }, by: \.stem)
+
         var items = files.filter {
             $0.publication.feedChoice == .automatic ? !isShow || !$0.isCompanion : $0.publication.feedChoice != .never
         }
-        for index in items.indices where items[index].isEpisode {
-            let own = transcripts.removeValue(forKey: items[index].stem) ?? []
-            items[index].transcripts = transcriptTypes.compactMap { type in own.first { $0.type == type } }
+        let episodes = Dictionary(grouping: items.indices.filter { items[$0].isEpisode }) { items[$0].stem }
+        for transcript in files where transcriptTypes.contains(transcript.type) {
+            // Many episodes may have the same name.
+            let distances = (episodes[transcript.stem] ?? []).map {
+                (abs(items[$0].date.milliseconds - transcript.date.milliseconds), $0)
+            }
+            guard let (_, index) = distances.min(by: <),
+                !items[index].transcripts.contains(where: { $0.type == transcript.type })
+            else { continue }
+            items[index].transcripts.append(transcript)
         }
         // Apps sort by the second, and each has its own way with equal ones.
         var latest: Int64 = -1

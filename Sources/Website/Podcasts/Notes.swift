@@ -61,14 +61,22 @@ struct Notes {
     private static func source(of text: String) -> (String, tags: Set<String>)? {
         let parts = text.utf8.split(separator: UInt8(ascii: "<"), omittingEmptySubsequences: false)
         var (source, tags, isHTML) = (Array(parts[0]), Set<String>(), false)
-        for part in parts.dropFirst() {
+        let lastCommentEnd = parts.lastIndex { $0.firstRange(of: "-->".utf8) != nil } ?? 0
+        var isInComment = false
+        for (index, part) in parts.enumerated().dropFirst() {
+            if isInComment || index <= lastCommentEnd && part.starts(with: "!--".utf8) {
+                let end = part.firstRange(of: "-->".utf8)?.upperBound
+                isInComment = end == nil
+                source += part[(end ?? part.endIndex)...]
+                continue
+            }
             let isEnd = part.first == UInt8(ascii: "/")
             let name = String(
                 decoding: part.dropFirst(isEnd ? 1 : 0).prefix(12).prefix { $0 > 0x20 && !"/>".utf8.contains($0) },
                 as: UTF8.self
             ).lowercased()
             let isTag =
-                (known.contains(name) || name.hasPrefix("!--") || name == "!doctype")
+                (known.contains(name) || name == "!doctype")
                 && part.contains(UInt8(ascii: ">"))
             if isTag { tags.insert(name) }
             isHTML =

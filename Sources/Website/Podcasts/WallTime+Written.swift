@@ -8,6 +8,7 @@ extension WallTime {
         "z": 0, "ut": 0, "utc": 0, "gmt": 0, "est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7, "mdt": -6,
         "pst": -8, "pdt": -7,
         "ast": -4, "adt": -3, "bst": 1, "cet": 1, "cest": 2, "eet": 2, "eest": 3, "jst": 9, "aest": 10, "aedt": 11,
+        "nzst": 12, "nzdt": 13, "msk": 3, "hst": -10,
     ]
 
     /// Reads the dates of forms (ISO 8601) and of feeds (RFC 822, with the usual mistakes).

@@ -86,14 +86,12 @@ extension Visit {
             options.changesAudience = true
         }
 
-        try await replaceImage(
-            form, files.filter { $0.field != "file" }, isPrivate: !["draft", "everybody"].contains(wanted)
-        ) { records, replace in
-            guard var new = records.publications[old.id], !new.isWithdrawn else { return }
-            (new.title, new.summary, new.collection) = (edited.title, edited.summary, edited.collection)
-            (new.episode, new.feedChoice) = (edited.episode, edited.feedChoice)
-            replace(&new.image)
-            records.publications.save(new)
+        for image in files where image.field != "file" { _ = try await ending(ofImage: image) }
+        // An account at its limit can still make a file private.
+        if file == nil,
+            site.allowances.sent(by: old.account) + old.length > records.accounts[old.account]?.limits.allowance ?? .max
+        {
+            options.replicas = 0
         }
         if let file {
             let owner = old.account
@@ -102,9 +100,17 @@ extension Visit {
         } else if options.changesAudience == true {
             _ = try await site.publish(site.open(old), for: old.account, with: options)
         }
-        try await site.store.change { records in
-            records.publications[old.id]?.date = edited.date
-            records.publications[old.id]?.schedule(asDraft: wanted == "draft", at: now)
+        try await replaceImage(
+            form, files.filter { $0.field != "file" }, isPrivate: !["draft", "everybody"].contains(wanted)
+        ) { records, replace in
+            guard var new = records.publications[old.id], !new.isWithdrawn else { return }
+            (new.title, new.summary, new.collection) = (edited.title, edited.summary, edited.collection)
+            (new.episode, new.feedChoice) = (edited.episode, edited.feedChoice)
+            if file != nil { new.episode?.statedSeconds = nil }
+            new.date = edited.date
+            new.schedule(asDraft: wanted == "draft", at: now)
+            replace(&new.image)
+            records.publications.save(new)
         }
         guard options.changesAudience == true else { return .redirect(to: "/-/files/\(old.id)", .saved) }
         if options.isPrivate { try await hideImage(of: old.id) }
@@ -132,6 +138,9 @@ extension Visit {
         new.date =
             form.has("date") && form["date"] != old.dateInForm?.fieldText(in: zone)
             ? try form.date(in: zone) : old.dateInForm
+        if let end = old.endsAt, let date = new.date, date >= end {
+            throw AdminError(.unusable, "This file expires on \(end.shownDate); choose an earlier date.", field: "date")
+        }
         new.feedChoice = Publication.FeedChoice(rawValue: form["inFeed"]) ?? old.feedChoice
         if form.has("season") { episode.season = try form.number("season", in: EpisodeDetails.numbers) }
         if form.has("number") { episode.number = try form.number("number", in: EpisodeDetails.numbers) }

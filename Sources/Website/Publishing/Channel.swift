@@ -34,6 +34,8 @@ struct Channel: StoredRecord {
     var onlyAnnouncesMove: Bool?
     /// Elements of an imported feed that are passed on unchanged, as XML; nil unless it was imported.
     var extras: String?
+    /// True until an import has fetched its image.
+    var lacksImage: Bool?
 
     /// - Parameter site: the URL that the channel's links begin with.
     init(account: String, collection: String?, title: String, at site: String) {

@@ -43,8 +43,10 @@ extension Records {
         if var same = latest, origin != .new, same.file == new.file, !same.isWithdrawn, new.role != .image,
             new.episode?.guid == nil
         {
-            same.date = new.date ?? same.date
-            same.schedule(asDraft: new.hold == .draft, at: new.postedAt)
+            if same.hold != nil {
+                same.date = new.date ?? same.date
+                same.schedule(asDraft: new.hold == .draft, at: new.postedAt)
+            }
             if !new.title.isEmpty { same.title = new.title }
             if !new.summary.isEmpty { same.summary = new.summary }
             same.collection = new.collection ?? same.collection
@@ -61,7 +63,9 @@ extension Records {
         if let latest { new.postedAt = max(new.postedAt, latest.postedAt + .milliseconds(2)) }
 
         publications.save(new)
-        for old in own.filter(\.isWithdrawn).dropFirst(Publication.withdrawnLimit) { publications[old.id] = nil }
+        for old in own.filter(\.isWithdrawn).sorted(by: { $0.standsAlone && !$1.standsAlone }).dropFirst(
+            Publication.withdrawnLimit)
+        { publications[old.id] = nil }
         return new
     }
 

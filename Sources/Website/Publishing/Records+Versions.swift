@@ -30,6 +30,7 @@ extension Records {
             (current.isOperatorsFile, current.namesAccount, current.media) = (
                 new.isOperatorsFile, new.namesAccount, new.media
             )
+            if new.length != earlier.length { current.episode?.statedSeconds = nil }
         } else if origin == .own {
             current.isOperatorsFile = false
         }
@@ -47,6 +48,15 @@ extension Records {
 
     /// The publication whose file a correction under this name replaces.
     func corrected(by name: StableName) throws(AdminError) -> Publication {
+        guard
+            !(index.byAccount[name.account] ?? []).contains(where: {
+                $0.hold != nil && !$0.isWithdrawn && $0.firstName ?? $0.name == name.name
+            })
+        else {
+            throw AdminError(
+                .conflict,
+                "A draft or a scheduled episode has this name; replace the file on the page of the one that you mean.")
+        }
         guard let old = index.byName[name], !old.isWithdrawn else { throw name.nothingToCorrect }
         return old
     }

@@ -114,7 +114,7 @@ extension Website {
         let now = now()
         guard store.read({ $0.index.nextRelease <= now }) else { return }
         try await store.change { records in
-            for due in records.publications.all where due.hold == .scheduled {
+            for due in records.publications.all where due.hold == .scheduled && !due.isWithdrawn {
                 records.publications[due.id]?.schedule(asDraft: false, at: now)
             }
         }

@@ -82,7 +82,9 @@ struct PublicationIndex: Sendable {
             if !publication.isWithdrawn { byFile[publication.file, default: []].append(publication) }
             everByFile[publication.file, default: []].append(publication)
             if publication.namesAccount == true { statisticsIDs.insert(publication.statisticsID) }
-            if publication.hold == .scheduled { nextRelease = min(nextRelease, publication.shownDate) }
+            if publication.hold == .scheduled, !publication.isWithdrawn {
+                nextRelease = min(nextRelease, publication.shownDate)
+            }
             if let name = publication.stableName {
                 earlierNamings[name] = byName.updateValue(publication, forKey: name)?.postedAt
             }

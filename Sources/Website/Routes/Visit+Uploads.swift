@@ -180,6 +180,12 @@ extension Visit {
     /// Posts a received file as an image of this account. Only PNG and JPEG are accepted, as by podcast directories.
     /// - Returns: the ID of its publication.
     func publish(image file: Upload, isPrivate: Bool = false) async throws -> String {
+        let ending = try await ending(ofImage: file)
+        let options = PublishingOptions(name: "image.\(ending)", isPrivate: isPrivate, isImage: true)
+        return try await publish(file, with: options).id
+    }
+
+    func ending(ofImage file: Upload) async throws -> String {
         let start = try await site.uploads.read(file, at: 0) ?? []
         let signatures: [(ending: String, start: [UInt8])] = [
             ("png", [0x89, 0x50, 0x4E, 0x47]), ("jpg", [0xFF, 0xD8, 0xFF]),
@@ -187,8 +193,7 @@ extension Visit {
         guard let ending = signatures.first(where: { start.starts(with: $0.start) })?.ending else {
             throw AdminError(.unusable, "“\(file.options.name.excerpt)” is not a PNG or JPEG image.", field: "image")
         }
-        let options = PublishingOptions(name: "image.\(ending)", isPrivate: isPrivate, isImage: true)
-        return try await publish(file, with: options).id
+        return ending
     }
 
     func publish(_ file: Upload, with options: PublishingOptions) async throws -> Publication {
