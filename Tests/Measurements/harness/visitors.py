@@ -65,10 +65,10 @@ class Visitor:
         body = urlencode({"token": self.token} | form).encode()
         return self.request("POST", path, body, PAGE | {"Content-Type": "application/x-www-form-urlencoded"})
 
-    def submit_files(self, path: str, files: list[tuple[str, bytes]] = (), **form: str) -> Reply:
+    def submit_files(self, path: str, files: list[tuple[str, bytes]] = (), field: str = "files", **form: str) -> Reply:
         boundary = secrets.token_hex(12)
         parts = [(f'name="{name}"', value.encode()) for name, value in ({"token": self.token} | form).items()]
-        parts[1:1] = [(f'name="files"; filename="{name}"', content) for name, content in files]
+        parts[1:1] = [(f'name="{field}"; filename="{name}"', content) for name, content in files]
         body = b"".join(
             f"--{boundary}\r\nContent-Disposition: form-data; {head}\r\n\r\n".encode() + content + b"\r\n"
             for head, content in parts
