@@ -39,6 +39,8 @@ class Chromium:
         options = webdriver.ChromeOptions()
         options.binary_location = "/usr/bin/chromium"
         options.add_argument("--headless=new")
+        # Nodes take "HeadlessChrome" for a robot, and do not count its downloads.
+        options.add_argument("--user-agent=Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/140 Safari/537.36")
         # Chromium refuses to start as root with its sandbox.
         options.add_argument("--no-sandbox")
         options.set_capability("goog:loggingPrefs", {"performance": "ALL"})

@@ -59,9 +59,12 @@ class Day:
         self.join()
         self.upload()
         self.browser.press(self.files[0].name)
+        self.browser.wait_for_text("More links")
+        self.browser.press("More links, and code for your site")
         self.browser.wait_for_text("HTML player")
         page = self.browser.run("return location.href")
-        player = self.browser.run("return [...document.querySelectorAll('.copy input')].map(i => i.value)")[3]
+        snippets = self.browser.run("return [...document.querySelectorAll('.copy input')].map(i => i.value)")
+        [player] = [snippet for snippet in snippets if snippet.startswith("<audio")]
         self.play(player)
         link = self.read_feed()
         self.count(page, link)
@@ -109,7 +112,7 @@ class Day:
         until(60, self.node.is_up, "the node answers again")
         browser.wait_for_text("Your upload is published.", 180)
         browser.wait("document.querySelectorAll('#marks .spent')[1] instanceof SVGElement", "the map shows a copy", 240)
-        browser.press("Copy")
+        browser.press("Copy link")
         browser.wait_for_text("Copied")
         browser.press("Files")
         browser.wait_for_text("3 files")
@@ -154,13 +157,13 @@ class Day:
     def read_feed(self) -> str:
         """Returns the episode's link."""
         feed = self.reader.request("GET", f"/{self.name}/feed.xml").body
-        wanted = sorted((file.name, file.stat().st_size) for file in self.files)
+        wanted = sorted((file.name, file.stat().st_size) for file in self.files if file.suffix != ".txt")
         parsed = importlib.import_module("feedparser").parse(feed)
         found = sorted((entry.title, int(entry.enclosures[0].length)) for entry in parsed.entries)
-        self.check("feedparser reads all files, without an error", found == wanted and not parsed.bozo, True)
+        self.check("feedparser reads all but the text, without an error", found == wanted and not parsed.bozo, True)
         episodes = importlib.import_module("podcastparser").parse(self.site, io.BytesIO(feed))["episodes"]
         found = sorted((episode["title"], episode["enclosures"][0]["file_size"]) for episode in episodes)
-        self.check("podcastparser reads all files", found == wanted, True)
+        self.check("podcastparser reads the same files", found == wanted, True)
         return next(one["enclosures"][0]["url"] for one in episodes if one["title"] == self.files[0].name)
 
     def count(self, page: str, link: str) -> None:

@@ -112,7 +112,9 @@ def users_text(check, node: Node, owner: Visitor, _) -> None:
     """Text and files from users"""
     name = "=1+1 " + MARKUP + ".html"
     file = owner.publish(name, b"<script>alert(1)</script>")
-    owner.submit_files(file["page"], [("cover.png", PNG)], title=MARKUP, description=MARKUP + "\r\n\x00\uffff")
+    refusals = [owner.submit_files(file["page"], description=f"a{one}b").status for one in "\x00\uffff"]
+    check("characters that XML cannot have", refusals, [400, 400])
+    owner.submit_files(file["page"], [("cover.png", PNG)], "image", title=MARKUP, description=MARKUP + "\r\n")
     owner.submit_files(
         "/-/feeds/-", title=MARKUP, description=MARKUP, author=MARKUP, language="pt_BR", category="TV & Film"
     )
