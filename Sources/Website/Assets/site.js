@@ -472,20 +472,25 @@ function prepareUploads(form) {
     const [files, folder] = [field(form, "files"), /** @type {HTMLInputElement} */ (byID("folder"))];
     const cost = byID("cost");
     cost.dataset.general = cost.textContent || "";
+    // The order of the uploads becomes that of the feed, so "episode-2" goes before "episode-10".
     /** @param {(File | Folder)[]} items */
     function choose(items) {
-        for (const item of items) {
+        const {compare} = new Intl.Collator(undefined, {numeric: true});
+        for (const item of items.sort((one, other) => compare(one.name, other.name))) {
             const upload = item instanceof File ? new Upload(item, form) : new FolderUpload(item, form);
             uploads.push(upload);
             byID("queue").append(upload.row);
         }
         showCost();
     }
-    /** @param {DataTransferItem} item */
-    function chooseDropped(item) {
-        const entry = item.webkitGetAsEntry();
-        const file = item.getAsFile();
-        if (!entry || !entry.isDirectory) return choose(file ? [file] : []);
+    /** @param {DataTransferItem[]} items */
+    function chooseDropped(items) {
+        const entries = items.map(item => item.webkitGetAsEntry()).map(entry => entry && entry.isDirectory && entry);
+        choose(items.filter((_, index) => !entries[index]).flatMap(item => item.getAsFile() || []));
+        for (const entry of entries) if (entry) chooseDirectory(entry);
+    }
+    /** @param {FileSystemEntry} entry */
+    function chooseDirectory(entry) {
         cost.textContent = `Reading “${entry.name}”.`;
         droppedFolder(/** @type {FileSystemDirectoryEntry} */ (entry)).then(dropped => choose([dropped]), () => {
             cost.textContent = `Not all of “${entry.name}” can be read; check its permissions, and drop it again.`;
@@ -505,7 +510,7 @@ function prepareUploads(form) {
             if (!event.dataTransfer || !event.dataTransfer.types.includes("Files")) return;
             event.preventDefault();
             drop.classList.toggle("over", name === "dragover");
-            if (name === "drop") [...event.dataTransfer.items].filter(item => item.kind === "file").forEach(chooseDropped);
+            if (name === "drop") chooseDropped([...event.dataTransfer.items].filter(item => item.kind === "file"));
         });
     }
     form.addEventListener("submit", event => {
