@@ -74,7 +74,7 @@ extension Visit {
                 #"<p class="problem"><bdi>\#($0.reporter.shown)</bdi> reports: <bdi>\#($0.reason)</bdi></p>"#
             }
             return """
-                <li>\(markup: name)<small>\(file.length.shown) · by <bdi>\(publisher)</bdi></small>\
+                <li>\(markup: name)<small>\(file.length.shown)\(if: publication?.replacedIn != nil, " · replaced") · by <bdi>\(publisher)</bdi></small>\
                 \(markup: adoption)\(markup: change)\(each: complaints)</li>
                 """
         }

@@ -28,6 +28,10 @@ extension Visit {
 
     func changeSettings() async throws -> WebResponse {
         let limits = try site.node.operations.limits
+        if let emptied = limits.fields.first(where: { form[$0.key].trimmed.isEmpty && !form["was-" + $0.key].isEmpty })
+        {
+            throw AdminError(.unusable, "Enter a value.", field: emptied.key)
+        }
         // Shown values are rounded, or follow from others, so only changed ones are saved.
         let values = try limits.fields.map { ($0.key, try form.line($0.key, limit: 100)) }.filter {
             !$1.isEmpty && $1 != form["was-" + $0]
@@ -41,7 +45,7 @@ extension Visit {
             let cause =
                 values.first { key, _ in key.lowercased() == flag?.1.filter { $0 != "-" } }
                 ?? values.first { error.sentence.contains($0.1) }
-            let sentence = error.sentence.dropFirst(flag?.0.count ?? 0)
+            let sentence = error.sentence.dropFirst(flag?.0.count ?? 0).replacing(#/\swith --[a-z-]+/#, with: "")
             throw AdminError(
                 error.kind, sentence.prefix(1).uppercased() + sentence.dropFirst(), field: (cause ?? values[0]).0)
         }

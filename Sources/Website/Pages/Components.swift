@@ -22,7 +22,9 @@ extension Markup {
 
     /// Nothing if the description is empty.
     static func notes(_ text: String) -> Markup {
-        text.isEmpty ? "" : #"<div class="prose" dir="auto">\#(markup: Notes(text).html)</div>"#
+        // Screen readers expect no level to be skipped after the page's title.
+        let html = Markup(trusted: Notes(text).html.text.replacing(#/<h[3-6]/#) { "\($0.0) aria-level=\"2\"" })
+        return text.isEmpty ? "" : #"<div class="prose" dir="auto">\#(markup: html)</div>"#
     }
 
     static func folded(_ summary: String, isOpen: Bool = false, _ content: Markup) -> Markup {

@@ -163,6 +163,9 @@ extension Visit {
     func uploadForm() async throws -> WebResponse {
         try await withFiles(limit: Upload.limit, each: Self.anySize) { form, files in
             guard !files.isEmpty else { throw AdminError(.unusable, "Choose at least one file.") }
+            let files = files.sorted {
+                $0.options.name.compare($1.options.name, options: [.numeric, .caseInsensitive]) == .orderedAscending
+            }
             let snapshot = try await site.node.recent()
             let options = try files.map { file in
                 let name = files.count == 1 && !form["name"].isEmpty ? form["name"] : file.options.name
