@@ -130,6 +130,7 @@ let package = Package(
             "Edge",
             ["Overlay", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         module("Operations", ["Overlay"]),
+        module("Buckets", ["Operations", "Storage", "Transport", "XMLTree", crypto]),
         module(
             "Console",
             [
@@ -141,7 +142,7 @@ let package = Package(
         .target(
             name: "Website",
             dependencies: [
-                "Edge", "Operations", "Storage", "Drawing", "XMLTree", "CZlib", crypto,
+                "Edge", "Operations", "Storage", "Drawing", "Buckets", "XMLTree", "CZlib", crypto,
                 .product(name: "CryptoExtras", package: "swift-crypto"),
             ],
             resources: ["site.css", "site.js", "download.js", "download-worker.js", "icon.svg"].map {
@@ -153,7 +154,8 @@ let package = Package(
         module(
             "Runtime",
             [
-                "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "Website", "CLinux", lifecycle,
+                "Storage", "Transport", "Geography", "Certificates", "Edge", "Console", "Website", "Buckets", "CLinux",
+                lifecycle,
                 logging, yams,
             ]),
         .executableTarget(
@@ -194,6 +196,7 @@ let package = Package(
         tests("Edge", ["Edge", "Storage", "CLinux", "IOTestSupport"] + nio),
         tests("Operations", ["Console", lifecycle, logging]),
         tests("Website", ["Website"]),
+        tests("Buckets", ["Buckets"]),
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),
         tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime", "IOTestSupport"]),

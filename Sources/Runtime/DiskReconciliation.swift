@@ -12,6 +12,7 @@ struct DiskReconciliation {
     let database: Database
     let logger: Logger
     var survey: FolderSurvey?
+    var remote = RemoteFiles()
 
     /// How many bytes of each file are hashed at most, to find pieces that are on disk but not in the database. The
     /// node records new pieces once a second, so pieces that arrived in the last second before a stop may have no
@@ -52,6 +53,12 @@ struct DiskReconciliation {
     /// record.
     private func check(_ holding: inout Holding, length: ByteCount?) throws(StorageError) {
         let manifest = holding.manifest.value
+        guard remote[holding.file] == nil else {
+            (holding.pieces, holding.sha256) = (
+                Bitfield(count: holding.pieces.count, full: true), holding.sha256 ?? manifest.posting.sha256
+            )
+            return
+        }
         let length = if let length { length as ByteCount? } else { try folder.length(of: holding.file) }
         guard length == manifest.geometry.length else {
             // A copy without any pieces may have no file on disk yet, so nothing is logged for it. A file that was

@@ -248,5 +248,5 @@ extension SampleOperator {
 }
 
 extension SampleOperator {
-    func open(_ file: FileID) throws -> Int32 { throw AdminError(.failed, "The API reads no files.") }
+    func open(_ file: FileID) throws -> BlockingReader { throw AdminError(.failed, "The API reads no files.") }
 }

@@ -10,6 +10,8 @@ struct TruncatedFile: Error {}
 /// An open file that is being sent. Other programs might write to the file meanwhile, so its bytes are verified.
 struct OutgoingFile {
     let handle: NIOFileHandle
+    /// The offset of its first byte, if it is a part of a `RemoteFile`.
+    var start: Int64 = 0
     private let id: FileID
     /// Whether pieces of the file are still being written. If so, verified bytes are not verified again after each
     /// change, because the receiver verifies all bytes itself.
@@ -57,7 +59,7 @@ struct OutgoingFile {
     func isReady(_ bytes: Range<Int64>, after earlier: Int64) -> Bool {
         let isReady = try? handle.withUnsafeFileDescriptor { descriptor in
             verification?.isVerified(bytes, after: earlier, of: id, isFilling: isFilling, on: descriptor)
-                ?? (clinux_is_cached(descriptor, bytes.lowerBound, Int64(bytes.count)) != 0)
+                ?? (clinux_is_cached(descriptor, bytes.lowerBound - start, Int64(bytes.count)) != 0)
         }
         return isReady ?? true
     }
@@ -65,7 +67,7 @@ struct OutgoingFile {
     /// Loads the bytes into memory and verifies them. Waits for the disk.
     func load(_ bytes: Range<Int64>, after earlier: Int64) throws {
         try handle.withUnsafeFileDescriptor { descriptor in
-            guard let verification else { return clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count)) }
+            guard let verification else { return clinux_load(descriptor, bytes.lowerBound - start, Int64(bytes.count)) }
             try verification.verify(bytes, after: earlier, of: id, isFilling: isFilling, on: descriptor)
         }
     }
@@ -84,7 +86,7 @@ struct OutgoingFile {
         return now.length == before.length && now.modified == before.modified
     }
 
-    func isShorter(than length: Int64) -> Bool { currentState.map { $0.length < length } ?? false }
+    func isShorter(than length: Int64) -> Bool { currentState.map { $0.length < length - start } ?? false }
 
     private var currentState: State? {
         try? handle.withUnsafeFileDescriptor { descriptor in
@@ -98,7 +100,7 @@ struct OutgoingFile {
         var copy = allocator.buffer(capacity: bytes.count)
         while copy.readableBytes < bytes.count {
             let rest = bytes.count - copy.readableBytes
-            let offset = Int(bytes.lowerBound) + copy.readableBytes
+            let offset = Int(bytes.lowerBound - start) + copy.readableBytes
             let count = try handle.withUnsafeFileDescriptor { descriptor in
                 copy.writeWithUnsafeMutableBytes(minimumWritableBytes: rest) { buffer in
                     max(0, pread(descriptor, buffer.baseAddress, rest, offset))

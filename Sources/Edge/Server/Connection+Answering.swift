@@ -140,6 +140,7 @@ extension Connection {
         } catch {
             return refuse(error)
         }
+        if let signer, let name = head.queryValue("object") { return answer(object: head.text(name), to: signer) }
         let asksForPage =
             link.name.isEmpty && (head.only("range") == nil && wantsPage || head.isForPreview && mayGetPage)
         if asksForPage, let path = services.website?.page(replacing: link.file, account: head.publishingAccount) {

@@ -163,7 +163,10 @@ extension Connection {
             // Statistics must not use up the allowance that keeps this node in the network.
             let isOptional =
                 isStranger
-                || [PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName].contains(
+                || [
+                    PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
+                    PeerProtocol.bucketsName,
+                ].contains(
                     body.name)
             connection.respond(
                 response.status, traffic: isOptional ? .answers : .overlay, isStranger: isStranger,
@@ -212,6 +215,10 @@ extension Connection {
         {
             try checkMembership(of: signer, services)
             return PeerResponse(status: .ok, body: await source.status(of: torrent).wireBytes)
+        }
+        if body.name == PeerProtocol.bucketsName, let buckets = services.buckets {
+            try checkMembership(of: signer, services)
+            return PeerResponse(status: .ok, body: buckets.answer(proofs: bytes, of: signer))
         }
         let decoded: PeerRequest
         do throws(WireError) {

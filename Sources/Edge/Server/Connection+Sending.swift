@@ -30,10 +30,12 @@ extension Connection {
         bytes.writeFields(of: request, modified: modified)
         bytes.writeBytes(mirrors)
         bytes.endHead(contentLength: Int64(request.bytes.count), keepsAlive: !isLast)
+        let remote = remoteFile(for: request)
+        guard remote?.isAvailable(request.bytes) != false else { throw .unreadable }
         let reservation = try reserve(for: request)
         // The last bytes of the body are held back until this node has checked the file. Only readers need this,
         // because members verify the bytes themselves.
-        let isWatched = services.verification != nil && request.signer == nil
+        let isWatched = services.verification != nil && request.signer == nil && remote == nil
         let end = WithheldBodyEnd(of: request.bytes, isGuarded: isWatched && !isEncrypted)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
@@ -47,10 +49,12 @@ extension Connection {
         skipsLingering = false
         let file: OutgoingFile?
         do {
-            file = request.bytes.isEmpty ? nil : try open(request, isWatched: isWatched)
+            file = request.bytes.isEmpty || remote != nil ? nil : try open(request, isWatched: isWatched)
         } catch {
             budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
+            // It may have just moved to the bucket.
+            if remoteFile(for: request) != nil { return try send(request) }
             if unposted == nil { services.unreadable(request.file.id, error) }
             throw .unreadable
         }
@@ -62,12 +66,27 @@ extension Connection {
         }
         flush()
         let response = FileResponseSender(
-            to: request, on: self, status, head: bytes, file: file, budget: budget, reservation: reservation, end: end,
+            to: request, on: self, status, head: bytes, file: file,
+            remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,
+            reservation: reservation, end: end,
             countSent: countSent)
         phase = .sending(response)
         socket.limitBuffer(shared.rate.part != nil)
         expect(within: settings.paceCheckInterval)
         response.pump()
+    }
+
+    private func remoteFile(for request: FileRequest) -> (any RemoteFile)? {
+        if let unposted { unposted.remote } else { services.buckets?.remoteFile(request.file.id) }
+    }
+
+    private func mayRedirect(_ request: FileRequest) -> Bool {
+        guard request.signer == nil, !request.file.holders.isEmpty, !isBoundToPath(request),
+            head.queryValue("via") == nil
+        else { return false }
+        var query = query(for: request)
+        query.ownRemaining = .zero
+        return services.routing.explain(query, at: services.now()).candidates.contains { $0.node.id != services.own }
     }
 
     /// See `DownloadObserver.begin`.

@@ -134,6 +134,7 @@ public struct EdgeServices: Sendable {
     public var downloads: (any DownloadObserver)?
     public var budgets: FileBudgets?
     public var torrents: (any TorrentSource)?
+    public var buckets: (any BucketBackend)?
     /// The further names under which a file was posted here.
     public var otherNames: @Sendable (FileID) -> [String] = { _ in [] }
     /// Whether a web server has opened the connection between these two endpoints of this machine.

@@ -42,6 +42,7 @@ final class FileResponseSender {
     private let head: ByteBuffer
     /// Nil for an empty body.
     private var file: OutgoingFile?
+    private let remote: RemoteBody?
     private var budget: ResponseBudget
     /// The bytes that this response has reserved. They count towards the reader's limit. If the client is a member,
     /// they count towards the limit of the member's branch.
@@ -69,7 +70,7 @@ final class FileResponseSender {
 
     init(
         to request: FileRequest, on connection: Connection, _ status: HTTPStatus, head: ByteBuffer, file: OutgoingFile?,
-        budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd,
+        remote: RemoteBody?, budget: ResponseBudget, reservation: ClientReservation, end: WithheldBodyEnd,
         countSent: @escaping (Int64) -> Void
     ) {
         self.connection = connection
@@ -77,6 +78,7 @@ final class FileResponseSender {
         self.status = status
         self.head = head
         self.file = file
+        self.remote = remote
         self.budget = budget
         self.reservation = reservation
         bodyEnd = end
@@ -86,6 +88,8 @@ final class FileResponseSender {
     private var loop: any EventLoop { connection.loop }
     private var shared: SharedServerState { connection.shared }
     private var allowance: LockedAllowance { connection.services.allowance }
+    /// Whether this is a posted file that the disk should have.
+    private var isOnDisk: Bool { remote == nil && connection.unposted == nil }
 
     /// Whether the connection is still sending this response.
     private var isCurrent: Bool {
@@ -138,9 +142,19 @@ final class FileResponseSender {
 
     /// How many bytes can be sent now. Nil if the response waits for its source, or has ended because that has failed.
     private func availableBytes() -> Int64? {
-        guard let unposted = connection.unposted, !budget.rest.isEmpty else { return .max }
+        guard !isOnDisk, !budget.rest.isEmpty else { return .max }
         let (loop, bound) = (loop, NIOLoopBound(self, eventLoop: loop))
-        let count = unposted.available(from: budget.rest.lowerBound) { loop.execute { bound.value.pump() } }
+        let resume: @Sendable () -> Void = { loop.execute { bound.value.pump() } }
+        var count: Int64? = .max
+        // A player that asks for the end of a file in a bucket does not wait until all of it is checked.
+        if let unposted = connection.unposted, remote == nil || request.bytes.lowerBound == 0 {
+            count = unposted.available(from: budget.rest.lowerBound, orResume: resume)
+        }
+        if let remote, let allowed = count, allowed > 0 {
+            count = remote.available(from: budget.rest.lowerBound, in: &file, on: loop, orResume: resume).map {
+                min($0, allowed)
+            }
+        }
         guard count ?? 0 == 0 else { return count }
         endTurn(sent: 0)
         if count == nil { breakOff(TruncatedFile(), isUnsent: budget.sent == 0) }
@@ -186,7 +200,7 @@ final class FileResponseSender {
         if connection.isEncrypted { (parts.file, parts.copy) = (slice.lowerBound..<slice.lowerBound, slice) }
         var data: [IOData] = withHead ? [.byteBuffer(head)] : []
         if let file, !parts.file.isEmpty {
-            let (start, end) = (Int(parts.file.lowerBound), Int(parts.file.upperBound))
+            let (start, end) = (Int(parts.file.lowerBound - file.start), Int(parts.file.upperBound - file.start))
             data.append(.fileRegion(FileRegion(fileHandle: file.handle, readerIndex: start, endIndex: end)))
         }
         if let file, !parts.copy.isEmpty {
@@ -214,7 +228,7 @@ final class FileResponseSender {
                 if isReturned { self.pump() }
             case .failure(let error):
                 self.isWriting = false
-                if let error = error as? IOError, error.errnoCode == EIO, self.connection.unposted == nil {
+                if let error = error as? IOError, error.errnoCode == EIO, self.isOnDisk {
                     self.connection.services.unreadable(self.request.file.id, error)
                 }
                 self.connection.close()
@@ -232,7 +246,7 @@ final class FileResponseSender {
             isWatchingLength = false
             guard isCurrent, isWriting else { return }
             // Unlike `breakOff`, this leaves the file open until the channel has let go of it.
-            guard file?.isShorter(than: request.bytes.upperBound) == true else { return watchLength() }
+            guard file?.isShorter(than: remote?.end ?? request.bytes.upperBound) == true else { return watchLength() }
             connection.close()
         }
     }
@@ -396,7 +410,7 @@ final class FileResponseSender {
     private func breakOff(_ error: any Error, isUnsent: Bool) {
         // The channel is not writing a slice.
         isWriting = false
-        if connection.unposted == nil { connection.services.unreadable(request.file.id, error) }
+        if isOnDisk { connection.services.unreadable(request.file.id, error) }
         if isUnsent { giveUp(because: .unreadable) } else { connection.close() }
     }
 
@@ -413,6 +427,7 @@ final class FileResponseSender {
         }
         reservation.giveBack(sent: 0, shared)
         countSent(0)
+        remote?.close()
         file?.close()
         connection.answer(request, insteadOfFile: failure)
     }
@@ -421,6 +436,7 @@ final class FileResponseSender {
     /// reserved bytes are given back.
     func end(isComplete: Bool) {
         isOver.set()
+        remote?.close()
         budget.settle(allowance)
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
         countTraffic(atLeast: 1)

@@ -93,6 +93,13 @@ final class TorrentPeer {
         connection.shared.rate.charge(turn == .max ? cost : cost - turn)
         guard let claim else { return connection.close() }
         let (files, verification, id) = (services.files, services.verification, session.info.file)
+        if let remote = services.buckets?.remoteFile(id) {
+            return connection.loop.makeFutureWithTask {
+                try await remote.read(batch.reads, of: batch.reads).withUnsafeBytes(batch.encoded)
+            }.assumeIsolated().whenComplete { result in
+                if let bytes = try? result.get() { self.write(bytes, of: batch, claim) } else { self.giveUp(claim) }
+            }
+        }
         SharedServerState.loaders.runIfActive(eventLoop: connection.loop) {
             guard !batch.reads.isEmpty else { return batch.encoded(with: UnsafeRawBufferPointer(start: nil, count: 0)) }
             let file = try OutgoingFile(

@@ -36,6 +36,15 @@ extension Connection {
         }
     }
 
+    /// Sends an object of a bucket to a member that has the same source.
+    func answer(object name: String, to member: NodeID) {
+        guard let object = Base32.decode(name).flatMap({ services.buckets?.object($0, for: member) }) else {
+            return refuse(HTTPError(.notFound, "This node does not share this bucket with your node."))
+        }
+        pathFile = PathFile(.unposted(object), modified: 0)
+        answerBytes(of: object.file, at: RequestedLink(object.file.id, name: []), to: member, isResolved: true)
+    }
+
     var unposted: (any UnpostedFile)? { if case .unposted(let file) = pathFile?.content { file } else { nil } }
 
     /// Whether only this node can answer the request. Another one would take some names for a document about the file.

@@ -48,6 +48,8 @@ public struct PathFile: Sendable {
 public protocol UnpostedFile: Sendable {
     /// Its ID stands for this version, and not for the content. While bytes are being written, its own copy is `filling`.
     var file: RoutingFile { get }
+    /// If this is set, the file is not opened.
+    var remote: (any RemoteFile)? { get }
     /// The caller closes the descriptor.
     func open() throws -> Int32
     func isUnchanged(on descriptor: Int32) -> Bool

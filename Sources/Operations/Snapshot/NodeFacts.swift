@@ -63,6 +63,7 @@ public struct NodeFacts: Equatable, Sendable {
     public var budgets: [FileID: FileBudgetView] = [:]
     public var billing: BillingFacts?
     public var savings: SavingsView?
+    public var store: StoreView?
     public var offersTorrents = false
 
     public init(

@@ -30,7 +30,8 @@ public struct NodeSnapshot: Sendable {
                 FalseDataView(node: name(of: $0.member), misdeeds: FalseDataCounts($0.misdeeds))
             }, outlook: allowance.outlook, today: allowance.today, rateBitsPerSecond: allowance.rateBitsPerSecond,
             silentMembers: silentMembers, roomForOthers: roomForOthers, secureURL: facts.secureURL,
-            networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings)
+            networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings,
+            store: facts.store)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer

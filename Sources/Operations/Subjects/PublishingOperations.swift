@@ -10,8 +10,8 @@ public protocol PublishingOperations: Sendable {
     /// Posts small files together: either all of them, or none.
     func post(_ files: [(request: PostRequest, content: [UInt8])]) async throws -> [Verified<Manifest>]
 
-    /// Opens a file that was posted here, for reading. The caller closes the descriptor.
-    func open(_ file: FileID) async throws -> Int32
+    /// Opens a file that was posted here, for reading.
+    func open(_ file: FileID) async throws -> BlockingReader
 
     /// Withdraws a file that was posted here. Returns once the withdrawal is on disk.
     func withdraw(_ file: FileID) async throws
@@ -102,3 +102,6 @@ extension NodeSnapshot {
         return view
     }
 }
+
+/// Reads bytes of a file, fewer only at its end. It blocks its thread.
+public typealias BlockingReader = @Sendable (_ offset: Int64, _ count: Int) throws -> [UInt8]

@@ -87,6 +87,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case notify
         /// A source cannot be read.
         case sources
+        /// A bucket fails, or files cannot be moved to it or from it.
+        case bucket
     }
 
     public var kind: Kind
@@ -147,6 +149,7 @@ extension Alert.Kind {
         case .restartNeeded: "No setting waits for a restart any more."
         case .bill: "The machine's traffic is counted again."
         case .sources: "All sources can be read again."
+        case .bucket: "All buckets work again."
         case .notify: "Notifications no longer fail."
         case .metrics: "Metrics are available."
         case .accessLog: "The access log can be written again."

@@ -53,6 +53,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var reportedFiles: [ReportedFileView]?
     /// What other nodes have done for the readers of the files posted here, in this period.
     public var savings: SavingsView?
+    /// Nil if all files are on the disk, and stay there.
+    public var store: StoreView?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

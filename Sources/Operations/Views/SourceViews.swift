@@ -7,13 +7,19 @@ public protocol SourceAdministration: Sendable {
     func perform(_ request: SourceRequest) async throws -> SourceView
 }
 
-/// Where the files below a name come from. It has either a folder or a URL.
+/// Where the files below a name come from. It has a folder, a URL or a bucket.
 public struct Source: Codable, Equatable, Sendable {
     public var folder: String?
     public var url: String?
-    /// For a URL: how much disk its files may fill.
+    /// See `BucketSettings`.
+    public var s3: String?
+    public var endpoint: String?
+    public var region: String?
+    public var keys: String?
+    public var free: Bool?
+    /// For a URL or a bucket: how much disk its files may fill.
     public var cache: ByteCount?
-    /// For a folder: false if it has no index pages.
+    /// For a folder or a bucket: false if it has no index pages.
     public var index: Bool?
 
     public static let usualCache = ByteCount.gigabytes(2)
@@ -23,7 +29,14 @@ public struct Source: Codable, Equatable, Sendable {
     public init() {}
 
     /// The folder, or the URL with a slash at its end.
-    public var place: String { folder ?? url.map { $0.hasSuffix("/") ? $0 : $0 + "/" } ?? "" }
+    public var place: String { folder ?? (url ?? s3).map { $0.hasSuffix("/") ? $0 : $0 + "/" } ?? "" }
+
+    public var bucket: BucketSettings? {
+        guard var bucket = s3.map({ BucketSettings($0) }) else { return nil }
+        (bucket.endpoint, bucket.region, bucket.keys) = (endpoint, region, keys)
+        (bucket.cache, bucket.isFree) = (cache ?? Self.usualCache, free == true)
+        return bucket
+    }
 
     /// What is wrong with a source of this name, as the end of a sentence.
     public func complaint(as name: String) -> String? {
@@ -32,9 +45,15 @@ public struct Source: Codable, Equatable, Sendable {
             return
                 "“\(name.excerpt)” cannot be a source's name; use 2 to 32 small letters from a to z, digits and hyphens"
         }
-        guard (folder == nil) != (url == nil) else { return "“\(name)” needs either a folder or a url" }
+        guard [folder, url, s3].count(where: { $0 != nil }) == 1 else {
+            return "“\(name)” needs either a folder or a url, or s3"
+        }
+        if let bucket { return bucket.complaint }
+        guard endpoint ?? region ?? keys == nil, free == nil else {
+            return "endpoint, region, keys and free apply only to s3"
+        }
         guard folder == nil ? index == nil : cache == nil else {
-            return "only a url has a cache, and only a folder an index"
+            return "a folder has no cache, and a url no index"
         }
         guard cache ?? .max >= .megabytes(1) else { return "a cache needs at least 1MB; write for example 2GB" }
         if let folder {
@@ -72,6 +91,8 @@ public struct SourceView: Codable, Equatable, Sendable {
     public var downloads = 0
     /// Why the source cannot be read, and what to do.
     public var problem: String?
+    /// For a bucket: the names of the members that have the same source.
+    public var siblings: [String]?
 
     public init(name: String, source: Source, link: String) {
         (self.name, self.source, self.link) = (name, source, link)

@@ -29,9 +29,12 @@ extension LocalNode {
         _ = try directory.identity()
         let identity = try Data(contentsOf: URL(filePath: directory.identityPath))
         var (backup, archive) = (Backup(), ArchiveWriter(descriptor: target.fileDescriptor))
-        let (database, records, damage) = try snapshot(of: directory)
+        let (database, records, stored, damage) = try snapshot(of: directory)
         backup.used = records.ledger?.leased.sum ?? .zero
         backup.gaps = damage.map { [$0] } ?? []
+        backup.remarks = Dictionary(grouping: stored, by: \.store).map {
+            "\(HumanReadable.count($1.count, "posted file is", "posted files are")) in the bucket \($0), so the backup needs no copy; a restored node reads from there."
+        }.sorted()
         try archive.add(database, as: "potluck.sqlite")
         var checksums = [database.checksumLine(for: "potluck.sqlite"), identity.checksumLine(for: "identity.key")]
         for name in settingsFiles(in: directory, &backup) {
@@ -67,9 +70,11 @@ extension LocalNode {
         return sound
     }
 
+    private typealias Snapshot = (Data, RestoredState, stored: [RemoteRecord], damage: String?)
+
     /// Copies the database by way of the first place that has room for it.
-    private static func snapshot(of directory: DataDirectory) throws -> (Data, RestoredState, damage: String?) {
-        func copy(byWayOf place: String) throws -> (Data, RestoredState, damage: String?) {
+    private static func snapshot(of directory: DataDirectory) throws -> Snapshot {
+        func copy(byWayOf place: String) throws -> Snapshot {
             try withPrivateFolder(at: "\(place)/potluck-backup-\(UUID())") { folder in
                 let path = folder + "/potluck.sqlite"
                 try Database.copy(directory.databasePath, to: path)
@@ -79,7 +84,7 @@ extension LocalNode {
                 // While a disk is full, only the file beside the database has the latest allowance record.
                 if let ledger = records.ledger { try database.write([.ledger(ledger)]) }
                 try database.checkpoint()
-                return (try Data(contentsOf: URL(filePath: path)), records, damage)
+                return (try Data(contentsOf: URL(filePath: path)), records, try database.storedFiles(), damage)
             }
         }
         for place in [NSTemporaryDirectory(), "/dev/shm", "/var/tmp"] {
@@ -127,15 +132,22 @@ extension LocalNode {
 }
 
 extension Settings {
-    var filesToRead: [String] { [tls?.certificate, tls?.key, self.tlsAuthority, self.geo].compactMap(\.self) }
+    var filesToRead: [String] {
+        [tls?.certificate, tls?.key, self.tlsAuthority, self.geo].compactMap(\.self)
+            + Set(([self.store?.keys] + self.sources.values.map(\.keys)).compactMap(\.self)).sorted()
+    }
 }
 
 extension Database {
-    /// Leaves out the files of sources, which a restored node reads from there again.
+    func storedFiles() throws -> [RemoteRecord] { try remoteFiles().filter { $0.isWanted && !$0.store.isEmpty } }
+
+    /// Leaves out the files of sources and of the store, which a restored node reads from there again.
     func loadWithoutSources() throws -> RestoredState {
         var records = try load()
         let dispensable = try dispensablePostings()
         records.holdings.removeAll { dispensable[$0.file] == $0.manifest.value.posting.postedAt }
+        let stored = Set(try storedFiles().map(\.file))
+        records.holdings.removeAll { stored.contains($0.file) }
         return records
     }
 }

@@ -63,20 +63,8 @@ struct NestedSettingReader {
     static func sources(_ reader: Self) throws(SettingsError) -> [String: Source] {
         var sources: [String: Source] = [:]
         for (name, node) in reader.node.mapping?.isEmpty == true ? [] : try reader.entries(among: nil) {
-            var source = Source()
-            let parts = Self(key: reader.key, node: node, line: node.line, path: reader.path)
-            for (word, value) in try parts.entries(among: ["folder", "url", "cache", "index"]) {
-                switch word {
-                case "folder": source.folder = try parts.one(value) { _ in value.scalar?.string.withoutOuterQuotes }
-                case "url": source.url = try parts.one(value) { $0 }
-                case "cache":
-                    source.cache = try parts.one(
-                        value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")
-                default:
-                    source.index = try parts.one(
-                        value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
-                }
-            }
+            let source = try Self(key: reader.key, node: node, line: node.line, path: reader.path).source(
+                among: ["folder", "url", "index"] + bucketParts)
             if let complaint = source.complaint(as: name) { throw reader.error(node.line, complaint) }
             sources[name] = source
             guard sources.count <= Source.limit else {
@@ -84,6 +72,37 @@ struct NestedSettingReader {
             }
         }
         return sources
+    }
+
+    static func store(_ reader: Self) throws(SettingsError) -> BucketSettings? {
+        let bucket = try reader.source(among: bucketParts).bucket ?? BucketSettings("")
+        if let complaint = bucket.complaint { throw reader.error(reader.line, complaint) }
+        return bucket
+    }
+
+    private static let bucketParts = ["s3", "endpoint", "region", "keys", "cache", "free"]
+
+    private func source(among words: [String]) throws(SettingsError) -> Source {
+        var source = Source()
+        for (word, value) in try entries(among: words) {
+            switch word {
+            case "folder": source.folder = try one(value) { _ in value.scalar?.string.withoutOuterQuotes }
+            case "url": source.url = try one(value) { $0 }
+            case "s3": source.s3 = try one(value) { _ in value.scalar?.string.withoutOuterQuotes }
+            case "keys": source.keys = try one(value) { _ in value.scalar?.string.withoutOuterQuotes }
+            case "endpoint": source.endpoint = try one(value) { $0 }
+            case "region": source.region = try one(value) { $0 }
+            case "free":
+                source.free = try one(value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            case "cache":
+                source.cache = try one(
+                    value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")
+            default:
+                source.index = try one(
+                    value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            }
+        }
+        return source
     }
 
     /// Only checks the names of the parts, which `SettingsFile` stores as settings of their own.

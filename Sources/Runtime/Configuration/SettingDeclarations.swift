@@ -308,7 +308,14 @@ public struct SettingDeclarations: Sendable {
         .parts(NestedSettingReader.sources), default: { _ in [:] }, change: .byReloading,
         "Existing files that the network serves at /<name>/<path>; '\(program) source add' writes this. 'folder': a "
             + "folder of this machine, without index pages if 'index' is false. Or 'url': a folder of a website, of "
-            + "which up to 'cache' (2GB) is stored here. Default: none.")
+            + "which up to 'cache' (2GB) is stored here. Or 's3': a bucket, with the parts of 'store'. Default: none.")
+
+    public let store: Setting<BucketSettings?> = Setting(
+        "store", example: "{s3: 's3://radio/potluck/', endpoint: 'https://s3.example', region: garage}",
+        .parts(NestedSettingReader.store), change: .byReloading,
+        "An S3 bucket that keeps the files posted here, of which the disk then has up to 'cache' (2GB). 'keys': a file "
+            + "with the keys, in place of the AWS_ variables. 'free': true if traffic with it is not billed. Default: the disk."
+    )
 
     public let log: Setting<Logger.Level> = Setting(
         "log", example: "info",

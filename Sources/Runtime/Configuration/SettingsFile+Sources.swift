@@ -49,7 +49,9 @@ extension SettingsFile {
             ByteCount(NumberFormat.size($0)) == $0 ? NumberFormat.size($0) : "\($0.bytes) B"
         }
         return [
-            ("folder", source.folder.map(quoted)), ("url", source.url.map(quoted)), ("cache", cache),
+            ("folder", source.folder.map(quoted)), ("url", source.url.map(quoted)), ("s3", source.s3.map(quoted)),
+            ("endpoint", source.endpoint.map(quoted)), ("region", source.region.map(quoted)),
+            ("keys", source.keys.map(quoted)), ("free", source.free?.description), ("cache", cache),
             ("index", source.index?.description),
         ]
         .compactMap { word, value in value.map { "\(word): \($0)" } }.joined(separator: ", ")

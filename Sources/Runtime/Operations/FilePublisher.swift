@@ -6,9 +6,18 @@ import Overlay
 import Primitives
 import Storage
 import Transport
+import Website
 
 /// Signs and stores the files that are posted here, and withdraws them.
 struct FilePublisher: PublishingOperations {
+    /// Who keeps the bytes of a post.
+    enum Keeper: Sendable {
+        /// On its disk, or in its store.
+        case node
+        /// With the object, if the source is a bucket.
+        case source(SourceObject?)
+    }
+
     let inbox: Inbox
     let commands: DurableCommands
     let identity: Identity
@@ -16,6 +25,7 @@ struct FilePublisher: PublishingOperations {
     let readers: ReadersFirst
     let folder: PieceFolder
     let fileStore: FileStore
+    let buckets: BucketService
     let writeQueue: DurableWriteQueue
     let alerts: ActiveAlerts
     let leaving: LeavingGate
@@ -47,9 +57,11 @@ struct FilePublisher: PublishingOperations {
         }
     }
 
-    func post(_ requests: [PostRequest], ingest: () async throws -> [IngestedFile]) async throws -> [Verified<
-        Manifest
-    >] {
+    func post(_ requests: [PostRequest], keptBy keeper: Keeper = .node, ingest: () async throws -> [IngestedFile])
+        async throws -> [Verified<
+            Manifest
+        >]
+    {
         if let alert = alerts.diskAlert ?? (writeQueue.isRefused ? alerts.databaseAlert : nil) {
             throw AdminError(.failed, "The file was not posted: \(alert.sentence)")
         }
@@ -57,14 +69,16 @@ struct FilePublisher: PublishingOperations {
         defer { leaving.exit() }
         do {
             let files = try await ingest()
-            return try await order.perform(for: Set(files.map(\.digests.fileID))) { try await post(files, requests) }
+            return try await order.perform(for: Set(files.map(\.digests.fileID))) {
+                try await post(files, requests, keeper)
+            }
         } catch let error as StorageError {
             alerts.raise(error)
             throw AdminError(.failed, "The file was not posted: \(error)")
         }
     }
 
-    func open(_ file: FileID) async throws -> Int32 { try await disk.perform { [folder] in try folder.open(file) } }
+    func open(_ file: FileID) async throws -> BlockingReader { try await disk.perform { try buckets.open(file) } }
 
     func withdraw(_ file: FileID) async throws {
         let name = await inbox.ask { $0.catalogue.posting(here: file)?.name } ?? nil
@@ -93,7 +107,9 @@ struct FilePublisher: PublishingOperations {
         }
     }
 
-    private func post(_ files: [IngestedFile], _ requests: [PostRequest]) async throws -> [Verified<Manifest>] {
+    private func post(_ files: [IngestedFile], _ requests: [PostRequest], _ keeper: Keeper) async throws -> [Verified<
+        Manifest
+    >] {
         guard let (catalogue, period) = await inbox.ask({ ($0.catalogue, $0.ledger.state.period) }) else {
             throw Self.stopping
         }
@@ -122,7 +138,20 @@ struct FilePublisher: PublishingOperations {
             manifests.append(manifest)
             latest[id] = manifest.value.posting
         }
-        try await store(files, as: manifests, new: new)
+        let commit: @Sendable () async throws -> Void = { [manifests, new] in
+            try await store(files, as: manifests, new: new)
+        }
+        switch keeper {
+        case .node: try await buckets.store.post(zip(files, manifests).map { ($0, $1.value) }, commit: commit)
+        case .source(nil): try await commit()
+        case .source(let object?):
+            let file = manifests[0].value.file
+            // The operator may have just posted the same content, which must not come to depend on the source.
+            guard !new.isEmpty || fileStore.isKeptBySource(file) else {
+                throw AdminError(.conflict, "The same content is posted here.")
+            }
+            try await buckets.store.post(file, in: object, commit: commit)
+        }
         for manifest in manifests { await noteEnd(of: manifest.value.posting) }
         return manifests
     }

@@ -13,6 +13,8 @@ final class PostingLocks: Sendable {
 
     private let lines = Mutex<[FileID: Line]>([:])
 
+    func isLocked(_ file: FileID) -> Bool { lines.withLock { $0[file] != nil } }
+
     func perform<Value: Sendable>(
         for files: Set<FileID>, _ work: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {

@@ -31,6 +31,7 @@ struct StatusReader: StatusOperations {
     let checks: CheckTimers
     let bill: BillService
     let savings: @Sendable () -> SavingsView?
+    let buckets: BucketService
     let parked: ParkedOverlay
     private let startedAt = SystemClock.wallTime
 
@@ -66,6 +67,7 @@ struct StatusReader: StatusOperations {
         facts.budgets = budgets.views
         facts.billing = bill.bill.facts(settings, in: facts.period, at: facts.wallClock)
         facts.savings = savings()
+        facts.store = buckets.mover.view
         facts.offersTorrents = settings.torrents
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
@@ -75,6 +77,7 @@ struct StatusReader: StatusOperations {
     /// Repeats checks for an operator who looks at the node's status. The checks of the proxy and of this node's
     /// reachability are repeated only if they have raised an alert. The network's name is always checked again.
     func repeatFailedChecks() async {
+        buckets.report()
         async let nameCheck: Void = recheckNetworkName()
         if alerts.current.contains(where: { [.proxyPaths, .proxySilent, .proxyBuffering].contains($0.kind) }) {
             await checks.proxy.hasten(within: Self.checkPatience)

@@ -12,6 +12,7 @@ extension NodeRunner {
         let client: PeerClient
         let peerRequests: PeerRequestService
         let server: PublicServer
+        let buckets: BucketService
         let datagrams: DatagramTransport
         let networkName: NetworkName?
         let budgets: FileBudgetService
@@ -38,7 +39,8 @@ extension NodeRunner {
             fileStore: fileStore, writeQueue: writeQueue, dialBack: dialBack,
             reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
-        let server = try await server(peerRequests, client)
+        let buckets = try buckets(client)
+        let server = try await server(peerRequests, client, buckets)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -58,7 +60,8 @@ extension NodeRunner {
             bill, limits: limits, inbox: inbox, allowance: allowance, writeQueue: writeQueue, alerts: alerts
         ) { server.counts.connections }
         return Network(
-            httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, datagrams: datagrams,
+            httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,
+            datagrams: datagrams,
             networkName: settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) },
             budgets: FileBudgetService(
                 budgets: budgets, inbox: inbox, routing: routing, client: client, writeQueue: writeQueue,
@@ -70,6 +73,17 @@ extension NodeRunner {
                 alerts: alerts, logger: logger))
     }
 
+    private func buckets(_ peers: PeerClient) throws -> BucketService {
+        var (client, connections) = (peers, HTTPClient.Settings())
+        connections.connectionsPerHost = 2 * PieceCache.fetchLimit
+        client.httpClient = try HTTPClient(settings: connections)
+        let context = BucketContext(
+            own: identity.nodeID, folder: folder, fileStore: fileStore, inbox: inbox, routing: routing,
+            writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client
+        ) { [replacement] in replacement.remaining != nil }
+        return try BucketService(context, database)
+    }
+
     func executor(_ network: Network) -> ActionExecutor {
         let client = network.client
         return ActionExecutor(
@@ -79,8 +93,9 @@ extension NodeRunner {
             fetcher: Fetcher(
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
             auditor: Auditor(
-                inbox: inbox, client: client, folder: folder, fileStore: fileStore, currentNetwork: currentNetwork,
-                own: identity.nodeID), routing: routing, peerRequests: network.peerRequests, writeQueue: writeQueue,
+                inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: network.buckets,
+                currentNetwork: currentNetwork, own: identity.nodeID), routing: routing,
+            peerRequests: network.peerRequests, writeQueue: writeQueue,
             leaving: leaving, secureURLs: MemberSecureURLs(client: client), logger: logger)
     }
 

@@ -52,14 +52,14 @@ extension NodeRunner {
             withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, privateLinks: privateLinks,
             leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
             bill: network.bill, savings: { [website] in website.savings },
-            parked: overlay)
+            buckets: network.buckets, parked: overlay)
     }
 
     func publishing(_ network: Network) -> FilePublisher {
         FilePublisher(
             inbox: inbox, commands: commands, identity: identity, statementVerifier: statementVerifier,
             readers: ReadersFirst { network.server.counts.responses }, folder: folder,
-            fileStore: fileStore, writeQueue: writeQueue, alerts: alerts, leaving: leaving,
+            fileStore: fileStore, buckets: network.buckets, writeQueue: writeQueue, alerts: alerts, leaving: leaving,
             withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, privateLinks: privateLinks,
             budgets: network.budgets, replicas: { Int(network.liveSettings.current.replicas) })
     }

@@ -14,7 +14,9 @@ import Website
 
 /// Starts the server that readers and other nodes reach.
 extension NodeRunner {
-    func server(_ peerRequests: PeerRequestService, _ client: PeerClient) async throws -> PublicServer {
+    func server(_ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService) async throws
+        -> PublicServer
+    {
         var limits = EdgeSettings()
         limits.trustedProxies =
             settings.trustedProxies.isEmpty
@@ -65,9 +67,10 @@ extension NodeRunner {
         services.website = website
         services.downloads = website
         services.budgets = budgets
+        services.buckets = buckets
         services.torrents = TorrentService(
             isOn: settings.torrents,
-            library: TorrentLibrary(at: data.torrentsPath, folder: folder, manifest: fileStore.manifest),
+            library: TorrentLibrary(at: data.torrentsPath, open: buckets.open, manifest: fileStore.manifest),
             routing: routing, inbox: inbox, client: client, allowance: allowance, card: card
         ) { [secureAddress] in secureAddress.direct?.port }
         services.otherNames = { [postedFileNames] in postedFileNames.names(of: $0) }

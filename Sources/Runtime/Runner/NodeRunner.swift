@@ -82,14 +82,16 @@ struct NodeRunner {
         }
         identity = try Identity(in: data, database)
         let restored = try database.load(withHoldings: false)
+        let remote = try RemoteFiles(in: database)
         var samples: [FileID] = []
         try database.visitHoldings { holding in
-            if holding.isOwn || !holding.pieces.isEmpty { samples.append(holding.file) }
+            if holding.isOwn || !holding.pieces.isEmpty, remote[holding.file] == nil { samples.append(holding.file) }
             return samples.count < FolderMark.sampleLimit
         }
         folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
-        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: logger, survey: survey)
+        let reconciliation = DiskReconciliation(
+            folder: folder, database: database, logger: logger, survey: survey, remote: remote)
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
         let (files, incomplete) = try reconciliation.restoreFiles(of: identity.nodeID)
@@ -150,7 +152,8 @@ struct NodeRunner {
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
         fileStore = FileStore(
-            folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), logger: logger,
+            folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,
+            logger: logger,
             alerts: alerts)
         fileStore.manifests.follow(files.entries)
         postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
@@ -174,9 +177,11 @@ struct NodeRunner {
         let publisher = publishing(network)
         let operations = try operations(network, publisher)
         let checks = try machineChecks(network) + memberChecks(network) + httpsServices(network)
-        try await serve(operations, network, checks + adapters(operations, network, publisher), signals)
+        try await serve(
+            operations, network, checks + [network.buckets] + adapters(operations, network, publisher), signals)
         await network.datagrams.close()
         network.httpClient.stop()
+        network.buckets.close()
         return try await finish(with: network.liveSettings.current)
     }
 

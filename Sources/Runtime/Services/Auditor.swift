@@ -12,6 +12,7 @@ struct Auditor: Sendable {
     let client: PeerClient
     let folder: PieceFolder
     let fileStore: FileStore
+    let buckets: BucketService
     let currentNetwork: CurrentNetwork
     let own: NodeID
     private let queue = DispatchQueue(label: "potluck.audits", qos: .utility)
@@ -20,7 +21,7 @@ struct Auditor: Sendable {
     func prove(block: Int, of file: FileID) {
         // A damaged piece is not reported here, since the node finds and repairs the damage before it sends the piece.
         queue.async {
-            inbox.post(.blockProved(fileStore.manifest(of: file).flatMap { try? folder.proof(ofBlock: block, of: $0) }))
+            inbox.post(.blockProved(fileStore.manifest(of: file).flatMap { try? proof(ofBlock: block, of: $0) }))
         }
     }
 
@@ -30,5 +31,15 @@ struct Auditor: Sendable {
         // An audit must look like a reader's request. Most readers were redirected, so their URLs have a `via` token.
         let via = currentNetwork.via.token(for: request.posting.file, tried: [own.short], at: SystemClock.wallTime)
         Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
+    }
+
+    private func proof(ofBlock block: Int, of manifest: Manifest) throws -> BlockProof? {
+        guard let file = buckets.cachedFile(manifest.file) else {
+            return try folder.proof(ofBlock: block, of: manifest)
+        }
+        var builder = BlockProof.Builder(block: block, of: manifest)
+        let bytes = manifest.geometry.bytes(of: builder.piece)
+        try file.readBlocking(at: bytes.lowerBound, count: bytes.count).withUnsafeBytes { builder.update($0) }
+        return builder.finish()
     }
 }

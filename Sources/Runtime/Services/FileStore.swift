@@ -34,6 +34,7 @@ final class FileStore: Sendable {
 
     /// The manifests for verifying pieces of the files that are here or being fetched.
     let manifests: StoredManifests
+    let remote: RemoteFiles
     private let reading = DispatchQueue(label: "potluck.manifests")
     /// Files whose hashes are being computed again, or could not be lately.
     private let recovering = Mutex<Set<FileID>>([])
@@ -46,7 +47,8 @@ final class FileStore: Sendable {
 
     /// - Parameter holdings: at least the incomplete ones.
     init(
-        folder: PieceFolder, inbox: Inbox, holdings: [Holding], hashes: PieceHashReader? = nil, logger: Logger,
+        folder: PieceFolder, inbox: Inbox, holdings: [Holding], hashes: PieceHashReader? = nil,
+        remote: RemoteFiles = RemoteFiles(), logger: Logger,
         alerts: ActiveAlerts
     ) {
         self.folder = folder
@@ -54,6 +56,7 @@ final class FileStore: Sendable {
         self.logger = logger
         self.alerts = alerts
         manifests = StoredManifests(hashes)
+        self.remote = remote
         damages = DamagedFileRegistry(holdings, alerts: alerts)
         for holding in holdings { keep(holding.manifest.value) }
     }
@@ -114,6 +117,10 @@ final class FileStore: Sendable {
                 self.damages.settle(manifest.value.file)
             }
         }
+    }
+
+    func isKeptBySource(_ file: FileID) -> Bool {
+        remote[file].map { $0.store == nil } ?? (folder.target(of: file) != nil)
     }
 
     /// Lets the link of a source's file lead to another path with the same content.
@@ -196,6 +203,7 @@ final class FileStore: Sendable {
 
     private func examine(_ manifest: Manifest) {
         let file = manifest.file
+        guard remote[file] == nil else { return }
         attempt(.file(.damaged(file)), when: .damage) { () throws(StorageError) in
             let (digest, damaged) = try self.folder.examine(manifest)
             guard damaged.isEmpty else {
@@ -216,6 +224,7 @@ final class FileStore: Sendable {
         guard !isClaimed else { return }
         damages.settle(file)
         manifests.set(nil, of: file)
+        remote.set(nil, of: file)
         queue.async {
             self.attempt(nil, when: .damage) { () throws(StorageError) in try self.folder.discard(file) }
         }
@@ -228,6 +237,8 @@ final class FileStore: Sendable {
         guard reported.withLock({ $0.insert(file).inserted }) else { return }
         reading.async {
             self.reported.withLock { _ = $0.remove(file) }
+            // It may have been posted again since.
+            if error as? StorageError == .noSuchFile(file), (try? self.folder.length(of: file)) != nil { return }
             self.unreadable(file, error, isOwn: isOwn)
         }
     }
@@ -237,7 +248,7 @@ final class FileStore: Sendable {
     /// disk recovers or somebody restores the file.
     func unreadable(_ file: FileID, _ error: any Error, isOwn: Bool) {
         // The file itself is not at fault.
-        guard !(error is UnreadableManifest) else { return }
+        guard !(error is UnreadableManifest), remote[file] == nil else { return }
         if isOwn, folder.target(of: file) != nil {
             // While a source cannot be read, other holders go on serving its files.
             return error is StorageError ? () : inbox.post(.file(.withdraw(file)))
@@ -248,6 +259,8 @@ final class FileStore: Sendable {
             return damaged(damage.piece..<damage.piece + 1, of: manifest, isOwn: isOwn)
         }
         let error = error as? StorageError
+        // It was withdrawn a moment before the routing table has learnt of that.
+        if error == .noSuchFile(file), !manifests.contains(file) { return inbox.post(.file(.damaged(file))) }
         if let error { alerts.raise(error) }
         switch error?.meaning {
         case .noRoom, .passing: return
@@ -267,8 +280,8 @@ final class FileStore: Sendable {
     /// Records pieces that do not match the manifest.
     func damaged(_ pieces: Range<Int>, of manifest: Manifest, isOwn: Bool, isTold: Bool = true) {
         let file = manifest.file
-        // The file may have been deleted meanwhile.
-        guard manifests.contains(file) else { return }
+        // The file may have been deleted meanwhile, or moved to a bucket.
+        guard manifests.contains(file), remote[file] == nil else { return }
         // A source's file is not damaged, but changed. Its next reader has it posted again.
         guard !isOwn || folder.target(of: file) == nil else { return inbox.post(.file(.withdraw(file))) }
         let isNews = damages.note(pieces, of: manifest, isOwn: isOwn, isTold: isTold)

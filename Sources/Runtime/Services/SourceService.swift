@@ -22,6 +22,7 @@ struct SourceService: SourceHost {
     let settings: LiveSettings
 
     var folder: PieceFolder { publisher.folder }
+    var buckets: any BucketSourceHost { publisher.buckets.sources }
     var dataDirectory: String { settings.current.data }
 
     func save(_ request: SourceRequest) async throws {
@@ -69,17 +70,21 @@ struct SourceService: SourceHost {
         } ?? true
     }
 
-    func post(_ file: IngestedFile, as described: RoutingFile) async throws -> Posting? {
+    func post(_ file: IngestedFile, as described: RoutingFile, in object: SourceObject?) async throws -> Posting? {
         let id = file.digests.fileID
         guard let catalogue = await publisher.inbox.ask({ $0.catalogue }) else { throw CancellationError() }
         guard catalogue.reason(for: .file(id)) != .legal else { return nil }
-        let (own, isInFolder) = (catalogue.route(of: id)?.own, described.own == .complete)
+        let (own, isInFolder) = (catalogue.route(of: id)?.own, described.own == .complete && object == nil)
         if case .filling = own, isInFolder { throw AdminError(.conflict, "This node is fetching the same content.") }
-        if let posting = catalogue.posting(here: id), own == .complete, folder.target(of: id) == nil { return posting }
+        if let posting = catalogue.posting(here: id), own == .complete,
+            object == nil ? folder.target(of: id) == nil : !publisher.fileStore.isKeptBySource(id)
+        {
+            return posting
+        }
         var request = PostRequest(
             name: described.name, mediaType: described.mediaType, length: described.length, replicas: 0)
         request.keepsCopies = true
-        return try await publisher.post([request]) { [file] }[0].value.posting
+        return try await publisher.post([request], keptBy: .source(object)) { [file] }[0].value.posting
     }
 
     func askForCopies(of file: FileID) async throws { try await publisher.askForCopies(of: file) }

@@ -68,6 +68,10 @@ final class StoredManifests: Sendable {
         }
     }
 
+    func length(of file: FileID) -> ByteCount? {
+        state.withLock { ($0.changes[file]??.posting ?? $0.entries?.posting(of: file))?.length }
+    }
+
     func contains(_ file: FileID) -> Bool {
         state.withLock { state in state.changes[file].map { $0 != nil } ?? state.entries?.isStored(file) ?? false }
     }

@@ -1,6 +1,7 @@
 import Catalogue
 import Dispatch
 import Foundation
+import Operations
 import Primitives
 import Storage
 import Synchronization
@@ -26,12 +27,15 @@ final class TorrentLibrary: Sendable {
     private let state = Mutex(State())
     private let queue = DispatchQueue(label: "potluck.torrents")
     private let path: String
-    private let folder: PieceFolder
+    private let open: @Sendable (FileID) throws -> BlockingReader
     private let manifest: @Sendable (FileID) -> Manifest?
 
-    init(at path: String, folder: PieceFolder, manifest: @escaping @Sendable (FileID) -> Manifest?) {
+    init(
+        at path: String, open: @escaping @Sendable (FileID) throws -> BlockingReader,
+        manifest: @escaping @Sendable (FileID) -> Manifest?
+    ) {
         self.path = path
-        self.folder = folder
+        self.open = open
         self.manifest = manifest
         queue.async { self.load() }
     }
@@ -120,12 +124,12 @@ final class TorrentLibrary: Sendable {
 
     /// Nil if the file cannot be read, or is damaged. The scan of the disk reports and repairs that.
     private func hash(_ manifest: Manifest) -> [UInt8]? {
-        guard let descriptor = try? folder.open(manifest.file) else { return nil }
-        let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        guard let read = try? open(manifest.file) else { return nil }
         var (hashes, checker) = ([UInt8](), PieceHasher(manifest.geometry))
         for (piece, expected) in manifest.pieces.enumerated() {
             var hasher = V1PieceHasher()
-            guard let bytes = try? file.read(upToCount: manifest.geometry.bytes(of: piece).count) else { return nil }
+            let place = manifest.geometry.bytes(of: piece)
+            guard let bytes = try? read(place.lowerBound, place.count) else { return nil }
             bytes.withUnsafeBytes {
                 hasher.update($0)
                 checker.update($0)

@@ -42,6 +42,7 @@ struct ChecksummedTable {
     static let treeFiles = ChecksummedTable(
         "tree_files", key: ["account", "path", "ended", "file"], ["began", "length", "modified", "kept_until"])
     static let sourceFiles = ChecksummedTable("source_files", key: ["name"], ["file", "details"])
+    static let remoteFiles = ChecksummedTable("remote_files", key: ["file", "store"], ["object", "is_wanted"])
     static let ownVersion = ChecksummedTable("own_version", key: ["id"], ["version"])
     static let network = ChecksummedTable(
         "network", key: ["id"], ["founder", "key", "certificate", "card_version"])

@@ -44,7 +44,7 @@ extension GRDB::Database {
             let tables: [ChecksummedTable] = [
                 .news, .certificates, .invites, .holdings, .progress, .withdrawals, .owedWithdrawals, .denials,
                 .privateLinks, .ownVersion, .networkStatements, .misbehaviour, .websiteRecords, .treeFiles,
-                .sourceFiles,
+                .sourceFiles, .remoteFiles,
             ]
             let queries = tables.map { "SELECT * FROM \($0.name) WHERE \($0.isDamaged)" } + [Self.filesWithoutProgress]
             return try queries.contains { try Bool.fetchOne(self, sql: "SELECT EXISTS (\($0))") == true }
@@ -74,6 +74,7 @@ extension GRDB::Database {
         )
         damage.websiteRecords += try setAside(.treeFiles)
         damage.others += try setAside(.sourceFiles)
+        damage.others += try setAside(.remoteFiles)
         damage.others += try setAside(.ownVersion)
         damage.others += try setAside(.misbehaviour)
         // Other members have these statements too.

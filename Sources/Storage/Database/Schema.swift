@@ -21,6 +21,7 @@ enum Schema {
             ("12 members that sent wrong pieces", twelfth),
             ("13 website, download counts", thirteenth),
             ("14 trees, sources", fourteenth),
+            ("15 buckets", fifteenth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -307,6 +308,19 @@ enum Schema {
         CREATE TABLE path_postings (
             file BLOB PRIMARY KEY CHECK (length(file) = 32),
             posted_at INTEGER NOT NULL
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    private static let fifteenth = """
+        -- Files whose bytes are in a bucket: in the store with this URL, or if that is empty, in an object of a source
+        -- (JSON). A store's object that is not wanted is being written, or has to be deleted.
+        CREATE TABLE remote_files (
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            store TEXT NOT NULL,
+            object TEXT NOT NULL,
+            is_wanted INTEGER NOT NULL CHECK (is_wanted IN (0, 1)),
+            checksum INTEGER NOT NULL,
+            PRIMARY KEY (file, store)
         ) STRICT, WITHOUT ROWID;
         """
 }

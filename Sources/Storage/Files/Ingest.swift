@@ -162,6 +162,8 @@ public struct IngestedFile: Sendable {
         case incoming(IncomingFile)
         /// The path of a `SourceFile`.
         case outside(String)
+        /// They stay in a bucket.
+        case remote
     }
 
     var incoming: IncomingFile? { if case .incoming(let file) = bytes { file } else { nil } }

@@ -34,6 +34,13 @@ final class OpenFile: Sendable {
         return ByteCount(Int64(facts.st_size))
     }
 
+    /// When it was last changed; zero if that is not known.
+    var changed: Duration {
+        var facts = stat()
+        return fstat(descriptor, &facts) == 0
+            ? .seconds(facts.st_ctim.tv_sec) + .nanoseconds(facts.st_ctim.tv_nsec) : .zero
+    }
+
     /// Extends the file to this length, and reserves disk space for all of it.
     func reserve(_ length: ByteCount) throws(StorageError) {
         let code = clinux_reserve(descriptor, length.bytes)

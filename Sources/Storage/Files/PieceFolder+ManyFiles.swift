@@ -31,10 +31,13 @@ extension PieceFolder {
             switch file.bytes {
             case .incoming(let incoming): try incoming.move(to: id)
             case .outside(let target): try link(id, to: target)
+            case .remote: try discard(id)
             }
         }
+        let local = files.filter { if case .remote = $0.file.bytes { false } else { true } }
+        guard !local.isEmpty else { return }
         try Self.synchronize(
-            files.compactMap(\.file.incoming?.file), folders: files.map { folderPath(of: $0.id) } + [path])
+            local.compactMap(\.file.incoming?.file), folders: local.map { folderPath(of: $0.id) } + [path])
     }
 
     /// Makes the bytes and names of these files durable. Skips files that do not exist.

@@ -16,6 +16,10 @@ public struct ArrivingFile: Sendable {
         try incoming.file.write(bytes, at: offset)
     }
 
+    public func read(at offset: Int64, count: Int) throws -> [UInt8] {
+        Array(try incoming.file.read(atMost: count, at: offset))
+    }
+
     /// The caller closes the descriptor.
     public func open() throws(StorageError) -> Int32 { try incoming.file.duplicate() }
 

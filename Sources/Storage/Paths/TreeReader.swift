@@ -8,6 +8,10 @@ public struct FolderEntry: Equatable, Sendable {
     public let length: ByteCount?
     /// Only for the files of trees.
     public var file: FileID?
+
+    public init(name: String, length: ByteCount?, file: FileID? = nil) {
+        (self.name, self.length, self.file) = (name, length, file)
+    }
 }
 
 /// Finds the files of trees. It has a connection of its own, so readers never wait for a write. Calls wait for the disk.

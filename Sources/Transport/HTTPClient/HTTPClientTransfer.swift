@@ -122,6 +122,11 @@ final class HTTPClientTransfer {
         // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
         set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
+        if let (region, key, secret) = request.signing {
+            set(CURLOPT_AWS_SIGV4, "aws:amz:\(region):s3")
+            set(CURLOPT_USERNAME, key)
+            set(CURLOPT_PASSWORD, secret)
+        }
         if request.ignoresLength { set(CURLOPT_IGNORE_CONTENT_LENGTH, 1) }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)
@@ -245,6 +250,8 @@ final class HTTPClientTransfer {
         var lines = fields.values(of: "expect").isEmpty ? ["Expect:"] : []
         if fields.values(of: "content-type").isEmpty { lines.append("Content-Type:") }
         if fields.values(of: "accept").isEmpty { lines.append("Accept:") }
+        // Before version 8.1, libcurl signs these lines although it does not send them.
+        if request.signing != nil { lines = [] }
         for field in fields {
             let isSafe = (field.name + field.value).unicodeScalars.allSatisfy { $0 != "\r" && $0 != "\n" && $0 != "\0" }
             guard isSafe, !field.name.isEmpty else { throw .badRequest("a field with a line break") }

@@ -17,6 +17,8 @@ public struct PeerClient: Sendable {
     private static let joinLimit: Duration = .seconds(60)
     /// The lowest speed of a download from a holder. A slower one is ended, since other holders have the same pieces.
     private static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
+    /// The same if a reader waits for the bytes.
+    private static let slowestForReaders = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(16), over: .seconds(3))
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
     static let headSize = ByteCount.kibibytes(1)
     /// Most answers are no larger than this. Receiving an answer costs allowance too, since this node sends TCP
@@ -24,7 +26,7 @@ public struct PeerClient: Sendable {
     /// answer arrives.
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
-    let httpClient: HTTPClient
+    public var httpClient: HTTPClient
     private let identity: Identity
     private let statementVerifier: StatementVerifier
     let allowance: LockedAllowance
@@ -205,6 +207,12 @@ public struct PeerClient: Sendable {
         await ask(torrent, as: PeerProtocol.torrentName, to: card, within: .seconds(5), paying: .answers)
     }
 
+    /// Sends proofs of this node's buckets, and returns those of the member.
+    public func ask(aboutBuckets proofs: some WireCodable, at card: ContactCard) async -> Result<[UInt8], CallFailure> {
+        guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
+        return await ask(proofs, as: PeerProtocol.bucketsName, to: card, within: .seconds(5), paying: .answers)
+    }
+
     /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know
     /// its name.
     private func tell(
@@ -268,17 +276,20 @@ public struct PeerClient: Sendable {
     /// Downloads these bytes of a file of the given length, and passes them to `sink` in order. If the download fails,
     /// the sink may have received the beginning of the range, or nothing. The holder must answer 206 with exactly this
     /// range, or 200 if the range is the whole file.
+    /// - Parameter object: names an object of a bucket that both nodes have as a source.
     public func fetch(
-        _ file: FileID, bytes: Range<Int64>, of length: ByteCount, from card: ContactCard,
+        _ file: FileID, bytes: Range<Int64>, of length: ByteCount, from card: ContactCard, object: [UInt8]? = nil,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> Result<Void, FetchFailure> {
         guard !bytes.isEmpty else { return .success(()) }
         let expectation = RangeExpectation(bytes: bytes, length: length)
         return await signingAgain(for: card.nodeID) { run in
-            let path = PeerProtocol.path(of: file)
+            let path = PeerProtocol.path(of: file) + (object.map { "?object=" + Base32.encode($0) } ?? "")
             let fields = RequestSigner(identity: identity).fields(
                 method: "GET", target: path, body: nil, receiver: card.nodeID, run: run, at: now())
-            return await download(path, expectation, from: card, fields: fields, into: sink)
+            return await download(
+                path, expectation, from: card, fields: fields,
+                slowest: object == nil ? Self.slowestFetch : Self.slowestForReaders, into: sink)
         }
     }
 
@@ -286,7 +297,7 @@ public struct PeerClient: Sendable {
     /// head may show that the holder was restarted.
     func download(
         _ path: String, _ expectation: RangeExpectation, from card: ContactCard, fields: [HeaderField],
-        within limit: Duration? = nil,
+        within limit: Duration? = nil, slowest: HTTPClientRequest.Pace = slowestFetch,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> (Result<Void, FetchFailure>, AnswerHead?) {
         guard allowance.admitReceived(0) else { return (.failure(.unaffordable), nil) }
@@ -299,7 +310,7 @@ public struct PeerClient: Sendable {
         if let limit { request.timeLimit = limit }
         request.metering = metering
         request.range = expectation.bytes
-        request.slowest = Self.slowestFetch
+        request.slowest = slowest
         request.authority = authority
         request.refusesPrivate = refusesPrivate
         request.answerLimit = .kibibytes(16)

@@ -21,6 +21,8 @@ public enum PeerProtocol {
     public static let fileBudgetName = "file-budget"
     /// Asks a holder to seed a torrent.
     public static let torrentName = "torrent"
+    /// Asks a member which buckets it shares with this node. Older nodes refuse it.
+    public static let bucketsName = "buckets"
     /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member.

@@ -19,13 +19,14 @@ struct OldHost: Sendable {
     private static let attemptLimit = 3
 
     let node: any SourceHost
-    /// What the owner has named. Whatever is fetched gets published, so other hosts must not have private addresses, unless
-    /// this one has too.
+    /// Whatever is fetched gets published, so only this server may have a private address.
     var trusted: URL?
+    /// True if the owner has named a feed at a private address; all servers may then have one.
+    var trustsAll = false
     /// The fetch ends when this returns false.
     let isWanted: @Sendable () -> Bool
 
-    func mayBePrivate(_ url: URL) -> Bool { trusted?.isPrivate == true || url.host() == trusted?.host() }
+    func mayBePrivate(_ url: URL) -> Bool { trustsAll || url.host() == trusted?.host() && url.port == trusted?.port }
 
     /// - Returns: also the URL that has answered.
     func fetch(_ first: URL, limit: ByteCount) async throws -> (file: LocalFile, url: URL) {
@@ -40,7 +41,7 @@ struct OldHost: Sendable {
                     let pause = Duration.seconds(
                         min(head.fields.value(of: "retry-after").flatMap { UInt($0) } ?? 1, 60))
                     throw Failure(
-                        description: "its server answers with the status \(head.status)",
+                        description: "its server responds with the status \(head.status)",
                         pause: head.status == 429 || head.status >= 500 ? pause : nil)
                 }
                 url = next
@@ -92,6 +93,6 @@ struct OldHost: Sendable {
             throw Failure(
                 description: "\(error)", pause: [.connectionLost, .truncated].contains(error) ? .seconds(1) : nil)
         }
-        return (head, LocalFile(try file.open(), length: received.withLock(\.self)))
+        return (head, LocalFile({ try file.read(at: $0, count: $1) }, length: received.withLock(\.self)))
     }
 }

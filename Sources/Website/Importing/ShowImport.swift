@@ -83,7 +83,7 @@ final class ShowImport: Sendable {
                 throw AdminError(
                     .unusable, "“\(text.excerpt)” is not the address of a feed; give one that begins with https://.")
             }
-            host.trusted = url
+            (host.trusted, host.trustsAll) = (url, url.isPrivate)
             first = try await page(at: url, from: host)
         }
         var (items, next) = (first.episodes, first.nextPage)
@@ -139,7 +139,7 @@ final class ShowImport: Sendable {
         let (key, snapshot) = (Channel.key(account: account, collection: collection), try await site.node.current())
         if try await site.addAccountIfMissing(account) {
             remark(
-                "The account “\(account)” is new; `\(program) account reset \(account)` lets somebody sign in with it.")
+                "The account “\(account)” is new, and has neither a password nor limits; the page Accounts sets both.")
         }
         let channel = try await site.store.change { [self] records in
             if let collectionTitle, records.channels[key] == nil {
@@ -148,6 +148,7 @@ final class ShowImport: Sendable {
             guard var channel = records.channels[key] else { throw HTTPError.notFound }
             if channel.extras == nil, !FeedItem.all(in: channel, records, snapshot).contains(where: \.isEpisode) {
                 feed.describe(&channel)
+                channel.lacksImage = true
             }
             records.channels.save(channel)
             return channel
@@ -155,10 +156,13 @@ final class ShowImport: Sendable {
         if channel.extras == nil {
             remark("The feed here has episodes already, so it keeps its own title and details.")
         }
-        guard channel.image == nil,
+        guard channel.image == nil, channel.lacksImage == true,
             let image = try await image(at: feed.cover, of: feed.title, replicas: replicas, from: host)
         else { return }
-        try await site.store.change { $0.channels[key]?.image = image }
+        try await site.store.change {
+            $0.channels[key]?.image = image
+            $0.channels[key]?.lacksImage = nil
+        }
         if let warning = site.store.current.publications[image]?.media?.image?.coverWarning {
             remark("The cover: " + warning)
         }
@@ -168,9 +172,7 @@ final class ShowImport: Sendable {
 
     private func add(_ episodes: [ForeignFeed.Episode], from host: OldHost) async throws {
         let (records, snapshot) = (site.store.current, try await site.node.current())
-        let own = (records.index.byAccount[account] ?? []).filter {
-            $0.standsAlone && (collection == nil || $0.collection == collection)
-        }
+        let own = (records.index.byAccount[account] ?? []).filter(\.standsAlone)
         let (present, inFeed) = (
             Dictionary(grouping: own, by: \.guid), Dictionary(grouping: episodes, by: \.details.guid)
         )
@@ -181,7 +183,10 @@ final class ShowImport: Sendable {
         for (rank, episode) in episodes.enumerated() {
             try Task.checkCancellation()
             let (guid, mark) = (episode.details.guid, episode.details.importedAs)
-            var publication = present[guid ?? ""]?.first { inFeed[guid]?.count == 1 || $0.episode?.importedAs == mark }
+            var publication = present[guid ?? ""]?.first {
+                inFeed[guid]?.count == 1 && (collection == nil || $0.collection == collection)
+                    || $0.episode?.importedAs == mark
+            }
             // Links that expire differ each time.
             if !episode.hasGUID {
                 publication = publication ?? own.first { $0.episode?.importedAs == mark && inFeed[$0.guid] == nil }
@@ -304,7 +309,9 @@ extension ForeignFeed.Episode {
     func fileName(avoiding taken: Set<String>) -> String {
         let old = audio?.lastPathComponent.split(separator: "/").last.map(String.init) ?? ""
         let oldType = MediaTypeTable.common.type(of: old) ?? "?"
-        let fits = oldType == type || PlayerKind(oldType) != nil
+        let fits =
+            oldType == type
+            || PlayerKind(oldType) != nil && (PlayerKind(oldType) == PlayerKind(type) || Self.endings[type] == nil)
         if fits, !taken.contains(old), (try? FileNameCheck.check(old)) != nil, old != StableName.feed { return old }
         let (slug, ending) = (
             Slug.of(title, limit: 80), (fits ? MediaTypeTable.ending(of: old) : Self.endings[type]) ?? "mp3"

@@ -1,4 +1,6 @@
+public import Buckets
 public import Catalogue
+public import Edge
 public import Operations
 public import Primitives
 public import Routing
@@ -8,6 +10,7 @@ public import Transport
 /// What sources need from the running node.
 public protocol SourceHost: Sendable {
     var folder: PieceFolder { get }
+    var buckets: any BucketSourceHost { get }
     var dataDirectory: String { get }
 
     /// Changes `node.yaml`, and applies it.
@@ -19,7 +22,7 @@ public protocol SourceHost: Sendable {
     /// Whether this node has all of a posted file, or knows that it must not be sent.
     func answers(for file: FileID) async -> Bool
     /// Posts a file without copies, unless it is posted already. Nil if it is denied for legal reasons.
-    func post(_ file: IngestedFile, as described: RoutingFile) async throws -> Posting?
+    func post(_ file: IngestedFile, as described: RoutingFile, in object: SourceObject?) async throws -> Posting?
     func askForCopies(of file: FileID) async throws
     /// How many other nodes have all of the file.
     func copies(of file: FileID) -> Int
@@ -30,4 +33,23 @@ public protocol SourceHost: Sendable {
         _ request: HTTPClientRequest, accepting: @escaping @Sendable (AnswerHead) -> Bool,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async throws(HTTPClientError) -> HTTPClientResponse
+}
+
+/// One version of a file in a source's bucket.
+public struct SourceObject: Codable, Equatable, Sendable {
+    public let source: String
+    public let object: BucketObject
+
+    public init(_ object: BucketObject, of source: String) { (self.object, self.source) = (object, source) }
+}
+
+/// What sources that are buckets need from the running node. Sources are given by their names.
+public protocol BucketSourceHost: Sendable {
+    func bucket(of source: String) async throws -> Bucket
+    /// The names of the members that have the same source.
+    func siblings(of source: String) -> [String]
+    /// Its bytes, before it is posted.
+    func content(of object: SourceObject) throws -> any RemoteFile
+    /// Throws if the bytes contradict the object's own checksum.
+    func hash(_ object: SourceObject) async throws -> IngestedFile
 }

@@ -62,9 +62,16 @@ extension SourceLibrary {
         return unposted(version, key)
     }
 
-    func hasIndex(at segments: [String]) async throws -> Bool { try await indexedFolder(at: segments) != nil }
+    func hasIndex(at segments: [String]) async throws -> Bool {
+        if let source = site.settings.sources()[segments[0]], source.s3 != nil {
+            return source.index == false
+                ? false : try await !entries(inBucketAt: segments).isEmpty || segments.count == 1
+        }
+        return try await indexedFolder(at: segments) != nil
+    }
 
     func entries(at segments: [String]) async throws -> [FolderEntry] {
+        if site.settings.sources()[segments[0]]?.s3 != nil { return try await entries(inBucketAt: segments) }
         guard let (root, path) = try await indexedFolder(at: segments) else { throw HTTPError.notFound }
         guard let entries = try await listing.perform({ try root.entries(in: path, limit: Visit.indexLimit) }) else {
             throw Visit.indexTooLong
@@ -78,7 +85,7 @@ extension SourceLibrary {
         guard folders.nextCheck <= .now else { return }
         folders.nextCheck = .now + Self.checkInterval
         for (key, entry) in entries where entry.record.version != nil {
-            guard let source = sources[entry.record.source],
+            guard let source = sources[entry.record.source], source.folder != nil,
                 let item = try? await item(at: TreePath.segments(of: PercentEncoding.decode(key) ?? key), in: source)
             else { continue }
             if case .file(let file) = item, file.version == entry.record.version {

@@ -30,8 +30,8 @@ extension SourceLibrary {
     /// How long readers wait for the source if an earlier version is here, and if none is.
     private static let patience = (known: Duration.seconds(2), unknown: Duration.seconds(25))
     /// Files that nobody asks for are compared with their source after this time, some each minute.
-    private static let uncheckedLimit = Duration.seconds(86_400)
-    private static let checksAtOnce = 10
+    static let uncheckedLimit = Duration.seconds(86_400)
+    static let checksAtOnce = 10
 
     func file(_ key: String, atServer source: Source, _ request: PathRequest) async throws -> PathFile {
         guard request.head.value(of: "cdn-loop")?.contains(SourceFetch.loopMark) != true else {

@@ -1,3 +1,4 @@
+import Buckets
 import Catalogue
 import Dispatch
 import Edge
@@ -18,7 +19,7 @@ actor SourceLibrary {
         let file: FileID
         let length: ByteCount
         let modified: Int64
-        /// Of a file in a folder.
+        /// Of a file in a folder or a bucket.
         var version: String?
         var validators: SourceResponse.Validators?
         var lifetime: Duration?
@@ -47,6 +48,7 @@ actor SourceLibrary {
     var entries: [String: Entry] = [:]
     var folders = FolderState()
     var servers = ServerState()
+    var buckets = BucketState()
     var crowds: [String: Crowd] = [:]
     /// The bytes that each fetch takes of its source's cache.
     let reserved = Mutex<[String: [String: Int64]]>([:])
@@ -79,7 +81,8 @@ actor SourceLibrary {
         let key = request.segments.map(PercentEncoding.encode).joined(separator: "/")
         if entries[key]?.record.place != source.place { end(key) }
         func find() async throws -> PathFile? {
-            source.folder != nil
+            if source.s3 != nil { return try await file(key, inBucket: source, request) }
+            return source.folder != nil
                 ? try await file(key, inFolder: source, request) : try await file(key, atServer: source, request)
         }
         guard let found = try await find() else { return nil }
@@ -127,23 +130,30 @@ actor SourceLibrary {
     /// Hashes and posts a version, in place of the path's earlier one.
     func post(_ version: SourceVersion, _ key: String, of source: Source, response: SourceResponse? = nil) async throws
     {
-        let hashed = try await hashing[version.file.length > .megabytes(100) ? 1 : 0].perform {
-            () throws -> IngestedFile in
-            switch version.bytes {
-            case .inFolder(let file): try file.hash()
-            case .arriving(let file): try file.finish()
-            }
+        let queue = hashing[version.file.length > .megabytes(100) ? 1 : 0]
+        let hashed: IngestedFile
+        switch version.bytes {
+        case .inFolder(let file): hashed = try await queue.perform { try file.hash() }
+        case .arriving(let file): hashed = try await queue.perform { try file.finish() }
+        case .inBucket(let object, _):
+            hashed = try await host.buckets.hash(object)
+            version.allow(upTo: version.file.length.bytes)
+            guard buckets.hashing[key] === version else { return }
         }
         let (id, now) = (hashed.digests.fileID, site.now())
         var record = Record(
             source: Self.name(in: key), place: source.place, file: id, length: hashed.digests.length,
-            modified: max(version.modified, now.milliseconds / 1000), validators: response?.lastingValidators,
+            modified: version.object != nil ? version.modified : max(version.modified, now.milliseconds / 1000),
+            validators: response?.lastingValidators,
             lifetime: response.map { $0.lifetime ?? $0.assumedLifetime }, readAt: now)
         if case .inFolder(let file) = version.bytes { record.version = file.version }
+        if let found = version.object {
+            (record.version, record.lifetime) = ("\(found.object.version)", Self.objectLifetime)
+        }
         let row = try Self.row(record)
         _ = try await posting[Int(id.bytes.words.0 % UInt64(posting.count))].perform { [host, site] in
             try await site.pathPostings.post {
-                try await host.post(hashed, as: version.file).map { [$0] } ?? []
+                try await host.post(hashed, as: version.file, in: version.object).map { [$0] } ?? []
             } record: { database, _ in
                 try database.write(sourceFiles: [key: row])
             }
@@ -194,6 +204,7 @@ actor SourceLibrary {
             endUnwanted(sources)
             await checkFolders(sources)
             await checkServers(sources)
+            checkBuckets(sources)
             let sentences = sources.keys.sorted().compactMap(problem)
             host.report(sentences.isEmpty ? nil : sentences.joined(separator: " "))
             try? await save()

@@ -1,8 +1,9 @@
+import Buckets
 import Crypto
-import Edge
+public import Edge
 import Foundation
 import Operations
-import Primitives
+public import Primitives
 import Routing
 import Storage
 import Synchronization
@@ -12,6 +13,7 @@ final class SourceVersion: UnpostedFile {
     enum Bytes {
         case inFolder(SourceFile)
         case arriving(ArrivingFile)
+        case inBucket(SourceObject, any RemoteFile)
     }
 
     /// The most downloads that wait to be counted. Further ones are not counted.
@@ -41,6 +43,7 @@ final class SourceVersion: UnpostedFile {
             (tag, own) = (file.version, .complete)
             state.withLock { $0.sendable = length.bytes }
         }
+        if case .inBucket(let found, _) = bytes { (tag, own) = ("\(found.object.version)", .complete) }
         let usual = MediaType.of(name: name)
         file = RoutingFile(
             id: FileID(Bytes32(Array(SHA256.hash(data: Array(tag.utf8)))) ?? .zero), length: length, name: name,
@@ -50,17 +53,21 @@ final class SourceVersion: UnpostedFile {
             postedAt: WallTime(milliseconds: modified * 1000))
     }
 
+    var remote: (any RemoteFile)? { if case .inBucket(_, let remote) = bytes { remote } else { nil } }
+    var object: SourceObject? { if case .inBucket(let object, _) = bytes { object } else { nil } }
+
     func open() throws -> Int32 {
         switch bytes {
         case .inFolder(let file): try file.open()
         case .arriving(let file): try file.open()
+        case .inBucket: throw StorageError.noSuchFile(file.id)
         }
     }
 
     func isUnchanged(on descriptor: Int32) -> Bool {
         switch bytes {
         case .inFolder(let file): file.isUnchanged(on: descriptor)
-        case .arriving: true
+        case .arriving, .inBucket: true
         }
     }
 
@@ -110,5 +117,15 @@ final class Demand: Sendable {
     /// Copies cost this node one more download, so a file gets them with its third reader.
     func paysForCopies(of length: ByteCount) -> Bool {
         length > PathFile.smallLimit && bytes.load(ordering: .relaxed) > 2 * length.bytes
+    }
+}
+
+extension SourceObject {
+    /// For another node that has the same source, and checks the bytes itself.
+    public func forSibling(_ content: any RemoteFile, from own: NodeID) -> any UnpostedFile {
+        let version = SourceVersion(
+            .inBucket(self, content), length: object.length, name: "copy", modified: 0, publisher: own)
+        version.allow(upTo: object.length.bytes)
+        return version
     }
 }

@@ -1,3 +1,4 @@
+import Buckets
 import Edge
 public import Operations
 import Primitives
@@ -55,6 +56,12 @@ extension Website: SourceAdministration {
         (view.files, view.size) = (records.count, records.reduce(.zero) { $0 + $1.length })
         view.downloads = try await downloadTotals(of: records.map(\.file)).values.reduce(0) { $0 + $1.count }
         view.problem = await library.problem(of: name)
+        guard source.s3 != nil, let bucket = try? await library.host.buckets.bucket(of: name) else { return view }
+        await Task { await bucket.check() }.wait(until: .now + .seconds(3))
+        (view.problem, view.siblings) = (view.problem ?? bucket.problem, library.host.buckets.siblings(of: name))
+        if let shared = try await node.recent().facts.networkURL, view.siblings != [] {
+            view.link = "\(shared)/\(name)/"
+        }
         return view
     }
 }

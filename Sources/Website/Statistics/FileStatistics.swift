@@ -56,7 +56,7 @@ struct FileStatistics {
             "Day", byDay.sorted { $0.key > $1.key }.map { (WallTime(day: $0.key).shownDate, $0.value) })
         return """
             <div class="columns"><figure>\(markup: plot(byDay))\
-            \(markup: .key(key))\
+            \(markup: .key(key.dropLast(exchange.isEmpty ? 1 : 0)))\
             \(markup: .details("The days as a table", dayTable))</figure>
             <div>\(markup: byCountry)<p><a href="\(path)">All days and countries as CSV</a></p></div></div>
             """

@@ -297,7 +297,9 @@ struct PostCommand: AsyncParsableCommand {
     /// Throws if the disk has no room.
     func estimate(_ parameters: [String: String], _ daemon: DaemonClient) async throws -> EstimateView {
         let estimate: EstimateView = try await daemon.ask(AdminAPI.Path.estimate, parameters)
-        guard estimate.fitsDisk else {
+        guard !estimate.fitsDisk else { return estimate }
+        // With a bucket, only each single file has to fit, and the node checks that.
+        guard try await (daemon.ask(AdminAPI.Path.status) as StatusView).store?.bucket != nil else {
             throw CommandError(
                 "This needs \(estimate.length), but only \(estimate.freeDisk) can still be stored on this node; "
                     + "free some disk space first.")

@@ -5,7 +5,8 @@ import Primitives
 
 struct SourceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "source", abstract: "Serve the files of an existing folder or website through the network.",
+        commandName: "source",
+        abstract: "Serve the files of an existing folder, website or S3 bucket through the network.",
         discussion: """
             The files stay where they are, and get the links /<name>/<path> at your node. A file is posted when a reader \
             first asks for it, and other nodes make copies from its third reader on. Sources are saved in node.yaml.
@@ -13,6 +14,7 @@ struct SourceCommand: AsyncParsableCommand {
             Examples:
               \(program) source add downloads /var/www/downloads
               \(program) source add blog https://blog.example/wp-content/uploads/
+              \(program) source add archive s3://radio/episodes/ --endpoint https://s3.example --keys /var/lib/potluck/s3.keys
               \(program) source list
               \(program) source remove blog
             """,
@@ -35,6 +37,11 @@ struct SourceCommand: AsyncParsableCommand {
                 Terminal.print(
                     Table(
                         ["NAME", .flexible("FROM"), .right("POSTED"), .right("SIZE"), .right("DOWNLOADS")], rows: rows))
+                for view in views {
+                    if let names = view.siblings, !names.isEmpty {
+                        Terminal.remark("“\(view.name)” is also at \(names.joined(separator: ", ").printable).")
+                    }
+                }
                 for problem in views.compactMap(\.problem) { Terminal.remark(problem) }
             }
         }
@@ -46,15 +53,33 @@ struct SourceCommand: AsyncParsableCommand {
         @Argument(help: "The first part of its links: letters from a to z, digits and hyphens.") var name: String
         @Argument(help: ArgumentHelp("Where its files are.", valueName: "folder or URL"), completion: .directory)
         var place: String
-        @Option(help: ArgumentHelp("For a URL: how much disk its files may fill. Default: 2GB.", valueName: "bytes"))
+        @Option(
+            help: ArgumentHelp(
+                "For a URL or a bucket: how much disk its files may fill. Default: 2GB.", valueName: "bytes"))
         var cache: String?
-        @Flag(help: "For a folder: show no index pages.") var noIndex = false
+        @Flag(help: "For a folder or a bucket: show no index pages.") var noIndex = false
+
+        @Option(help: ArgumentHelp("For a bucket: its server. Default: AWS_ENDPOINT_URL, or Amazon.", valueName: "url"))
+        var endpoint: String?
+
+        @Option(help: ArgumentHelp("For a bucket: its region. Default: AWS_REGION, or us-east-1.", valueName: "name"))
+        var region: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "For a bucket: a file with its keys. Default: the AWS_… variables of the node.", valueName: "path"),
+            completion: .file())
+        var keys: String?
+
+        @Flag(help: "For a bucket: your provider does not bill traffic with it.")
+        var free = false
         @OptionGroup var commonOptions: CommonOptions
 
         func run() async throws {
             var source = Source()
             if place.contains("://") {
-                source.url = place.trimmingCharacters(in: .whitespacesAndNewlines).withoutOuterQuotes
+                let url = place.trimmingCharacters(in: .whitespacesAndNewlines).withoutOuterQuotes
+                if url.lowercased().hasPrefix("s3:") { source.s3 = url } else { source.url = url }
             } else {
                 guard !place.isEmpty, access(place + "/", F_OK) == 0 || errno == EACCES else {
                     throw CommandError(
@@ -69,6 +94,11 @@ struct SourceCommand: AsyncParsableCommand {
                 return size
             }
             source.index = noIndex ? false : nil
+            (source.endpoint, source.region, source.free) = (endpoint, region, free ? true : nil)
+            if let keys, access(keys, F_OK) != 0, errno != EACCES {
+                throw CommandError("--keys names no file; write the keys into one, and give its path.")
+            }
+            source.keys = keys.map { URL(fileURLWithPath: $0).absoluteURL.standardized.path }
             let view: SourceView = try await commonOptions.data.daemon().tell(
                 AdminAPI.Path.sources, SourceRequest(name: name.lowercased(), source: source))
             try commonOptions.show(view) { Terminal.print($0.link) }
@@ -76,7 +106,7 @@ struct SourceCommand: AsyncParsableCommand {
                 throw CommandError("The source is saved, but serves nothing yet. \(problem)")
             }
             Terminal.remark(
-                source.folder == nil
+                source.url != nil
                     ? "Use this link in place of \(source.place), with the same paths after it."
                     : "Everybody can now open the files in \(source.place), except hidden ones.")
         }

@@ -91,7 +91,8 @@ class Day:
             dataTransfer.items.add(new File([arguments[1]], arguments[0]));
             document.querySelector(".drop").dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true}))"""
         browser.run(drop, notes.name, notes.read_text())
-        browser.type("[name=files]", f"{episode}\n{film}")
+        for chosen in episode, film:
+            browser.type("[name=files]", str(chosen))
         browser.wait_for_text("Making the copies costs about 304\xa0MB")
         browser.press("Upload and publish")
         self.pause_at(0.1)

@@ -35,6 +35,16 @@ import Testing
         return (file, Verified(checked: manifest))
     }
 
+    @Test func `a request for a file that was just withdrawn blames no disk`() async throws {
+        try await withShelf { _, folder in
+            let (file, logger) = (try await ingested(into: folder).1.value.file, Logger(label: "test"))
+            let alerts = ActiveAlerts(logger: logger)
+            FileStore(folder: folder, inbox: Inbox(), holdings: [], logger: logger, alerts: alerts).unreadable(
+                file, StorageError.noSuchFile(file), isOwn: false)
+            #expect(alerts.current.isEmpty)
+        }
+    }
+
     @Test func `manifests come from the database or from an intact file, until it is removed`() async throws {
         try await withShelf { _, folder in
             let (file, manifest) = try await ingested(into: folder)

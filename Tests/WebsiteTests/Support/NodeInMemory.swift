@@ -55,7 +55,7 @@ final class NodeInMemory: StatusOperations, PublishingOperations, LimitOperation
 
     func usage() -> AllowanceSnapshot { AllowanceMeter(limits: Self.limits, spent: .zero, durable: .zero).usage }
     func repeatFailedChecks() {}
-    func open(_ file: FileID) throws -> Int32 { try folder.open(file) }
+    func open(_ file: FileID) throws -> BlockingReader { try folder.blockingReader(of: file) }
     func withdraw(_ file: FileID) { handle(.file(.withdraw(file))) }
 
     func change(_ values: [String: String]) throws -> [String] {

@@ -1,0 +1,97 @@
+import Catalogue
+import Crypto
+import Foundation
+import Operations
+public import Primitives
+public import Storage
+import Transport
+import XMLTree
+
+/// One version of an object.
+public struct BucketObject: Codable, Equatable, Sendable {
+    /// Below the folder.
+    public let key: String
+    let tag: String
+    public let length: ByteCount
+    /// In seconds since 1970.
+    public let modified: Int64
+    public let mediaType: String?
+    /// With some kinds of encryption, the tag only looks like an MD5 sum.
+    let isEncrypted: Bool
+
+    /// The same at all nodes.
+    public var version: FileID {
+        FileID(Bytes32(Array(SHA256.hash(data: Array("\(length.bytes) \(tag) \(key)".utf8)))) ?? .zero)
+    }
+}
+
+// Reading and listing.
+extension Bucket {
+    private static let keyLimit = 1024
+
+    /// Nil if there is none.
+    public func object(_ key: String) async throws -> BucketObject? {
+        guard (settings.folder + key).utf8.count <= Self.keyLimit else { return nil }
+        let head: AnswerHead
+        do {
+            head = try await perform(Request(method: "HEAD", key: key)).head
+        } catch let error as BucketError where error.kind == .missing {
+            return nil
+        } catch let error as BucketError where error.kind == .refused {
+            // Only an answer with a body says why.
+            try await perform(Request(key: key, download: (0..<1, { _ in true })))
+            throw error
+        }
+        guard let tag = head.tag, tag.utf8.count <= 200, let length = head.length else { throw failure(Self.notS3) }
+        guard length <= PieceGeometry.lengthLimit.bytes else { return nil }
+        return BucketObject(
+            key: key, tag: tag, length: ByteCount(length),
+            modified: Int64(min(head.date("last-modified") ?? .now, .now).timeIntervalSince1970),
+            mediaType: head.fields.value(of: "content-type").flatMap { MediaType.isWellFormed($0) ? $0 : nil },
+            isEncrypted: head.fields.value(of: "x-amz-server-side-encryption")?.hasPrefix("aws:") == true)
+    }
+
+    /// Fails as `missing` if the object has changed.
+    public func reader(of object: BucketObject) -> ByteReader {
+        { try await self.perform(Request(key: object.key, fields: ["If-Match": object.tag], download: ($0, $1))) }
+    }
+
+    /// Updates `problem`.
+    public func check() async { try? await list("", pageSize: 1) { _ in false } }
+
+    /// Passes on the names in a folder, page by page, while `take` returns true. Any page may be short or empty.
+    /// - Parameter folder: empty, or with a slash at its end.
+    public func list(_ folder: String, pageSize: Int = 1000, take: ([FolderEntry]) -> Bool) async throws {
+        let prefix = settings.folder + folder
+        guard prefix.utf8.count <= Self.keyLimit else { return }
+        var query = [
+            "list-type": "2", "prefix": prefix, "delimiter": "/", "encoding-type": "url", "max-keys": "\(pageSize)",
+        ]
+        while true {
+            guard let page = try await perform(Request(query: query)).document, page.name == "ListBucketResult" else {
+                throw failure(Self.notS3)
+            }
+            guard take(Self.entries(in: page, below: prefix)), page["IsTruncated"]?.text == "true" else { return }
+            guard let next = page["NextContinuationToken"]?.text,
+                query.updateValue(next, forKey: "continuation-token") != next
+            else { throw failure(Self.notS3) }
+        }
+    }
+
+    private static func entries(in page: Element, below prefix: String) -> [FolderEntry] {
+        let isEncoded = page["EncodingType"]?.text == "url"
+        return page.children.compactMap { item in
+            guard let text = (item["Key"] ?? item["Prefix"])?.text,
+                let key = isEncoded ? PercentEncoding.decode(text.replacing("+", with: " ")) : text
+            else { return nil }
+            let name = String(
+                decoding: key.utf8.dropFirst(prefix.utf8.count).prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
+            return name.isEmpty
+                ? nil : FolderEntry(name: name, length: item["Size"].map { ByteCount(max(0, Int64($0.text) ?? 0)) })
+        }
+    }
+}
+
+extension AnswerHead {
+    var length: Int64? { fields.value(of: "content-length").flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 } }
+}

@@ -1,0 +1,110 @@
+public import Allowance
+import Catalogue
+import Operations
+public import Primitives
+public import Storage
+import Transport
+import XMLTree
+
+/// A node's own folder in a bucket.
+public struct BucketStore: ByteStore {
+    /// Amazon takes at most this many parts, of 5 MiB to 5 GiB.
+    private static let partLimit: Int64 = 10_000
+
+    public let bucket: Bucket
+    private let folder: String
+    /// The part of the allowance that pays.
+    public var traffic = TrafficClass.replication
+
+    /// - Parameter name: differs for each node. The folder is hidden, so that no source publishes it.
+    public init(_ bucket: Bucket, name: String) { (self.bucket, folder) = (bucket, ".potluck-\(name)/") }
+
+    /// Whole pieces. A part is in memory while it is sent.
+    static func partSize(for length: ByteCount) -> Int64 {
+        let unit = max(PieceGeometry.pieceSize(for: length), .mebibytes(8)).bytes
+        return (length.bytes / partLimit / unit + 1) * unit
+    }
+
+    public func write(_ file: FileID, length: ByteCount, from source: (Range<Int64>) async throws -> [UInt8])
+        async throws
+    {
+        let size = Self.partSize(for: length)
+        guard length.bytes > size else {
+            try await perform("PUT", file, body: source(0..<length.bytes))
+            return
+        }
+        guard let upload = try await perform("POST", file, ["uploads": ""], body: []).document?["UploadId"]?.text else {
+            throw bucket.failure(Bucket.notS3)
+        }
+        do {
+            var parts = ""
+            for (number, start) in zip(1..., stride(from: 0, to: length.bytes, by: Int(size))) {
+                let head = try await perform(
+                    "PUT", file, ["partNumber": "\(number)", "uploadId": upload],
+                    body: source(start..<min(start + size, length.bytes))
+                ).head
+                parts +=
+                    "<Part><PartNumber>\(number)</PartNumber><ETag>\((head.tag ?? "").escapedForHTML)</ETag></Part>"
+            }
+            try await perform(
+                "POST", file, ["uploadId": upload],
+                body: Array("<CompleteMultipartUpload>\(parts)</CompleteMultipartUpload>".utf8))
+        } catch {
+            // An attempt whose answer was lost may have completed it.
+            if (error as? BucketError)?.kind == .missing, try await bucket.object(folder + "\(file)")?.length == length
+            {
+                return
+            }
+            if !bucket.isDown { try? await abort(upload, of: file) }
+            throw error
+        }
+    }
+
+    public func read(_ file: FileID, _ bytes: Range<Int64>, into sink: @escaping ByteSink) async throws {
+        guard !bytes.isEmpty else { return }
+        do {
+            try await bucket.perform(Bucket.Request(key: folder + "\(file)", traffic: traffic, download: (bytes, sink)))
+        } catch let error as BucketError where error.kind == .missing {
+            throw error.code == "NoSuchKey" ? StorageError.noSuchFile(file) : .wrongLength(file)
+        }
+    }
+
+    public func remove(_ file: FileID) async throws { try await delete(file, [:]) }
+
+    public func abort(_ upload: String, of file: FileID) async throws { try await delete(file, ["uploadId": upload]) }
+
+    /// The lengths of all its files.
+    public func files() async throws -> FileTable<ByteCount> {
+        var files = FileTable<ByteCount>()
+        try await bucket.list(folder) { page in
+            for entry in page { if let file = FileID(entry.name) { files[file] = entry.length } }
+            return true
+        }
+        return files
+    }
+
+    /// The first thousand.
+    public func unfinishedUploads() async throws -> [(file: FileID, upload: String)] {
+        let prefix = bucket.settings.folder + folder
+        let list = try await bucket.perform(Bucket.Request(query: ["uploads": "", "prefix": prefix], traffic: traffic))
+            .document
+        return (list?.children ?? []).compactMap { item in
+            guard let key = item["Key"]?.text, key.hasPrefix(prefix),
+                let file = FileID(String(key.dropFirst(prefix.count))), let upload = item["UploadId"]?.text
+            else { return nil }
+            return (file, upload)
+        }
+    }
+
+    private func delete(_ file: FileID, _ query: [String: String]) async throws {
+        do { try await perform("DELETE", file, query) } catch let error as BucketError where error.kind == .missing {}
+    }
+
+    @discardableResult
+    private func perform(_ method: String, _ file: FileID, _ query: [String: String] = [:], body: [UInt8]? = nil)
+        async throws -> (head: AnswerHead, document: Element?)
+    {
+        try await bucket.perform(
+            Bucket.Request(method: method, key: folder + "\(file)", query: query, body: body, traffic: traffic))
+    }
+}

@@ -1,0 +1,95 @@
+import Glibc
+import NIOCore
+public import Primitives
+import Routing
+
+/// A file whose bytes are in a bucket, and pass through a cache. `wanted` is all that a reader takes, in its order.
+public protocol RemoteFile: Sendable {
+    /// An open file whose first byte is the one at `start`, and which can be sent until `end`. The caller closes it.
+    typealias OpenPart = (descriptor: Int32, start: Int64, end: Int64)
+
+    /// False if a response with these bytes would probably break off.
+    func isAvailable(_ bytes: Range<Int64>) -> Bool
+    /// Called on the event loop.
+    func readyPart(at offset: Int64, of wanted: Range<Int64>) -> OpenPart?
+    func part(at offset: Int64, of wanted: Range<Int64>) async throws -> OpenPart
+    func read(_ bytes: Range<Int64>, of wanted: Range<Int64>) async throws -> [UInt8]
+}
+
+/// The buckets of a node.
+public protocol BucketBackend: Sendable {
+    /// Nil if the file is on the disk. Called on the event loop.
+    func remoteFile(_ file: FileID) -> (any RemoteFile)?
+    /// Answers the request `PeerProtocol.bucketsName`.
+    func answer(proofs: [UInt8], of member: NodeID) -> [UInt8]
+    /// An object of a source that the member has too. Called on the event loop.
+    func object(_ name: [UInt8], for member: NodeID) -> (any UnpostedFile)?
+}
+
+/// Gives a response the parts of a `RemoteFile`, one after the other. Used only on the connection's event loop.
+final class RemoteBody {
+    /// How long a reader waits for the first byte, if another holder could send it, and if not.
+    static let timeouts = (withOthers: TimeAmount.seconds(3), alone: TimeAmount.seconds(25))
+
+    private let remote: any RemoteFile
+    private let request: FileRequest
+    private let timeout: TimeAmount
+    private var arrived: RemoteFile.OpenPart?
+    private var waiting: Task<Void, Never>?
+    private var hasEnded = false
+    /// The end of the part that is open.
+    private(set) var end: Int64 = 0
+
+    init(_ remote: any RemoteFile, for request: FileRequest, mayRedirect: Bool) {
+        (self.remote, self.request, timeout) = (
+            remote, request, mayRedirect ? Self.timeouts.withOthers : Self.timeouts.alone
+        )
+    }
+
+    /// Like `UnpostedFile.available`. Replaces `file` when the next part is needed.
+    func available(
+        from offset: Int64, in file: inout OutgoingFile?, on loop: any EventLoop,
+        orResume resume: @escaping @Sendable () -> Void
+    ) -> Int64? {
+        guard !hasEnded else { return nil }
+        guard offset >= end else { return end - offset }
+        guard waiting == nil else { return 0 }
+        guard let part = arrived.take() ?? remote.readyPart(at: offset, of: request.bytes) else {
+            wait(for: offset, on: loop, resume)
+            return 0
+        }
+        file?.close()
+        file = try? OutgoingFile(
+            request.file.id, part.descriptor, length: part.end - part.start, isFilling: false, isWatched: false, nil)
+        file?.start = part.start
+        end = part.end
+        return file == nil ? nil : end - offset
+    }
+
+    func close() {
+        hasEnded = true
+        waiting?.cancel()
+        if let part = arrived.take() { Glibc.close(part.descriptor) }
+    }
+
+    private func wait(for offset: Int64, on loop: any EventLoop, _ resume: @escaping @Sendable () -> Void) {
+        let bound = NIOLoopBound(self, eventLoop: loop)
+        let timer =
+            offset > request.bytes.lowerBound
+            ? nil
+            : loop.scheduleTask(in: timeout) {
+                bound.value.close()
+                resume()
+            }
+        waiting = Task { [remote, wanted = request.bytes] in
+            let part = try? await remote.part(at: offset, of: wanted)
+            loop.execute {
+                let body = bound.value
+                timer?.cancel()
+                (body.arrived, body.waiting) = (part, nil)
+                if part == nil || body.hasEnded { body.close() }
+                resume()
+            }
+        }
+    }
+}

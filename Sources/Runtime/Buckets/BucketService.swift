@@ -1,0 +1,169 @@
+import Buckets
+import Edge
+import Operations
+import Primitives
+import ServiceLifecycle
+import Storage
+import Synchronization
+import Transport
+import Website
+
+/// Connects the store and the sources with the public server, and runs their periodic work.
+final class BucketService: Service, BucketBackend {
+    private static let tick = Duration.seconds(1)
+    /// How often work is repeated that has succeeded.
+    private static let interval = Duration.seconds(6 * 3600)
+    private static let deletedTogether = 64
+
+    let store: OwnStore
+    let sources: BucketSources
+    let mover: StoreMover
+    private let context: BucketContext
+    private let failedDeletion = Mutex<String?>(nil)
+
+    init(_ context: BucketContext, _ database: Database) throws {
+        (self.context, store, sources) = (context, try OwnStore(context, database), BucketSources(context))
+        mover = StoreMover(store)
+    }
+
+    // MARK: Reading
+
+    func cachedFile(_ id: FileID) -> CachedFile? {
+        switch context.remote[id] {
+        case nil: return nil
+        case .store(let url):
+            return context.fileStore.manifests.length(of: id).map { store.file(id, in: url, length: $0) }
+        case .source(let found, let version):
+            let file = try? sources.file(found, version: version, postedAs: id)
+            if file == nil { Task { await sources.lose(id) } }
+            return file
+        }
+    }
+
+    /// Opens a file wherever it is.
+    func open(_ id: FileID) throws -> BlockingReader {
+        guard let file = cachedFile(id) else { return try context.folder.blockingReader(of: id) }
+        return { try file.readBlocking(at: $0, count: $1) }
+    }
+
+    func remoteFile(_ file: FileID) -> (any RemoteFile)? { cachedFile(file) }
+    func answer(proofs: [UInt8], of member: NodeID) -> [UInt8] {
+        sources.siblings.answer(proofs, of: member, sources.buckets)
+    }
+    func object(_ name: [UInt8], for member: NodeID) -> (any UnpostedFile)? { sources.object(name, for: member) }
+
+    // MARK: Periodic work
+
+    /// Nothing waits for this work at a stop, since a bucket may hang. Each step can be interrupted.
+    func run() async throws {
+        let (settings, store, mover, sources) = (context.settings, store, mover, sources)
+        let storeState: @Sendable () -> [String] = { [self] in
+            [settings.current.store?.url ?? ""] + identities(withHealth: false)
+        }
+        let chores = [
+            Chore(every: Self.tick) {
+                await sources.followSettings()
+                await sources.siblings.update(sources.buckets)
+                return true
+            },
+            Chore(every: Self.tick, longestPause: .seconds(600), trigger: storeState) { [self] in await deleteUnwanted()
+            },
+            Chore(
+                every: Self.interval, longestPause: .seconds(60), trigger: { [self] in identities(withHealth: true) },
+                work: { [self] in await checkBuckets() }),
+            Chore(
+                every: Self.interval, longestPause: Self.interval, trigger: { [self] in identities(withHealth: false) },
+                work: { [self] in await inspectStores() }),
+            Chore(
+                every: Self.interval, longestPause: .seconds(3600),
+                trigger: { storeState() + ["\(store.changes) \(settings.current.share)"] },
+                work: { await mover.moveAll() }),
+        ]
+        await cancelWhenGracefulShutdown { [self] in
+            repeat {
+                guard !context.isReplaced() else { continue }
+                _ = try? await store.target()
+                for chore in chores { chore.beginIfDue() }
+                report()
+            } while (try? await Task.sleep(for: Self.tick)) != nil
+        }
+        for chore in chores { chore.cancel() }
+    }
+
+    /// Ends all transfers, unless downloads go on beside a new process.
+    func close() { if !context.isReplaced() { context.client.httpClient.stop() } }
+
+    func report() {
+        var sentences: [String] = []
+        for case let sentence? in [mover.problem, failedDeletion.withLock(\.self), store.problem, sources.problem]
+            + inUse.map(\.problem) where !sentences.contains(where: { $0.hasSuffix(sentence) })
+        {
+            sentences.append(sentence)
+        }
+        context.alerts.update(.bucket, sentences.isEmpty ? nil : sentences.joined(separator: " "))
+    }
+
+    private var storesInUse: [BucketStore] {
+        store.stores.filter { url, _ in url == context.settings.current.store?.url || context.remote.hasFiles(in: url) }
+            .sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    private var inUse: [Bucket] { storesInUse.map(\.bucket) + sources.buckets.sorted { $0.key < $1.key }.map(\.value) }
+
+    /// Changes when the settings of a bucket do.
+    private func identities(withHealth: Bool) -> [String] {
+        inUse.map { "\(ObjectIdentifier($0).hashValue) \(withHealth && $0.isReadable)" }
+    }
+
+    private func checkBuckets() async -> Bool {
+        try? await inUse.forEach(atOnce: Source.limit) { await $0.check() }
+        return inUse.allSatisfy(\.isReadable)
+    }
+
+    private func inspectStores() async -> Bool {
+        (try? await storesInUse.forEach(atOnce: 1) { try await self.mover.inspect($0) }) != nil
+    }
+
+    private func deleteUnwanted() async -> Bool {
+        var failure: (any Error)?
+        let all = context.remote.takeUnwanted().filter { context.remote[$0.file] != $0.location }
+        for unwanted in Dictionary(grouping: all, by: \.location.store).values {
+            var hasFailed = false
+            for start in stride(from: 0, to: unwanted.count, by: Self.deletedTogether) {
+                let group = Array(unwanted.dropFirst(start).prefix(Self.deletedTogether))
+                // A file that is being written may stay locked for hours.
+                let free = hasFailed ? [] : group.filter { !store.locks.isLocked($0.file) }
+                do { try await store.locks.perform(for: Set(free.map(\.file))) { try await self.delete(free) } } catch {
+                    (failure, hasFailed) = (error, true)
+                }
+                for (file, location) in group where hasFailed || !free.contains(where: { $0.file == file }) {
+                    context.remote.noteUnwanted(location, of: file)
+                }
+            }
+        }
+        failedDeletion.withLock {
+            $0 = (failure as? BucketError).map { "Objects that are no longer needed cannot be deleted yet. \($0)" }
+        }
+        return failure == nil
+    }
+
+    private func delete(_ candidates: [(file: FileID, location: RemoteFiles.Location)]) async throws {
+        var found: [RemoteRecord] = []
+        for (file, location) in candidates where context.remote[file] != location {
+            if case .source(let object, let version) = location {
+                if context.remote.file(withVersion: version) == nil { sources.forget(version, of: object.source) }
+                // Another object with the same content has taken over the record.
+                if case .source = context.remote[file] { continue }
+            } else if context.remote[file]?.store == nil {
+                store.cache.remove(file)
+            }
+            found.append(location.record(of: file, isWanted: false))
+        }
+        guard case let records = found, !records.isEmpty, !context.isReplaced() else { return }
+        try await context.writeQueue.perform { try $0.write(remoteFiles: records) }
+        try await records.forEach(atOnce: OwnStore.filesAtOnce) { [stores = store.stores] in
+            try await stores[$0.store]?.remove($0.file)
+        }
+        try await context.writeQueue.perform { try $0.remove(remoteFiles: records) }
+    }
+}

@@ -1,0 +1,148 @@
+import Allowance
+import Buckets
+import Catalogue
+import Dispatch
+import Edge
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Routing
+import Storage
+import Synchronization
+import Transport
+
+/// Moves files to where the setting `store` wants them, and replaces objects that a bucket has lost.
+final class StoreMover: Sendable {
+    /// A turn ends after this many failures that have cost traffic.
+    private static let failureLimit = 4
+
+    private let store: OwnStore
+    private let context: BucketContext
+    private let state = Mutex<(files: Int, bytes: ByteCount, failures: Int, problem: String?)>((0, .zero, 0, nil))
+
+    init(_ store: OwnStore) { (self.store, context) = (store, store.context) }
+
+    var problem: String? { state.withLock(\.problem) }
+
+    var view: StoreView? {
+        var view = StoreView()
+        (view.bucket, view.files, view.cached) = (
+            context.settings.current.store?.url, context.remote.storedCount, store.cache.size
+        )
+        (view.filesToMove, view.bytesToMove) = state.withLock { ($0.files, $0.bytes) }
+        return view.bucket == nil && view.files == 0 ? nil : view
+    }
+
+    /// Returns whether all files are where they belong.
+    func moveAll() async -> Bool {
+        let settings = context.settings.current.store
+        let failure = Mutex<String?>(nil)
+        guard let files = try? await misplaced() else { return false }
+        state.withLock { $0 = (files.count, files.reduce(.zero) { $0 + $1.length }, 0, $0.problem) }
+        // In another order each time, so that a file that cannot be moved holds up no other.
+        try? await files.shuffled().forEach(atOnce: OwnStore.filesAtOnce) { [self] file, length in
+            guard settings == context.settings.current.store, !Task.isCancelled, !context.isReplaced(),
+                state.withLock(\.failures) < Self.failureLimit
+            else { throw CancellationError() }
+            do {
+                try await store.locks.perform(for: [file]) { try await self.move(file) }
+                state.withLock { ($0.files, $0.bytes) = ($0.files - 1, $0.bytes - length) }
+            } catch {
+                if !(error is AdminError) { state.withLock { $0.failures += 1 } }
+                if !store.faulty.contains(file) { failure.withLock { $0 = Self.sentence(about: error) } }
+            }
+        }
+        let goal = settings == nil ? "back to the disk, and are served from the bucket" : "to the bucket yet"
+        return state.withLock {
+            $0.problem = failure.withLock(\.self).map { "Some files cannot be moved \(goal). \($0)" }
+            return $0.files == 0
+        }
+    }
+
+    /// Removes unfinished uploads, and finds missing objects.
+    func inspect(_ bucket: BucketStore) async throws {
+        let expected = context.remote.files(in: bucket.bucket.settings.url)
+        let found = try await bucket.files()
+        for file in expected where found[file] == nil && context.remote[file] == bucket.location {
+            store.noteFaulty(file)
+        }
+        for (file, upload) in try await bucket.unfinishedUploads() {
+            try await store.locks.perform(for: [file]) { try await bucket.abort(upload, of: file) }
+        }
+    }
+
+    private static func sentence(about error: any Error) -> String? {
+        error is CancellationError ? nil : error is DamagedPiece ? "One of them is damaged; post it again." : "\(error)"
+    }
+
+    private func misplaced() async throws -> [(file: FileID, length: ByteCount)] {
+        let (target, faulty) = (try await store.target()?.location, Set(store.faulty))
+        guard target != nil || context.remote.storedCount > 0 else { return [] }
+        let ofSources = try await context.writeQueue.perform { try $0.dispensablePostings() }
+        guard let catalogue = await context.inbox.ask({ $0.catalogue }) else { throw CancellationError() }
+        return await DispatchQueue.global().perform { [context] in
+            catalogue.entries.stored.compactMap { file in
+                guard let posting = catalogue.entries.posting(of: file), posting.length > .zero else { return nil }
+                let wanted = catalogue.isPosted(here: file) ? target : nil
+                let isMisplaced =
+                    switch context.remote[file] {
+                    case .source: false
+                    case .store(let url):
+                        wanted != .store(url) || faulty.contains(file) || (try? context.folder.length(of: file)) != nil
+                    case nil:
+                        wanted != nil && ofSources[file] != posting.postedAt && context.folder.target(of: file) == nil
+                    }
+                return isMisplaced ? (file, posting.length) : nil
+            }
+        }
+    }
+
+    private func move(_ file: FileID) async throws {
+        if case .source = context.remote[file] { return }
+        guard
+            let manifest = try await DispatchQueue.global().perform({
+                try self.context.fileStore.manifestIfStored(file)
+            }),
+            let (isOwn, route) = await context.inbox.ask({
+                ($0.catalogue.isPosted(here: file), $0.catalogue.route(of: file))
+            })
+        else { return }
+        let (target, name) = (isOwn ? try await store.target() : nil, manifest.posting.name.excerpt)
+        guard target != nil || context.remote[file] != nil else { return }
+        guard route?.own ?? .complete == .complete else {
+            throw AdminError(.conflict, "“\(name)” is not complete here; post it again.")
+        }
+        if let target {
+            // Readers keep a quarter of the share.
+            try store.checkAllowance(for: [manifest], to: target, leaving: context.allowance.usage.limits.most / 4)
+            try await store.copy(manifest, from: readers(of: manifest), to: target)
+        } else if try context.folder.freeDisk() < manifest.geometry.length {
+            throw AdminError(
+                .noRoom, "“\(name)” takes \(manifest.geometry.length), and the disk has no room for it; make room.")
+        } else {
+            try await context.folder.copy(manifest, from: readers(of: manifest))
+        }
+        try await store.settle([manifest], at: target?.location)
+    }
+
+    /// Where the bytes may be, the cheapest first.
+    private func readers(of manifest: Manifest) async -> [ByteReader] {
+        let (file, length) = (manifest.file, manifest.geometry.length)
+        var readers = (try? context.folder.length(of: file)) == nil ? [] : [context.folder.reader(of: file)]
+        if let url = context.remote[file]?.store {
+            let cached = store.file(file, in: url, length: length)
+            readers.append { _ = try await cached.read($0, of: $0).withUnsafeBytes($1) }
+        }
+        let holders = (context.routing.file(file)?.holders ?? []).filter { $0.isComplete && $0.id != context.own }.map(
+            \.id)
+        for card in await context.inbox.ask({ overlay in holders.compactMap { overlay.membership[$0]?.card.value } })
+            ?? []
+        {
+            readers.append { [context] in
+                try await context.client.fetch(file, bytes: $0, of: length, from: card, into: $1).get()
+            }
+        }
+        return readers
+    }
+}
