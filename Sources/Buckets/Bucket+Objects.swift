@@ -59,7 +59,8 @@ extension Bucket {
     /// Updates `problem`.
     public func check() async { try? await list("", pageSize: 1) { _ in false } }
 
-    /// Passes on the names in a folder, page by page, while `take` returns true. Any page may be short or empty.
+    /// Passes on the names in a folder, page by page, while `take` returns true. Any page may be short or empty. The folder's own
+    /// marker has an empty name.
     /// - Parameter folder: empty, or with a slash at its end.
     public func list(_ folder: String, pageSize: Int = 1000, take: ([FolderEntry]) -> Bool) async throws {
         let prefix = settings.folder + folder
@@ -86,8 +87,7 @@ extension Bucket {
             else { return nil }
             let name = String(
                 decoding: key.utf8.dropFirst(prefix.utf8.count).prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
-            return name.isEmpty
-                ? nil : FolderEntry(name: name, length: item["Size"].map { ByteCount(max(0, Int64($0.text) ?? 0)) })
+            return FolderEntry(name: name, length: item["Size"].map { ByteCount(max(0, Int64($0.text) ?? 0)) })
         }
     }
 }

@@ -167,12 +167,14 @@ public final class Bucket: Sendable {
     /// Servers word this refusal differently, and not at all for `HEAD`. So their `Date` decides.
     private func clockError(_ head: AnswerHead, usedSkew: Double) -> BucketError? {
         guard [400, 403].contains(head.status), let ahead = head.date("date")?.timeIntervalSinceNow,
-            abs(ahead - usedSkew) > Self.skewLimit
+            max(abs(ahead), abs(usedSkew)) > Self.skewLimit
         else { return nil }
+        // libcurl 7.88 sends a given date twice, which some servers refuse.
+        let isNews = abs(ahead - usedSkew) > Self.skewLimit
         skew.withLock { $0 = abs(ahead) > Self.skewLimit ? ahead : 0 }
         return BucketError(
             "has a clock that differs from this machine's by \(Int(abs(ahead)) / 60) minutes; correct one of them",
-            .passing)
+            isNews ? .passing : .refused)
     }
 
     /// libcurl 7.88 signs the path and the query as they are, so they have to be in their canonical form.

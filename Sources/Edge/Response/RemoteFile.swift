@@ -10,6 +10,8 @@ public protocol RemoteFile: Sendable {
 
     /// False if a response with these bytes would probably break off.
     func isAvailable(_ bytes: Range<Int64>) -> Bool
+    /// About how many billed bytes are fetched for a reader who asks for these, even if it then takes none.
+    func firstFetch(for bytes: Range<Int64>) -> Int64
     /// Called on the event loop.
     func readyPart(at offset: Int64, of wanted: Range<Int64>) -> OpenPart?
     func part(at offset: Int64, of wanted: Range<Int64>) async throws -> OpenPart

@@ -33,6 +33,7 @@ extension Connection {
         let remote = remoteFile(for: request)
         guard remote?.isAvailable(request.bytes) != false else { throw .unreadable }
         let reservation = try reserve(for: request)
+        let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
         // The last bytes of the body are held back until this node has checked the file. Only readers need this,
         // because members verify the bytes themselves.
         let isWatched = services.verification != nil && request.signer == nil && remote == nil
@@ -69,7 +70,7 @@ extension Connection {
             to: request, on: self, status, head: bytes, file: file,
             remote: remote.map { RemoteBody($0, for: request, mayRedirect: mayRedirect(request)) }, budget: budget,
             reservation: reservation, end: end,
-            countSent: countSent)
+            countSent: fetched == 0 ? countSent : charging(fetched, to: request, countSent))
         phase = .sending(response)
         socket.limitBuffer(shared.rate.part != nil)
         expect(within: settings.paceCheckInterval)
@@ -78,6 +79,23 @@ extension Connection {
 
     private func remoteFile(for request: FileRequest) -> (any RemoteFile)? {
         if let unposted { unposted.remote } else { services.buckets?.remoteFile(request.file.id) }
+    }
+
+    /// Bytes that are fetched for a reader who does not take them count against its limit, at what they cost this node.
+    private func charging(_ fetched: Int64, to request: FileRequest, _ countSent: @escaping (Int64) -> Void) -> (Int64)
+        -> Void
+    {
+        let client = quotaClient(request.client, settings.trustedProxies.sitePrefix(of: request.client, from: peer))
+        return { [shared, services] sent in
+            countSent(sent)
+            // Acknowledgements take about a thirtieth.
+            let cost = (fetched - sent) / (services.allowance.paysForReceiving ? 1 : 30)
+            guard cost > 0,
+                case .taken(let taken) = shared.quotas.take(
+                    1, of: request.file.id, request.file.length, for: client, shared.allowanceState)
+            else { return }
+            shared.quotas.settle(taken, sent: cost, at: services.wallTime())
+        }
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {

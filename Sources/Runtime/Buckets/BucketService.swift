@@ -104,8 +104,9 @@ final class BucketService: Service, BucketBackend {
     }
 
     private var storesInUse: [BucketStore] {
-        store.stores.filter { url, _ in url == context.settings.current.store?.url || context.remote.hasFiles(in: url) }
-            .sorted { $0.key < $1.key }.map(\.value)
+        store.stores.filter { url, _ in url == context.settings.current.store?.url || context.remote.count(in: url) > 0
+        }
+        .sorted { $0.key < $1.key }.map(\.value)
     }
 
     private var inUse: [Bucket] { storesInUse.map(\.bucket) + sources.buckets.sorted { $0.key < $1.key }.map(\.value) }

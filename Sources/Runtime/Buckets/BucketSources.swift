@@ -118,6 +118,7 @@ final class BucketSources: BucketSourceHost {
             }
         }
         file.isFailing = !mayFetch || id != nil && bucket.isDown && siblings.cards(for: found.source).isEmpty
+        file.isFree = bucket.settings.isFree
         return file
     }
 

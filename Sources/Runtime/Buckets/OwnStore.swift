@@ -93,17 +93,20 @@ final class OwnStore: Sendable {
                 try await take(reader(of: id))
             } catch is DamagedPiece, StorageError.noSuchFile, StorageError.wrongLength {
                 noteFaulty(id)
-                try await take(reader(of: id))
+                try await take(
+                    (try? context.folder.length(of: id)) == nil ? reader(of: id) : context.folder.reader(of: id))
             }
         }
         file.isFailing = state.withLock {
             $0.stores[url]?.bucket.isDown == true || $0.faulty[id].map { .now - $0 < Self.faultPause } == true
         }
+        file.isFree = stores[url]?.bucket.settings.isFree == true
         return file
     }
 
     private func reader(of file: FileID) -> ByteReader {
-        guard var store = context.remote[file]?.store.flatMap({ stores[$0] }) else {
+        guard var store = context.remote[file]?.store.flatMap({ stores[$0] })
+        else {
             return context.folder.reader(of: file)
         }
         store.traffic = .serving

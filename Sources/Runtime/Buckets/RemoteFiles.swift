@@ -58,7 +58,7 @@ final class RemoteFiles: Sendable {
 
     var storedCount: Int { state.withLock { $0.storedCounts.values.reduce(0, +) } }
 
-    func hasFiles(in store: String) -> Bool { state.withLock { $0.storedCounts[store] ?? 0 > 0 } }
+    func count(in store: String) -> Int { state.withLock { $0.storedCounts[store] ?? 0 } }
 
     func files(in store: String) -> [FileID] { state.withLock(\.locations).ids { $1 == .store(store) } }
 

@@ -21,16 +21,25 @@ final class StoreMover: Sendable {
     private let context: BucketContext
     private let state = Mutex<(files: Int, bytes: ByteCount, failures: Int, problem: String?)>((0, .zero, 0, nil))
 
+    /// The URL of the bucket to which `state` refers; empty for the disk.
+    private let countedFor = Mutex<String?>(nil)
+
     init(_ store: OwnStore) { (self.store, context) = (store, store.context) }
 
     var problem: String? { state.withLock(\.problem) }
 
-    var view: StoreView? {
+    /// - Parameter posted: how many files are posted here.
+    func view(posted: Int) -> StoreView? {
         var view = StoreView()
         (view.bucket, view.files, view.cached) = (
             context.settings.current.store?.url, context.remote.storedCount, store.cache.size
         )
         (view.filesToMove, view.bytesToMove) = state.withLock { ($0.files, $0.bytes) }
+        // Until the files have been counted for this bucket, nobody must take the move for finished.
+        if countedFor.withLock({ $0 != view.bucket ?? "" }) {
+            view.filesToMove = view.bucket.map { max(0, posted - context.remote.count(in: $0)) } ?? view.files
+        }
+        if let url = view.bucket { view.files = context.remote.count(in: url) }
         return view.bucket == nil && view.files == 0 ? nil : view
     }
 
@@ -40,6 +49,8 @@ final class StoreMover: Sendable {
         let failure = Mutex<String?>(nil)
         guard let files = try? await misplaced() else { return false }
         state.withLock { $0 = (files.count, files.reduce(.zero) { $0 + $1.length }, 0, $0.problem) }
+        countedFor.withLock { $0 = settings?.url ?? "" }
+        await rescueCached()
         // In another order each time, so that a file that cannot be moved holds up no other.
         try? await files.shuffled().forEach(atOnce: OwnStore.filesAtOnce) { [self] file, length in
             guard settings == context.settings.current.store, !Task.isCancelled, !context.isReplaced(),
@@ -69,6 +80,20 @@ final class StoreMover: Sendable {
         }
         for (file, upload) in try await bucket.unfinishedUploads() {
             try await store.locks.perform(for: [file]) { try await bucket.abort(upload, of: file) }
+        }
+    }
+
+    /// The cache may have the last copy of a lost object, and could evict it.
+    private func rescueCached() async {
+        for file in store.faulty {
+            try? await store.locks.perform(for: [file]) { [store, context] in
+                guard let url = context.remote[file]?.store,
+                    let manifest = await context.fileStore.readingManifests({ context.fileStore.manifest(of: file) }),
+                    case let cached = store.file(file, in: url, length: manifest.geometry.length), cached.isWhollyCached
+                else { return }
+                try await context.folder.copy(manifest, from: [cached.reader])
+                if !context.fileStore.manifests.contains(file) { context.fileStore.discard(file) }
+            }
         }
     }
 
@@ -131,8 +156,7 @@ final class StoreMover: Sendable {
         let (file, length) = (manifest.file, manifest.geometry.length)
         var readers = (try? context.folder.length(of: file)) == nil ? [] : [context.folder.reader(of: file)]
         if let url = context.remote[file]?.store {
-            let cached = store.file(file, in: url, length: length)
-            readers.append { _ = try await cached.read($0, of: $0).withUnsafeBytes($1) }
+            readers.append(store.file(file, in: url, length: length).reader)
         }
         let holders = (context.routing.file(file)?.holders ?? []).filter { $0.isComplete && $0.id != context.own }.map(
             \.id)

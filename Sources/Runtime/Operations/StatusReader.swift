@@ -1,4 +1,5 @@
 import Allowance
+import Catalogue
 import Edge
 import Membership
 import Operations
@@ -67,7 +68,7 @@ struct StatusReader: StatusOperations {
         facts.budgets = budgets.views
         facts.billing = bill.bill.facts(settings, in: facts.period, at: facts.wallClock)
         facts.savings = savings()
-        facts.store = buckets.mover.view
+        facts.store = buckets.mover.view(posted: overlay.catalogue.postedCount)
         facts.offersTorrents = settings.torrents
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }

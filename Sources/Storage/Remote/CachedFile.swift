@@ -25,6 +25,8 @@ public struct CachedFile: Sendable {
     private let cache: PieceCache
     /// Whether a fetch would probably fail now.
     public var isFailing = false
+    /// Whether fetching costs no allowance.
+    public var isFree = false
 
     /// - Parameter hashes: may wait for the disk; nil if the file has not been hashed yet.
     public init(
@@ -37,6 +39,14 @@ public struct CachedFile: Sendable {
     }
 
     public func isAvailable(_ bytes: Range<Int64>) -> Bool { !isFailing || cache.contains(bytes, of: id) }
+    public var isWhollyCached: Bool { cache.contains(0..<geometry.length.bytes, of: id) }
+    public var reader: ByteReader { { _ = try await read($0, of: $0).withUnsafeBytes($1) } }
+
+    /// About how many billed bytes are fetched for a reader who asks for these, even if it then takes none.
+    public func firstFetch(for bytes: Range<Int64>) -> Int64 {
+        let start = geometry.bytes(of: geometry.pieces(covering: bytes.prefix(Int(3 * Self.partSize))))
+        return isFree || cache.contains(start, of: id) ? 0 : Int64(start.count)
+    }
 
     /// Never waits.
     /// - Parameter wanted: all bytes that the reader takes, in their order.

@@ -94,6 +94,7 @@ extension SourceLibrary {
         return object
     }
 
+    /// With the folder's marker, if it has one.
     func entries(inBucketAt segments: [String]) async throws -> [FolderEntry] {
         @Sendable func isShown(_ name: String) -> Bool { name.utf8.first != UInt8(ascii: ".") && name.isPrintable }
         guard segments.allSatisfy(isShown) else { return [] }

@@ -71,7 +71,9 @@ extension SourceLibrary {
     }
 
     func entries(at segments: [String]) async throws -> [FolderEntry] {
-        if site.settings.sources()[segments[0]]?.s3 != nil { return try await entries(inBucketAt: segments) }
+        if site.settings.sources()[segments[0]]?.s3 != nil {
+            return try await entries(inBucketAt: segments).filter { !$0.name.isEmpty }
+        }
         guard let (root, path) = try await indexedFolder(at: segments) else { throw HTTPError.notFound }
         guard let entries = try await listing.perform({ try root.entries(in: path, limit: Visit.indexLimit) }) else {
             throw Visit.indexTooLong
