@@ -24,7 +24,7 @@ PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 VIRTUAL_TIME = re.compile(r"(Primitives|Membership|Allowance|Catalogue|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b")
 MEASUREMENTS = (
     "publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files", "trees", "sources",
-    "podcasts",
+    "podcasts", "buckets",
 )  # fmt: skip
 
 

@@ -8,6 +8,10 @@ class Broken(Exception):
     """What was to be measured did not come about: one sentence that says what."""
 
 
+class Skipped(Exception):
+    """A measurement cannot run on this machine: one sentence that says why."""
+
+
 @dataclass(frozen=True)
 class Quantity:
     """What a number means, and its aim if it has one."""

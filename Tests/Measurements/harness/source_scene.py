@@ -30,6 +30,7 @@ class Reading:
         self.fields = fields or {}
         self.body = b""
         self.is_complete = False
+        self.response: http.client.HTTPResponse | None = None
         self.request(url)
 
     def request(self, url: str) -> None:
