@@ -25,11 +25,16 @@ public final class Bucket: Sendable {
         var traffic = TrafficClass.serving
         /// The body of the answer goes to the sink, and another attempt asks only for the rest.
         var download: (bytes: Range<Int64>, sink: ByteSink)?
+        /// Whether a long transfer would have to begin again. It is then tried for about a minute.
+        var hasMuchToLose = false
 
         var isWrite: Bool { ["PUT", "POST"].contains(method) }
+        var operation: BucketHealth.Operation {
+            key == nil ? .listing : download != nil ? .read : method == "PUT" ? .write : .other
+        }
     }
 
-    private static let attemptLimit = 6
+    private static let attemptLimits = (usual: 6, long: 10)
     private static let firstPause = Duration.milliseconds(100)
     private static let keysLifetime = Duration.seconds(2)
     /// Amazon refuses requests whose time is 15 minutes off.
@@ -83,14 +88,20 @@ public final class Bucket: Sendable {
     func perform(_ first: Request) async throws -> (head: AnswerHead, document: Element?) {
         var (request, attempts) = (first, 1)
         while true {
+            let rest = request.download?.bytes
             do {
                 let answer = try await attempt(&request)
-                health.withLock { $0.note(nil, isWrite: request.method == "PUT") }
+                health.withLock { $0.note(nil, of: request.operation) }
                 return answer
             } catch let error as BucketError {
-                guard error.kind == .passing, attempts < Self.attemptLimit else {
+                if request.download?.bytes != rest, error.kind == .passing || request.traffic == .replication {
+                    (attempts, request.hasMuchToLose) = (1, request.traffic == .replication)
+                }
+                guard error.kind == .passing || error.kind == .unreachable && request.hasMuchToLose,
+                    attempts < (request.hasMuchToLose ? Self.attemptLimits.long : Self.attemptLimits.usual)
+                else {
                     throw error.kind == .missing && request.key != nil
-                        ? named(error) : failure(error, isWrite: request.isWrite)
+                        ? named(error) : failure(error, of: request.isWrite ? .write : request.operation)
                 }
                 // The pauses are random, so that many requests do not come back together.
                 try await Task.sleep(for: Self.firstPause * (Double(1 << attempts) * .random(in: 0.25...0.5)))
@@ -100,8 +111,8 @@ public final class Bucket: Sendable {
     }
 
     /// Notes an error for the operator.
-    func failure(_ error: BucketError, isWrite: Bool = false) -> BucketError {
-        health.withLock { $0.note(error, isWrite: isWrite) }
+    func failure(_ error: BucketError, of operation: BucketHealth.Operation = .other) -> BucketError {
+        health.withLock { $0.note(error, of: operation) }
         return named(error)
     }
 

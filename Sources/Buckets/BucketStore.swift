@@ -1,5 +1,7 @@
 public import Allowance
 import Catalogue
+import Crypto
+import Foundation
 import Operations
 public import Primitives
 public import Storage
@@ -12,12 +14,16 @@ public struct BucketStore: ByteStore {
     private static let partLimit: Int64 = 10_000
 
     public let bucket: Bucket
-    private let folder: String
+    let folder: String
     /// The part of the allowance that pays.
     public var traffic = TrafficClass.replication
 
     /// - Parameter name: differs for each node. The folder is hidden, so that no source publishes it.
-    public init(_ bucket: Bucket, name: String) { (self.bucket, folder) = (bucket, ".potluck-\(name)/") }
+    public init(_ bucket: Bucket, name: String) {
+        // Two URLs may name one bucket. A move between them must not take the old objects for the new ones, and delete them.
+        let mark = Base32.encode(Array(SHA256.hash(data: Array((name + bucket.settings.url).utf8)).prefix(10)))
+        (self.bucket, folder) = (bucket, ".potluck-\(mark)/")
+    }
 
     /// Whole pieces. A part is in memory while it is sent.
     static func partSize(for length: ByteCount) -> Int64 {
@@ -97,7 +103,9 @@ public struct BucketStore: ByteStore {
     }
 
     private func delete(_ file: FileID, _ query: [String: String]) async throws {
-        do { try await perform("DELETE", file, query) } catch let error as BucketError where error.kind == .missing {}
+        do { try await perform("DELETE", file, query) } catch let error as BucketError
+            where ["NoSuchKey", "NoSuchUpload", "NoSuchBucket"].contains(error.code)
+        {}
     }
 
     @discardableResult
@@ -105,6 +113,8 @@ public struct BucketStore: ByteStore {
         async throws -> (head: AnswerHead, document: Element?)
     {
         try await bucket.perform(
-            Bucket.Request(method: method, key: folder + "\(file)", query: query, body: body, traffic: traffic))
+            Bucket.Request(
+                method: method, key: folder + "\(file)", query: query, body: body, traffic: traffic,
+                hasMuchToLose: body != nil && query["uploadId"] != nil))
     }
 }

@@ -13,7 +13,7 @@ public struct TagCheck {
     private var (part, whole, offset) = (Insecure.MD5(), Insecure.MD5(), Int64(0))
 
     /// Nil if the tag is no such sum, or the server does not tell the size of the parts.
-    public init?(_ object: BucketObject, in bucket: Bucket) async {
+    public init?(_ object: BucketObject, in bucket: Bucket) async throws {
         guard !object.isEncrypted,
             let tag = object.tag.lowercased().wholeMatch(of: #/"?([0-9a-f]{32})(?:-([1-9][0-9]{0,4}))?"?/#)
         else { return nil }
@@ -21,7 +21,7 @@ public struct TagCheck {
             bucket, object, String(tag.1), tag.2.flatMap { Int64($0) }, object.length.bytes
         )
         guard let parts, parts > 1 else { return }
-        guard let size = try? await size(ofPart: 1), size > 0, (object.length.bytes - 1) / size + 1 == parts else {
+        guard let size = try await size(ofPart: 1), size > 0, (object.length.bytes - 1) / size + 1 == parts else {
             return nil
         }
         partSize = size
@@ -53,7 +53,11 @@ public struct TagCheck {
     }
 
     private func size(ofPart number: Int64) async throws -> Int64? {
-        try await bucket.perform(Bucket.Request(method: "HEAD", key: object.key, query: ["partNumber": "\(number)"]))
+        do {
+            return try await bucket.perform(
+                Bucket.Request(method: "HEAD", key: object.key, query: ["partNumber": "\(number)"])
+            )
             .head.length
+        } catch let error as BucketError where error.kind == .refused { return nil }
     }
 }

@@ -190,6 +190,9 @@ public final class LockedAllowance: Sendable {
     /// Whether received bytes are paid like sent ones.
     public var paysForReceiving: Bool { usage.limits.bill.counts == .both }
 
+    /// About what a download takes of the allowance. Acknowledgements are a thirtieth of it.
+    public func cost(ofFetching count: Int64) -> Int64 { paysForReceiving ? count : count / 30 }
+
     /// Counts a received datagram. Anybody can send one, so it never takes from what messages and redirects need.
     func recordReceived(_ size: ByteCount) {
         if paysForReceiving { _ = record(size, likely: .zero, for: .serving, in: periodNumber) }

@@ -37,8 +37,9 @@ struct BucketTests {
     @Test(arguments: [1000, 9 << 20])
     func `has tags that reveal a wrong byte`(length: Int) async throws {
         let (bucket, sample) = (try BucketServer.bucket(), try Sample(length: length))
-        try await BucketStore(bucket, name: "test").copy(sample.manifest, from: [sample.reader()])
-        let object = try #require(await bucket.object(".potluck-test/\(sample.id)"))
+        let store = BucketStore(bucket, name: "test")
+        try await store.copy(sample.manifest, from: [sample.reader()])
+        let object = try #require(await bucket.object(store.folder + "\(sample.id)"))
         for offset: Int64 in [-1, 999] {
             var check = try #require(await TagCheck(object, in: bucket))
             check.update(sample.part(sample.all, wrongAt: offset))
@@ -96,5 +97,24 @@ struct BucketRuleTests {
     func `keys are read as people save them`(text: String, encoding: String.Encoding) throws {
         let keys = BucketKeys(file: Array(try #require(text.data(using: encoding))), profile: "default")
         #expect([keys?.key, keys?.secret] == ["k", "s/+="])
+    }
+
+    @Test func `two spellings of a bucket have different folders`() {
+        let folders = ["s3://a", "S3://a"].map {
+            BucketStore(
+                Bucket(BucketSettings($0), environment: [:]) { _, _, _, _ throws(HTTPClientError) in throw .stopped },
+                name: "n"
+            ).folder
+        }
+        #expect(folders[0] != folders[1])
+    }
+
+    @Test func `a listing does not end the refusal of an object`() {
+        var health = BucketHealth()
+        health.note(BucketError("refuses"), of: .read)
+        health.note(nil, of: .listing)
+        #expect(health.problem?.cause == "refuses")
+        health.note(nil, of: .read)
+        #expect(health.problem == nil)
     }
 }

@@ -80,4 +80,15 @@ final class PieceCacheTests: Sendable {
         for bytes in [400_000..<400_001, sample.all] { #expect(try await isRight(bytes, of: file)) }
         #expect(fetched.withLock(\.isEmpty) == (damage == nil))
     }
+
+    @Test func `a piece without a known hash has to stay what it first was`() async throws {
+        let cache = cache(.megabytes(1))
+        func file(wrongAt offset: Int64) -> CachedFile {
+            CachedFile(sample.id, length: sample.length, in: cache, hashes: nil) {
+                try await $0(self.sample.reader(wrongAt: offset))
+            }
+        }
+        #expect(try await isRight(sample.all, of: file(wrongAt: -1)))
+        await #expect(throws: DamagedPiece.self) { try await file(wrongAt: 5).read(0..<9, of: 0..<9) }
+    }
 }

@@ -85,17 +85,18 @@ extension Connection {
     private func charging(_ fetched: Int64, to request: FileRequest, _ countSent: @escaping (Int64) -> Void) -> (Int64)
         -> Void
     {
-        let client = quotaClient(request.client, settings.trustedProxies.sitePrefix(of: request.client, from: peer))
-        return { [shared, services] sent in
+        { sent in
             countSent(sent)
-            // Acknowledgements take about a thirtieth.
-            let cost = (fetched - sent) / (services.allowance.paysForReceiving ? 1 : 30)
-            guard cost > 0,
-                case .taken(let taken) = shared.quotas.take(
-                    1, of: request.file.id, request.file.length, for: client, shared.allowanceState)
-            else { return }
-            shared.quotas.settle(taken, sent: cost, at: services.wallTime())
+            self.charge(unread: fetched - sent, of: request.file, to: request.client)
         }
+    }
+
+    func charge(unread count: Int64, of file: RoutingFile, to address: IPAddress) {
+        let client = quotaClient(address, settings.trustedProxies.sitePrefix(of: address, from: peer))
+        guard count > 0,
+            case .taken(let taken) = shared.quotas.take(1, of: file.id, file.length, for: client, shared.allowanceState)
+        else { return }
+        shared.quotas.settle(taken, sent: services.allowance.cost(ofFetching: count), at: services.wallTime())
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {

@@ -64,6 +64,8 @@ public struct NodeFacts: Equatable, Sendable {
     public var billing: BillingFacts?
     public var savings: SavingsView?
     public var store: StoreView?
+    /// Files whose objects the store has lost.
+    public var lostFiles: Set<FileID> = []
     public var offersTorrents = false
 
     public init(

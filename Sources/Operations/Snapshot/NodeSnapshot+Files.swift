@@ -24,7 +24,8 @@ extension NodeSnapshot {
 
     /// Whether the file is posted here, and none of its pieces is lost.
     public func isWhole(here id: FileID) -> Bool {
-        overlay.catalogue.isPosted(here: id) && overlay.catalogue.route(of: id)?.own == .complete
+        !facts.lostFiles.contains(id) && overlay.catalogue.isPosted(here: id)
+            && overlay.catalogue.route(of: id)?.own == .complete
     }
 
     /// The posting by which this node knows a file, whichever node has signed it.

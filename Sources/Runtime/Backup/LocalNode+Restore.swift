@@ -81,6 +81,8 @@ extension LocalNode {
             gaps.append(gap + " The node fetches it if a member has a copy; otherwise post it again.")
             try database.write([.holding(.pieces(manifest.file, sound ?? Bitfield(count: manifest.geometry.count)))])
         }
+        // These may have become the only copies since the backup.
+        try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
         try database.checkpoint()
         for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })
         where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {

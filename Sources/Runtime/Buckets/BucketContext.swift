@@ -21,6 +21,8 @@ struct BucketContext: Sendable {
     let alerts: ActiveAlerts
     /// It has a thread of its own, so that a bucket cannot delay messages between nodes.
     let client: PeerClient
+    /// For buckets that are free. A connection is either counted or not, so they cannot share one with the others.
+    let freeClient: PeerClient
     /// Whether another process has taken over the data directory.
     let isReplaced: @Sendable () -> Bool
 
@@ -28,7 +30,8 @@ struct BucketContext: Sendable {
 
     func bucket(_ settings: BucketSettings) -> Bucket {
         Bucket(settings, environment: ProcessInfo.processInfo.environment) {
-            [client] request, traffic, accepting, sink throws(HTTPClientError) in
+            [client = settings.isFree ? freeClient : client] request, traffic, accepting, sink throws(HTTPClientError)
+            in
             try await client.download(request, paying: traffic, accepting: accepting, into: sink)
         }
     }

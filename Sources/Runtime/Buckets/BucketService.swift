@@ -1,4 +1,6 @@
+import Allowance
 import Buckets
+import Catalogue
 import Edge
 import Operations
 import Primitives
@@ -20,6 +22,8 @@ final class BucketService: Service, BucketBackend {
     let mover: StoreMover
     private let context: BucketContext
     private let failedDeletion = Mutex<String?>(nil)
+    private let failedInspection = Mutex<String?>(nil)
+    private let spentOnTorrents = Mutex((period: UInt32(0), bytes: ByteCount.zero))
 
     init(_ context: BucketContext, _ database: Database) throws {
         (self.context, store, sources) = (context, try OwnStore(context, database), BucketSources(context))
@@ -44,6 +48,20 @@ final class BucketService: Service, BucketBackend {
     func open(_ id: FileID) throws -> BlockingReader {
         guard let file = cachedFile(id) else { return try context.folder.blockingReader(of: id) }
         return { try file.readBlocking(at: $0, count: $1) }
+    }
+
+    /// Anybody can ask for the torrents of a whole archive, so reading files for that may take a twentieth of the share.
+    func open(forTorrent id: FileID) throws -> BlockingReader {
+        guard let file = cachedFile(id), !file.isFree, !file.isWhollyCached else { return try open(id) }
+        let (usage, cost) = (
+            context.allowance.usage, ByteCount(context.allowance.cost(ofFetching: file.geometry.length.bytes))
+        )
+        try spentOnTorrents.withLock {
+            let spent = cost + ($0.period == usage.periodNumber ? $0.bytes : .zero)
+            guard spent <= usage.limits.most / 20 else { throw FetchFailure.unaffordable }
+            $0 = (usage.periodNumber, spent)
+        }
+        return try open(id)
     }
 
     func remoteFile(_ file: FileID) -> (any RemoteFile)? { cachedFile(file) }
@@ -72,7 +90,8 @@ final class BucketService: Service, BucketBackend {
                 every: Self.interval, longestPause: .seconds(60), trigger: { [self] in identities(withHealth: true) },
                 work: { [self] in await checkBuckets() }),
             Chore(
-                every: Self.interval, longestPause: Self.interval, trigger: { [self] in identities(withHealth: false) },
+                every: Self.interval, longestPause: .seconds(1800),
+                trigger: { [self] in identities(withHealth: false) },
                 work: { [self] in await inspectStores() }),
             Chore(
                 every: Self.interval, longestPause: .seconds(3600),
@@ -91,11 +110,16 @@ final class BucketService: Service, BucketBackend {
     }
 
     /// Ends all transfers, unless downloads go on beside a new process.
-    func close() { if !context.isReplaced() { context.client.httpClient.stop() } }
+    func close() {
+        for client in [context.client, context.freeClient] where !context.isReplaced() { client.httpClient.stop() }
+    }
 
     func report() {
         var sentences: [String] = []
-        for case let sentence? in [mover.problem, failedDeletion.withLock(\.self), store.problem, sources.problem]
+        for case let sentence? in [
+            mover.problem, failedDeletion.withLock(\.self), failedInspection.withLock(\.self), store.problem,
+            sources.problem,
+        ]
             + inUse.map(\.problem) where !sentences.contains(where: { $0.hasSuffix(sentence) })
         {
             sentences.append(sentence)
@@ -122,7 +146,12 @@ final class BucketService: Service, BucketBackend {
     }
 
     private func inspectStores() async -> Bool {
-        (try? await storesInUse.forEach(atOnce: 1) { try await self.mover.inspect($0) }) != nil
+        var failure: (any Error)?
+        for bucket in storesInUse { do { try await mover.inspect(bucket) } catch { failure = error } }
+        // Other failures pass, and the bucket reports them while they last.
+        let refusal = (failure as? BucketError).flatMap { $0.kind == .refused ? $0 : nil }
+        failedInspection.withLock { $0 = refusal.map { "Unfinished uploads cannot be removed. \($0)" } }
+        return failure == nil
     }
 
     private func deleteUnwanted() async -> Bool {
@@ -164,6 +193,12 @@ final class BucketService: Service, BucketBackend {
         try await context.writeQueue.perform { try $0.write(remoteFiles: records) }
         try await records.forEach(atOnce: OwnStore.filesAtOnce) { [stores = store.stores] in
             try await stores[$0.store]?.remove($0.file)
+        }
+        // Nothing else looks at a former store.
+        for (url, former) in store.stores
+        where url != context.settings.current.store?.url && records.contains(where: { $0.store == url }) {
+            for (file, upload) in (try? await former.unfinishedUploads()) ?? []
+            where records.contains(where: { $0.file == file }) { try await former.abort(upload, of: file) }
         }
         try await context.writeQueue.perform { try $0.remove(remoteFiles: records) }
     }

@@ -87,9 +87,14 @@ final class BucketSources: BucketSourceHost {
 
     func forget(_ version: FileID, of source: String) { try? self[source].cache.remove(version) }
 
-    func hash(_ found: SourceObject) async throws -> IngestedFile {
-        var check = await TagCheck(found.object, in: try self[found.source].bucket)
-        let hashed = try await IngestedFile(hashing: file(found, version: found.object.version)) { check?.update($0) }
+    func hash(_ found: SourceObject, pace: @Sendable (Int64) async throws -> Void) async throws -> IngestedFile {
+        var check = try await TagCheck(found.object, in: self[found.source].bucket)
+        var offset: Int64 = 0
+        let hashed = try await IngestedFile(hashing: file(found, version: found.object.version)) {
+            check?.update($0)
+            offset += Int64($0.count)
+            if offset < found.object.length.bytes { try await pace(offset) }
+        }
         guard try await check?.isContradicted() == true else {
             wrong.withLock { if $0?.object.object.key == found.object.key { $0 = nil } }
             return hashed
@@ -111,7 +116,13 @@ final class BucketSources: BucketSourceHost {
                 try await take(bucket.reader(of: found.object))
             } catch is DamagedPiece {
                 wrong.withLock { $0 = (found, .now) }
-                try await take(bucket.reader(of: found.object))
+                do {
+                    try await take(bucket.reader(of: found.object))
+                } catch let error as DamagedPiece where context.remote.file(withVersion: version) == nil {
+                    // The first bytes may have been the wrong ones.
+                    cache.remove(version)
+                    throw error
+                }
             } catch let error as BucketError where error.kind == .missing {
                 if let id, context.remote.file(withVersion: version) == id { await lose(id) }
                 throw error

@@ -37,7 +37,7 @@ final class OwnStore: Sendable {
         var faulty: [FileID: ContinuousClock.Instant] = [:]
         /// Grows when there may be something new to move.
         var changes = 0
-        /// When a post has last failed because the bucket had altered it.
+        /// When the bucket has last returned wrong bytes without losing a file.
         var alteredAt: ContinuousClock.Instant?
     }
 
@@ -48,9 +48,13 @@ final class OwnStore: Sendable {
     private let state: Mutex<State>
 
     init(_ context: BucketContext, _ database: Database) throws {
-        let saved =
-            try database.setting(Self.key).flatMap { try? JSONDecoder().decode(Saved.self, from: Data($0.utf8)) }
-            ?? Saved()
+        let found = try database.setting(Self.key).flatMap {
+            try? JSONDecoder().decode(Saved.self, from: Data($0.utf8))
+        }
+        guard let saved = found ?? (context.remote.storedCount == 0 ? Saved() : nil) else {
+            throw SettingsError(
+                sentence: "The database has lost the name of this node's folder in its bucket; restore a backup.")
+        }
         var buckets = saved.buckets
         if let settings = context.settings.current.store, buckets[settings.url] != nil {
             buckets[settings.url] = settings
@@ -65,6 +69,7 @@ final class OwnStore: Sendable {
 
     var stores: [String: BucketStore] { state.withLock(\.stores) }
     var faulty: [FileID] { state.withLock { $0.faulty.keys.sorted() }.filter { context.remote[$0] != nil } }
+    var lost: Set<FileID> { state.withLock { Set($0.faulty.keys) } }
     var changes: Int { state.withLock(\.changes) }
 
     /// Where files belong now; nil for the disk.
@@ -91,10 +96,11 @@ final class OwnStore: Sendable {
         var file = CachedFile(id, length: length, in: cache, hashes: context.hashes(of: id)) { [self] take in
             do {
                 try await take(reader(of: id))
-            } catch is DamagedPiece, StorageError.noSuchFile, StorageError.wrongLength {
-                noteFaulty(id)
-                try await take(
-                    (try? context.folder.length(of: id)) == nil ? reader(of: id) : context.folder.reader(of: id))
+            } catch is DamagedPiece {
+                try await fetchAgain(id, take)
+                state.withLock { $0.alteredAt = .now }
+            } catch StorageError.noSuchFile, StorageError.wrongLength {
+                try await fetchAgain(id, take)
             }
         }
         file.isFailing = state.withLock {
@@ -102,6 +108,15 @@ final class OwnStore: Sendable {
         }
         file.isFree = stores[url]?.bucket.settings.isFree == true
         return file
+    }
+
+    private func fetchAgain(_ id: FileID, _ take: (ByteReader) async throws -> Void) async throws {
+        do {
+            try await take(reader(of: id))
+        } catch let error where error is DamagedPiece || error is StorageError {
+            noteFaulty(id)
+            try await take(context.folder.reader(of: id))
+        }
     }
 
     private func reader(of file: FileID) -> ByteReader {
@@ -162,15 +177,18 @@ final class OwnStore: Sendable {
             context.remote.set(location, of: file)
             defer { context.remote.set(context.fileStore.manifests.contains(file) ? location : nil, of: file) }
             try await commit()
+            try await context.folder.remove(file)
         }
     }
 
-    func checkAllowance(for manifests: [Manifest], to target: BucketStore, leaving reserve: ByteCount)
+    func checkAllowance(
+        for manifests: [Manifest], to target: BucketStore, leaving reserve: ByteCount, isWritten: Bool = true
+    )
         throws(AdminError)
     {
         // Each file is read back too.
         let cost = manifests.reduce(ByteCount.zero) { $0 + $1.geometry.length }.percent(
-            context.allowance.paysForReceiving ? 220 : 110)
+            (context.allowance.paysForReceiving ? 113 : 3) + (isWritten ? 107 : 0))
         let left = max(.zero, context.allowance.usage.remaining(for: .replication) - reserve)
         guard !target.bucket.settings.isFree, cost > left else { return }
         throw AdminError(
@@ -195,7 +213,9 @@ final class OwnStore: Sendable {
         let records = manifests.flatMap {
             [context.remote[$0.file]?.record(of: $0.file, isWanted: false), new?.record(of: $0.file, isWanted: true)]
         }.compactMap(\.self)
-        guard !records.isEmpty else { return }
+        guard !records.isEmpty else {
+            return state.withLock { for manifest in manifests { $0.faulty[manifest.file] = nil } }
+        }
         guard !context.isReplaced() else { throw CancellationError() }
         try await context.writeQueue.perform { try $0.write(remoteFiles: records) }
         for manifest in manifests {

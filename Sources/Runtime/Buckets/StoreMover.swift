@@ -16,6 +16,8 @@ import Transport
 final class StoreMover: Sendable {
     /// A turn ends after this many failures that have cost traffic.
     private static let failureLimit = 4
+    /// The disk that stays free for files that do not fit, and are read through the cache.
+    private static let leastCache = ByteCount.megabytes(64)
 
     private let store: OwnStore
     private let context: BucketContext
@@ -23,6 +25,8 @@ final class StoreMover: Sendable {
 
     /// The URL of the bucket to which `state` refers; empty for the disk.
     private let countedFor = Mutex<String?>(nil)
+    private let wasted = Mutex<(since: ContinuousClock.Instant, bytes: ByteCount, causes: [FileID: String])>(
+        (.now, .zero, [:]))
 
     init(_ store: OwnStore) { (self.store, context) = (store, store.context) }
 
@@ -136,19 +140,63 @@ final class StoreMover: Sendable {
         let (target, name) = (isOwn ? try await store.target() : nil, manifest.posting.name.excerpt)
         guard target != nil || context.remote[file] != nil else { return }
         guard route?.own ?? .complete == .complete else {
-            throw AdminError(.conflict, "“\(name)” is not complete here; post it again.")
+            // A backup may be older than the file's move.
+            guard let target, try await target.holds(manifest) else {
+                throw AdminError(.conflict, "“\(name)” is not complete here; post it again.")
+            }
+            try await store.settle([manifest], at: target.location)
+            context.fileStore.stored(manifest.pieces.indices, of: file)
+            return context.inbox.post(.file(.checked(file, manifest.pieces.indices, isSound: true)))
         }
-        if let target {
-            // Readers keep a quarter of the share.
-            try store.checkAllowance(for: [manifest], to: target, leaving: context.allowance.usage.limits.most / 4)
-            try await store.copy(manifest, from: readers(of: manifest), to: target)
-        } else if try context.folder.freeDisk() < manifest.geometry.length {
-            throw AdminError(
-                .noRoom, "“\(name)” takes \(manifest.geometry.length), and the disk has no room for it; make room.")
-        } else {
-            try await context.folder.copy(manifest, from: readers(of: manifest))
-        }
+        try checkRoom(for: manifest, in: target)
+        try await copy(manifest, to: target)
         try await store.settle([manifest], at: target?.location)
+    }
+
+    private func checkRoom(for manifest: Manifest, in target: BucketStore?) throws {
+        if let bucket = target ?? context.remote[manifest.file]?.store.flatMap({ store.stores[$0] }) {
+            // Readers keep a quarter of the share.
+            try store.checkAllowance(
+                for: [manifest], to: bucket, leaving: context.allowance.usage.limits.most / 4, isWritten: target != nil)
+        }
+        let length = manifest.geometry.length
+        guard target == nil, try context.folder.freeDisk() < min(length + Self.leastCache, state.withLock(\.bytes))
+        else { return }
+        throw AdminError(
+            .noRoom, "“\(manifest.posting.name.excerpt)” takes \(length), and the disk has no room for it; make room.")
+    }
+
+    /// Once failed attempts have taken a hundredth of the share, those that have failed wait for the next day.
+    private func copy(_ manifest: Manifest, to target: BucketStore?) async throws {
+        let limit = min(context.allowance.usage.limits.most / 100, .gigabytes(10))
+        let earlier = wasted.withLock {
+            if .now - $0.since > .seconds(86_400) { $0 = (.now, .zero, [:]) }
+            return $0.bytes > limit ? $0.causes[manifest.file] : nil
+        }
+        if let earlier {
+            throw AdminError(.failed, "The node tries again within a day, or when you restart it. \(earlier)")
+        }
+        let sent = Atomic(0)
+        let counted: [ByteReader] = await readers(of: manifest).map { reader in
+            { bytes, sink in
+                try await reader(bytes, sink)
+                sent.add(bytes.count, ordering: .relaxed)
+            }
+        }
+        do {
+            if let target {
+                try await store.copy(manifest, from: counted, to: target)
+            } else {
+                try await context.folder.copy(manifest, from: counted)
+            }
+        } catch let error where sent.load(ordering: .relaxed) > 0 {
+            wasted.withLock {
+                ($0.bytes, $0.causes[manifest.file]) = (
+                    $0.bytes + ByteCount(sent.load(ordering: .relaxed)), Self.sentence(about: error)
+                )
+            }
+            throw error
+        }
     }
 
     /// Where the bytes may be, the cheapest first.

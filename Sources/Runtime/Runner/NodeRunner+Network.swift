@@ -74,12 +74,14 @@ extension NodeRunner {
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {
-        var (client, connections) = (peers, HTTPClient.Settings())
+        var (client, free, connections) = (peers, peers, HTTPClient.Settings())
         connections.connectionsPerHost = 2 * PieceCache.fetchLimit
         client.httpClient = try HTTPClient(settings: connections)
+        free.httpClient = try HTTPClient(settings: connections)
         let context = BucketContext(
             own: identity.nodeID, folder: folder, fileStore: fileStore, inbox: inbox, routing: routing,
-            writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client
+            writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client,
+            freeClient: free
         ) { [replacement] in replacement.remaining != nil }
         return try BucketService(context, database)
     }

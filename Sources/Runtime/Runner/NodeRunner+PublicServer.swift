@@ -70,7 +70,8 @@ extension NodeRunner {
         services.buckets = buckets
         services.torrents = TorrentService(
             isOn: settings.torrents,
-            library: TorrentLibrary(at: data.torrentsPath, open: buckets.open, manifest: fileStore.manifest),
+            library: TorrentLibrary(
+                at: data.torrentsPath, open: buckets.open(forTorrent:), manifest: fileStore.manifest),
             routing: routing, inbox: inbox, client: client, allowance: allowance, card: card
         ) { [secureAddress] in secureAddress.direct?.port }
         services.otherNames = { [postedFileNames] in postedFileNames.names(of: $0) }

@@ -203,7 +203,7 @@ final class FileStore: Sendable {
 
     private func examine(_ manifest: Manifest) {
         let file = manifest.file
-        guard remote[file] == nil else { return }
+        guard remote[file] == nil else { return inbox.post(.file(.completed(file, sha256: manifest.posting.sha256))) }
         attempt(.file(.damaged(file)), when: .damage) { () throws(StorageError) in
             let (digest, damaged) = try self.folder.examine(manifest)
             guard damaged.isEmpty else {

@@ -84,7 +84,15 @@ struct SourceService: SourceHost {
         var request = PostRequest(
             name: described.name, mediaType: described.mediaType, length: described.length, replicas: 0)
         request.keepsCopies = true
-        return try await publisher.post([request], keptBy: .source(object)) { [file] }[0].value.posting
+        // A copy for a member that does not have this source may be the last one, and stays on the disk.
+        let holdsCopy = own == .complete && !publisher.fileStore.isKeptBySource(id)
+        let keeping = object.flatMap { found in
+            holdsCopy
+                && catalogue.entries.posting(of: id).map {
+                    publisher.buckets.sources.siblings.has(found.source, $0.publisher)
+                } != true ? nil : found
+        }
+        return try await publisher.post([request], keptBy: .source(keeping)) { [file] }[0].value.posting
     }
 
     func askForCopies(of file: FileID) async throws { try await publisher.askForCopies(of: file) }

@@ -30,5 +30,8 @@ extension Database {
 extension GRDB::Database {
     func noteLeftover(_ file: FileID) throws {
         try run("INSERT OR IGNORE INTO leftovers (file) VALUES (?)", [file.bytes.data])
+        try run(
+            "UPDATE remote_files SET is_wanted = 0, checksum = row_sum('remote_files', file, store, object, 0) WHERE file = ?",
+            [file.bytes.data])
     }
 }

@@ -31,7 +31,7 @@ extension PieceFolder {
             switch file.bytes {
             case .incoming(let incoming): try incoming.move(to: id)
             case .outside(let target): try link(id, to: target)
-            case .remote: try discard(id)
+            case .remote: break
             }
         }
         let local = files.filter { if case .remote = $0.file.bytes { false } else { true } }

@@ -11,6 +11,7 @@ struct Extent: Sendable {
     var isFilling = false
     /// Whether this process has fetched it. Others may have suffered a power cut, and are of no use without hashes.
     var isFresh = false
+    var unreadSince: ContinuousClock.Instant?
     var lastUse = 0
     var verification = Verification()
 

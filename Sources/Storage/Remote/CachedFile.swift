@@ -1,5 +1,5 @@
 import CLinux
-import Catalogue
+public import Catalogue
 import Dispatch
 import Glibc
 import Overlay
@@ -19,7 +19,7 @@ public struct CachedFile: Sendable {
     private static let attemptLimit = 8
 
     public let id: FileID
-    let geometry: PieceGeometry
+    public let geometry: PieceGeometry
     let hashes: (@Sendable () throws -> [Bytes32])?
     let fetch: Fetch
     private let cache: PieceCache
@@ -114,7 +114,8 @@ public struct CachedFile: Sendable {
     }
 
     private func bytes(at offset: Int64, of wanted: Range<Int64>, in extent: Extent) -> Range<Int64> {
-        offset..<min(offset + Self.partSize, wanted.upperBound, extent.end)
+        // A slow reader keeps its part open, so it need not be fetched again if it is evicted meanwhile.
+        offset..<min(offset + max(PieceCache.longestFetch, geometry.pieceSize.bytes), wanted.upperBound, extent.end)
     }
 
     private func load(_ bytes: Range<Int64>, in extent: Extent) async throws -> Part {
@@ -127,7 +128,7 @@ public struct CachedFile: Sendable {
         }
         // Read-ahead would bring bytes into memory that then pass for verified.
         posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_RANDOM)
-        try await PieceStream(geometry, hashes: hashes).run(
+        try await cache.stream(of: self, hashes: hashes).run(
             file.reader(of: id, from: start), over: geometry.bytes(of: pieces))
         if hashes != nil { cache.noteVerified(pieces, in: extent, changed: changed) }
         return (try file.duplicate(), start, bytes.upperBound)

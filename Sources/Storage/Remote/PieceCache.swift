@@ -10,7 +10,9 @@ import Synchronization
 public final class PieceCache: Sendable {
     /// Further fetches wait, as do those that would fill more than half of the cache together.
     public static let fetchLimit = 32
-    private static let longestFetch: Int64 = 4 << 20
+    static let longestFetch: Int64 = 4 << 20
+    /// About how long a listener takes for what is fetched ahead.
+    private static let crowdedTime = Duration.seconds(300)
 
     private typealias Waiter = CheckedContinuation<(any Error)?, Never>
 
@@ -20,6 +22,8 @@ public final class PieceCache: Sendable {
         /// The readers of each extent that is being fetched.
         var fetches: [UInt64: [(offset: Int64, waiter: Waiter)]] = [:]
         var fetching: Int64 = 0
+        /// Nothing is fetched ahead before this time, since the cache could not keep it until it is read.
+        var crowdedUntil = ContinuousClock.now
         /// Readers whose fetch cannot begin yet.
         var queued: [Waiter] = []
     }
@@ -27,6 +31,7 @@ public final class PieceCache: Sendable {
     private let folder: PieceFolder
     private let path: String
     private let state: Mutex<State>
+    private let firstHashes = FirstHashes()
     /// Extents are removed before those that take their room are created.
     private let disk = DispatchQueue(label: "potluck.cache")
 
@@ -60,7 +65,10 @@ public final class PieceCache: Sendable {
         }
     }
 
-    public func remove(_ file: FileID) { state.withLock { delete($0.index.removeAll(of: file)) } }
+    public func remove(_ file: FileID) {
+        firstHashes.forget(file)
+        state.withLock { delete($0.index.removeAll(of: file)) }
+    }
 
     /// Takes a whole file out of the folder of posted files. It stays cached if it fits.
     public func adopt(_ file: FileID, length: ByteCount) async {
@@ -84,6 +92,12 @@ public final class PieceCache: Sendable {
 
     func path(of extent: Extent) -> String { "\(path)/\(extent.name)" }
 
+    func stream(of file: CachedFile, hashes: [Bytes32]?) -> PieceStream {
+        PieceStream(file.geometry) { [firstHashes] piece, hash in
+            hashes.map { $0[piece] == hash } ?? firstHashes.admit(hash, of: piece, in: file.id)
+        }
+    }
+
     func contains(_ bytes: Range<Int64>, of file: FileID) -> Bool {
         state.withLock { $0.index.firstMissing(bytes, of: file, hasArrived: true) == nil }
     }
@@ -94,9 +108,9 @@ public final class PieceCache: Sendable {
             guard let extent = state.index.extent(of: file.id, from: offset), extent.bytes.contains(offset),
                 offset < extent.end
             else { return nil }
-            state.index.use(extent)
+            state.index.use(extent) { $0.unreadSince = nil }
             let ahead = (offset..<offset + 2 * step(at: offset, of: wanted, state)).clamped(to: wanted)
-            if state.fetches.count < Self.fetchLimit / 2, state.fetching < state.limit / 4,
+            if state.fetches.count < Self.fetchLimit / 2, state.crowdedUntil <= .now, state.fetching < state.limit / 4,
                 let next = state.index.firstMissing(ahead, of: file.id)
             {
                 _ = beginFetch(of: file, at: next, of: wanted, &state)
@@ -157,14 +171,19 @@ public final class PieceCache: Sendable {
                 delete([next])
             }
         }
-        let extent = Extent(file: file.id, bytes: bytes, end: bytes.lowerBound, isFilling: true, isFresh: true)
+        let extent = Extent(
+            file: file.id, bytes: bytes, end: bytes.lowerBound, isFilling: true, isFresh: true, unreadSince: .now)
         guard
             state.fetches.isEmpty
                 || state.fetches.count < Self.fetchLimit && state.fetching + extent.size <= state.limit / 2
         else { return nil }
         state.index.insert(extent)
         (state.fetches[extent.number], state.fetching) = ([], state.fetching + extent.size)
-        delete(state.index.evict(toFit: state.limit))
+        let evicted = state.index.evict(toFit: state.limit)
+        if evicted.contains(where: { $0.unreadSince.map { .now - $0 < Self.crowdedTime } == true }) {
+            state.crowdedUntil = .now + Self.crowdedTime
+        }
+        delete(evicted)
         Task { await fetch(extent, of: file) }
         return extent
     }
@@ -176,7 +195,7 @@ public final class PieceCache: Sendable {
         do {
             let (target, hashes) = try await disk.perform { (try self.create(extent), try file.hashes?()) }
             opened = target
-            var stream = PieceStream(file.geometry, hashes: hashes)
+            var stream = stream(of: file, hashes: hashes)
             stream.received = { try target.write($0, at: $1 - start) }
             stream.verified = {
                 end.store($0, ordering: .sequentiallyConsistent)

@@ -38,7 +38,7 @@ extension IngestedFile {
 
     /// Hashes a file that stays in its bucket.
     /// - Parameter inspect: sees all bytes, in their order.
-    public init(hashing file: CachedFile, inspect: ([UInt8]) -> Void) async throws {
+    public init(hashing file: CachedFile, inspect: ([UInt8]) async throws -> Void) async throws {
         var (tree, flat) = (FileHasher(), WholeFileHasher())
         let all = 0..<file.geometry.length.bytes
         for start in stride(from: 0, to: all.upperBound, by: Int(CachedFile.partSize)) {
@@ -47,7 +47,7 @@ extension IngestedFile {
                 tree.update(leaves: $0)
                 flat.update($0)
             }
-            inspect(bytes)
+            try await inspect(bytes)
         }
         self.init(digests: tree.finish(), sha256: flat.finish(), bytes: .remote)
     }

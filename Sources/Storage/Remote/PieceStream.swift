@@ -6,14 +6,17 @@ import Synchronization
 /// Verifies consecutive pieces while they arrive.
 struct PieceStream: Sendable {
     private let geometry: PieceGeometry
-    private let hashes: [Bytes32]?
+    private let isSound: @Sendable (_ piece: Int, _ hash: Bytes32) -> Bool
     /// Called with bytes that are not verified yet, and their offset.
     var received: @Sendable (UnsafeRawBufferPointer, Int64) throws -> Void = { _, _ in }
     /// Called with the end of each sound piece.
     var verified: @Sendable (Int64) -> Void = { _ in }
 
-    /// - Parameter hashes: nil if they are not known yet; every piece then counts as sound.
-    init(_ geometry: PieceGeometry, hashes: [Bytes32]?) { (self.geometry, self.hashes) = (geometry, hashes) }
+    init(_ geometry: PieceGeometry, isSound: @escaping @Sendable (Int, Bytes32) -> Bool) {
+        (self.geometry, self.isSound) = (geometry, isSound)
+    }
+
+    init(_ geometry: PieceGeometry, hashes: [Bytes32]) { self.init(geometry) { hashes[$0] == $1 } }
 
     /// - Throws: `DamagedPiece` for a wrong or short piece, and the errors of `reader` and `received`.
     func run(_ reader: ByteReader, over bytes: Range<Int64>) async throws {
@@ -47,10 +50,10 @@ struct PieceStream: Sendable {
             let end = geometry.bytes(of: piece).upperBound
             let part = UnsafeRawBufferPointer(rebasing: rest.prefix(Int(end - offset)))
             try received(part, offset)
-            if hashes != nil { hasher.update(part) }
+            hasher.update(part)
             (rest, offset) = (rest.dropFirst(part.count), offset + Int64(part.count))
             guard offset == end else { continue }
-            if let hashes, hasher.finish() != hashes[piece] { throw DamagedPiece(piece) }
+            guard isSound(piece, hasher.finish()) else { throw DamagedPiece(piece) }
             verified(end)
         }
     }

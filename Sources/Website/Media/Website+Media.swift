@@ -27,10 +27,12 @@ extension Website {
         guard !remaining.isEmpty else { return }
         let snapshot = try await node.current()
         var found: [(id: String, posting: Posting, media: MediaFacts)] = []
-        for publication in remaining.filter({ snapshot.isWhole(here: $0.file) }).prefix(Self.examinedTogether)
+        for publication in remaining.filter({ snapshot.isWhole(here: $0.file) }).shuffled().prefix(
+            Self.examinedTogether)
         where !Task.isCancelled {
-            guard let posting = publication.posting(in: snapshot), let media = try? await examine(publication, posting)
-            else { continue }
+            guard let posting = publication.posting(in: snapshot) else { continue }
+            // A bucket that hangs would hold up all maintenance.
+            guard let media = try? await examine(publication, posting) else { break }
             found.append((publication.id, posting, media))
         }
         try await store.change { [found] records in

@@ -69,6 +69,11 @@ final class RequestLimits: Sendable {
         if count > 0 { try spend(count, of: parties(of: request, account), "You have asked for too many pages") }
     }
 
+    /// A bucket's listing costs traffic even if the page is not sent.
+    func chargeListing(of count: Int, to request: WebRequest) {
+        for _ in 0..<count / 50 { try? spend(1, of: parties(of: request, nil), "") }
+    }
+
     /// Stable names are links to files. Their limit is higher than that of pages, and separate from it, since a whole
     /// campus may download an episode from one address.
     func admitStableName(from household: AddressRange) throws(HTTPError) {

@@ -51,5 +51,6 @@ public protocol BucketSourceHost: Sendable {
     /// Its bytes, before it is posted.
     func content(of object: SourceObject) throws -> any RemoteFile
     /// Throws if the bytes contradict the object's own checksum.
-    func hash(_ object: SourceObject) async throws -> IngestedFile
+    /// - Parameter pace: called with the number of bytes so far, and may wait.
+    func hash(_ object: SourceObject, pace: @Sendable (Int64) async throws -> Void) async throws -> IngestedFile
 }

@@ -2,6 +2,7 @@ import Buckets
 import Edge
 import Foundation
 import Operations
+import Overlay
 import Primitives
 import Routing
 import Storage
@@ -12,6 +13,8 @@ extension SourceLibrary {
         var lookUps = RecentQuestions<BucketObject?>(limit: 2000)
         var listings = RecentQuestions<[FolderEntry]>(limit: 32)
         var hashing: [String: SourceVersion] = [:]
+        /// For the latest versions with wrong bytes: how long they are not read again.
+        var pauses: [FileID: Duration] = [:]
         var nextCheck = ContinuousClock.now
     }
 
@@ -63,10 +66,32 @@ extension SourceLibrary {
             } catch is AdminError {
                 // The bytes are right, and are sent without a posting for a while.
                 try? await Task.sleep(for: .seconds(60))
+            } catch is NoDemand {
+                // Readers of ranges go on.
             } catch {
                 version.allow(upTo: nil)
+                if error is DamagedPiece { try? await Task.sleep(for: nextPause(for: version.file.id)) }
             }
             if buckets.hashing[key] === version { buckets.hashing[key] = nil }
+        }
+    }
+
+    private func nextPause(for version: FileID) -> Duration {
+        let pause = min(buckets.pauses[version].map { $0 * 3 } ?? .milliseconds(100), .seconds(3600))
+        if buckets.pauses.count >= Self.hashingLimit { buckets.pauses = [:] }
+        buckets.pauses[version] = pause
+        return pause
+    }
+
+    private struct NoDemand: Error {}
+
+    func waitForDemand(for version: SourceVersion, at offset: Int64) async throws {
+        let began = ContinuousClock.now
+        while !version.demand.paysForReading(offset) {
+            guard .now - began < (buckets.hashing.count < Self.hashingLimit / 2 ? .seconds(600) : .seconds(1)) else {
+                throw NoDemand()
+            }
+            try await Task.sleep(for: .milliseconds(250))
         }
     }
 
@@ -95,14 +120,18 @@ extension SourceLibrary {
     }
 
     /// With the folder's marker, if it has one.
-    func entries(inBucketAt segments: [String]) async throws -> [FolderEntry] {
+    /// - Parameter isProbe: whether only the first is needed.
+    func entries(inBucketAt segments: [String], isProbe: Bool = false) async throws -> [FolderEntry] {
         @Sendable func isShown(_ name: String) -> Bool { name.utf8.first != UInt8(ascii: ".") && name.isPrintable }
         guard segments.allSatisfy(isShown) else { return [] }
-        let question = buckets.listings.ask(PercentEncoding.encode(segments.joined(separator: "/"))) { [host] in
+        let question = buckets.listings.ask("\(isProbe) " + PercentEncoding.encode(segments.joined(separator: "/"))) {
+            [host] in
             var all: [FolderEntry] = []
-            try await host.buckets.bucket(of: segments[0]).list(segments.dropFirst().map { $0 + "/" }.joined()) {
+            try await host.buckets.bucket(of: segments[0]).list(
+                segments.dropFirst().map { $0 + "/" }.joined(), pageSize: isProbe ? 20 : 1000
+            ) {
                 all += $0
-                return all.count <= Visit.indexLimit
+                return all.count <= Visit.indexLimit && !(isProbe && $0.contains { isShown($0.name) })
             }
             return all
         }

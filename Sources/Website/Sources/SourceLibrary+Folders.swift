@@ -65,7 +65,7 @@ extension SourceLibrary {
     func hasIndex(at segments: [String]) async throws -> Bool {
         if let source = site.settings.sources()[segments[0]], source.s3 != nil {
             return source.index == false
-                ? false : try await !entries(inBucketAt: segments).isEmpty || segments.count == 1
+                ? false : try await !entries(inBucketAt: segments, isProbe: true).isEmpty || segments.count == 1
         }
         return try await indexedFolder(at: segments) != nil
     }

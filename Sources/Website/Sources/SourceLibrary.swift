@@ -136,7 +136,7 @@ actor SourceLibrary {
         case .inFolder(let file): hashed = try await queue.perform { try file.hash() }
         case .arriving(let file): hashed = try await queue.perform { try file.finish() }
         case .inBucket(let object, _):
-            hashed = try await host.buckets.hash(object)
+            hashed = try await host.buckets.hash(object) { try await self.waitForDemand(for: version, at: $0) }
             version.allow(upTo: version.file.length.bytes)
             guard buckets.hashing[key] === version else { return }
         }

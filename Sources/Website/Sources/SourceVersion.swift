@@ -114,6 +114,9 @@ final class Demand: Sendable {
 
     func add(_ count: Int64) { bytes.add(count, ordering: .relaxed) }
 
+    /// Whether it is worth fetching so much of a file in order to hash it. Crawlers and players take only a little.
+    func paysForReading(_ count: Int64) -> Bool { count <= 4 * bytes.load(ordering: .relaxed) + (2 << 20) }
+
     /// Copies cost this node one more download, so a file gets them with its third reader.
     func paysForCopies(of length: ByteCount) -> Bool {
         length > PathFile.smallLimit && bytes.load(ordering: .relaxed) > 2 * length.bytes

@@ -57,7 +57,13 @@ extension Visit {
     }
 
     private func entries() async throws -> [FolderEntry] {
-        guard !isSource else { return try await site.library.entries(at: request.segments) }
+        guard !isSource else {
+            let entries = try await site.library.entries(at: request.segments)
+            if site.settings.sources()[request.segments[0]]?.s3 != nil {
+                site.limits.chargeListing(of: entries.count, to: request)
+            }
+            return entries
+        }
         let (entries, snapshot) = (try await treeEntries(limit: Self.indexLimit + 1), try await site.node.recent())
         guard entries.count <= Self.indexLimit else { throw Self.indexTooLong }
         return entries.filter { $0.file.map { snapshot.posting(here: $0) != nil } ?? true }
