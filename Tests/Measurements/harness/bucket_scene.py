@@ -191,6 +191,8 @@ class Scene:
             response = self.get(link, Range="bytes=0-0").response
             return response.headers.get("ETag", "").strip('"') if response else ""
 
+        # A short range does not make the node hash the file.
+        self.get(link)
         until(TIMEOUT, lambda: bool(re.fullmatch(r"[a-z2-7]{52}", tag())), f"{link} has an ID")
         return tag()
 

@@ -1,5 +1,6 @@
 """An archive of 5 GB behind a cache of 200 MB. No proxy is in the way."""
 
+import os
 import random
 import time
 from collections import Counter
@@ -74,6 +75,8 @@ def first_bytes(scene: Scene, which: str, links: list[str], keys: list[str]) -> 
         took = 1_000 * (time.monotonic() - began)
         return took if reading.finish().status == 200 else float("nan")
 
+    # Here the bucket shares the node's disk, and its unwritten gigabytes would delay the node's `fsync`.
+    os.sync()
     bucket, direct, added = scene.bucket, [], []
     for number in SAMPLES:
         key = keys[number]
@@ -82,6 +85,7 @@ def first_bytes(scene: Scene, which: str, links: list[str], keys: list[str]) -> 
     found = f"{median(added):.0f} ms, at most {max(added):.0f} ms"
     scene.figures.number("the first byte from the bucket, median", median(direct), "ms", 1)
     scene.figures.promise(f"  added for a cold file {which}", found, "at most 200 ms", all(ms <= 200 for ms in added))
+    scene.figures.note("each: " + " ".join(f"{ms:.0f}" for ms in added))
 
 
 def cached_speed(scene: Scene, link: str) -> None:
