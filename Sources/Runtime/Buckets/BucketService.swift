@@ -114,14 +114,15 @@ final class BucketService: Service, BucketBackend {
         for client in [context.client, context.freeClient] where !context.isReplaced() { client.httpClient.stop() }
     }
 
+    /// Several sentences may end in the same cause.
     func report() {
         var sentences: [String] = []
         for case let sentence? in [
             mover.problem, failedDeletion.withLock(\.self), failedInspection.withLock(\.self), store.problem,
             sources.problem,
         ]
-            + inUse.map(\.problem) where !sentences.contains(where: { $0.hasSuffix(sentence) })
-        {
+            + inUse.map(\.problem)
+        where !sentences.contains(where: { $0.hasSuffix(sentence.split(separator: ". ").last ?? "") }) {
             sentences.append(sentence)
         }
         context.alerts.update(.bucket, sentences.isEmpty ? nil : sentences.joined(separator: " "))
