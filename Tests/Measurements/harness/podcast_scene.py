@@ -24,14 +24,7 @@ class PodcastNode(Node):
 
 
 class PodcastScene:
-    def __init__(
-        self,
-        network: Network,
-        host: Origin,
-        folder: Folder,
-        figures: Figures,
-        is_long: bool,
-    ) -> None:
+    def __init__(self, network: Network, host: Origin, folder: Folder, figures: Figures, is_long: bool) -> None:
         self.node, self.host, self.folder = network.nodes[0], host, folder
         self.figures, self.expect, self.is_long = figures, figures.expect, is_long
         self.owner = account(self.node, "olga", "--owner")
@@ -57,20 +50,12 @@ class PodcastScene:
         view = json.loads(outcome.stdout or "{}") | {"status": outcome.returncode}
         if view.get("problem") or "imported" not in view:
             raise Broken(f"importing {target}: {outcome.stderr.strip()}")
-        return {
-            name: view[name]
-            for name in ("status", "imported", "present", "failed")
-            if view[name]
-        }
+        return {name: view[name] for name in ("status", "imported", "present", "failed") if view[name]}
 
     def ask(self, link: str, fields: dict | None = None, method: str = "GET") -> Reply:
         """One request of a stranger. A path means the first node."""
         url = urlsplit(urljoin(self.node.url, link))
-        return Visitor(url).request(
-            method,
-            url.path + (url.query and f"?{url.query}"),
-            fields=APP | (fields or {}),
-        )
+        return Visitor(url).request(method, url.path + (url.query and f"?{url.query}"), fields=APP | (fields or {}))
 
     def get(self, link: str, fields: dict | None = None) -> Reply:
         """Follows temporary redirects."""
@@ -89,48 +74,22 @@ class PodcastScene:
         return shows.parse(self.feed(channel))["episodes"]
 
     def audio(self, channel: str) -> list[bytes]:
-        return [
-            self.get(shows.enclosure(episode)).body
-            for episode in self.episodes(channel)
-        ]
+        return [self.get(shows.enclosure(episode)).body for episode in self.episodes(channel)]
 
     def expect_moved(self, show: shows.Show, channel: str = "") -> None:
-        self.expect(
-            "  differences for apps",
-            shows.differences(show.feed(), self.feed(channel or show.name)),
-            [],
-        )
-        self.expect(
-            "  the audio is the same",
-            self.audio(channel or show.name) == [a.body for a in show.audio],
-            True,
-        )
+        self.expect("  differences for apps", shows.differences(show.feed(), self.feed(channel or show.name)), [])
+        self.expect("  the audio is the same", self.audio(channel or show.name) == [a.body for a in show.audio], True)
 
-    def save(
-        self,
-        path: str,
-        files: list[tuple[str, bytes]] = (),
-        field: str = "file",
-        **form: str,
-    ) -> None:
+    def save(self, path: str, files: list[tuple[str, bytes]] = (), field: str = "file", **form: str) -> None:
         """Sends one of the owner's forms."""
         if (reply := self.owner.submit_files(path, files, field, **form)).status != 303:
-            raise Broken(
-                f"{path} answers {reply.status}: {reply.find(r'(?s)<main(.{0,1500})')}"
-            )
+            raise Broken(f"{path} answers {reply.status}: {reply.find(r'(?s)<main(.{0,1500})')}")
 
 
 def downloads(publisher: Visitor, page: str) -> tuple[int, ...]:
     """Complete downloads, partial downloads, and bytes."""
-    rows = list(
-        csv.DictReader(
-            publisher.request("GET", f"{page}/downloads.csv").text.splitlines()
-        )
-    )
-    return tuple(
-        sum(int(row[column]) for row in rows)
-        for column in ("complete", "partial", "bytes")
-    )
+    rows = list(csv.DictReader(publisher.request("GET", f"{page}/downloads.csv").text.splitlines()))
+    return tuple(sum(int(row[column]) for row in rows) for column in ("complete", "partial", "bytes"))
 
 
 def page_of(link: str) -> str:

@@ -23,9 +23,7 @@ NOTES = '<p>Grüße &amp; <a href="https://example.org/?a=1&amp;b=2">links</a></
 def mp3(seconds: int = 1) -> bytes:
     """Silence at 128 kbit/s, with an ID3v1 tag that makes each file different."""
     frame = b"\xff\xfb\x94\xc0".ljust(384, b"\0")
-    return frame * round(seconds / 0.024) + f"TAG{secrets.token_hex(8)}".encode().ljust(
-        128, b"\0"
-    )
+    return frame * round(seconds / 0.024) + f"TAG{secrets.token_hex(8)}".encode().ljust(128, b"\0")
 
 
 def png(side: int = 1400) -> bytes:
@@ -35,8 +33,7 @@ def png(side: int = 1400) -> bytes:
         b"IDAT" + zlib.compress(bytes(side * (1 + (side + 7) // 8))), b"IEND",
     )  # fmt: skip
     return b"\x89PNG\r\n\x1a\n" + b"".join(
-        struct.pack(">I", len(chunk) - 4) + chunk + struct.pack(">I", zlib.crc32(chunk))
-        for chunk in chunks
+        struct.pack(">I", len(chunk) - 4) + chunk + struct.pack(">I", zlib.crc32(chunk)) for chunk in chunks
     )
 
 
@@ -57,13 +54,9 @@ class Show:
         return f"{self.host.url}{self.name}/{path}"
 
     def redirect(self, url: str, status: int = 302) -> str:
-        return self.serve(
-            secrets.token_hex(4), Resource(status=status, fields={"Location": url})
-        )
+        return self.serve(secrets.token_hex(4), Resource(status=status, fields={"Location": url}))
 
-    def add(
-        self, path: str = "", audio: bytes = b"", redirects: int = 0, **tags: str | None
-    ) -> None:
+    def add(self, path: str = "", audio: bytes = b"", redirects: int = 0, **tags: str | None) -> None:
         """Adds a newer episode. `tags` replace the usual elements; None removes one."""
         number, resource = len(self.items) + 1, Resource(audio or mp3())
         url = self.serve(path or f"{number}.mp3", resource)
@@ -74,24 +67,12 @@ class Show:
             "pubDate": formatdate(FIRST_DATE + number * 86_400), "link": f"https://example.org/{number}?a&b",
             "itunes:season": "2", "itunes:episode": str(number),
         }  # fmt: skip
-        elements = "".join(
-            f"<{tag}>{html.escape(text)}</{tag}>"
-            for tag, text in (usual | tags).items()
-            if text
-        )
-        enclosure = (
-            f'<enclosure url="{html.escape(url)}" length="1" type="audio/mpeg"/>'
-        )
+        elements = "".join(f"<{tag}>{html.escape(text)}</{tag}>" for tag, text in (usual | tags).items() if text)
+        enclosure = f'<enclosure url="{html.escape(url)}" length="1" type="audio/mpeg"/>'
         self.items.insert(0, f"<item>{elements}{enclosure}</item>\n")
         self.audio.insert(0, resource)
 
-    def feed(
-        self,
-        start: int = 0,
-        end: int | None = None,
-        next_page: str = "",
-        encoding: str = "UTF-8",
-    ) -> bytes:
+    def feed(self, start: int = 0, end: int | None = None, next_page: str = "", encoding: str = "UTF-8") -> bytes:
         link = next_page and f'<atom:link rel="next" href="{next_page}"/>'
         return (
             f'<?xml version="1.0" encoding="{encoding}"?>\n'
@@ -112,9 +93,7 @@ class Show:
 
         def stand_in(url: str, content: bytes) -> str:
             name = urlsplit(url.strip()).path.rpartition("/")[2]
-            return urls.get(url) or urls.setdefault(
-                url, self.serve(f"{len(urls)}/{name}", Resource(content))
-            )
+            return urls.get(url) or urls.setdefault(url, self.serve(f"{len(urls)}/{name}", Resource(content)))
 
         for element in root.iter():
             tag = element.tag.rpartition("}")[2]
@@ -131,13 +110,9 @@ class Show:
 
 def parse(feed: bytes) -> dict:
     """What gPodder reads; the newest episode first. Items need a file, whose URL stands in for an empty GUID."""
-    show = importlib.import_module("podcastparser").parse(
-        "http://127.0.0.1/", io.BytesIO(feed)
-    )
+    show = importlib.import_module("podcastparser").parse("http://127.0.0.1/", io.BytesIO(feed))
     episodes = [one | {"guid": one["guid"] or enclosure(one)} for one in show["episodes"] if one["enclosures"]]
-    return show | {
-        "episodes": sorted(episodes, key=lambda episode: -episode["published"])
-    }
+    return show | {"episodes": sorted(episodes, key=lambda episode: -episode["published"])}
 
 
 def enclosure(episode: dict) -> str:
@@ -147,21 +122,14 @@ def enclosure(episode: dict) -> str:
 def note_text(episode: dict) -> str:
     """Without markup and white space."""
     markup = re.sub(
-        r"(?is)<(script|style)\b.*?</\1>|<!--.*?-->|</?[a-z][^>]*>",
-        "",
-        episode.get("description_html", ""),
+        r"(?is)<(script|style)\b.*?</\1>|<!--.*?-->|</?[a-z][^>]*>", "", episode.get("description_html", "")
     )
-    return "".join(
-        html.unescape(
-            markup if "description_html" in episode else episode["description"]
-        ).split()
-    )
+    return "".join(html.unescape(markup if "description_html" in episode else episode["description"]).split())
 
 
 def note_links(episode: dict) -> set[str]:
     links = re.findall(
-        r"""(?i)<a\s[^>]*?href=(["'])\s*((?:https?|mailto):.*?)\s*\1""",
-        episode.get("description_html", ""),
+        r"""(?i)<a\s[^>]*?href=(["'])\s*((?:https?|mailto):.*?)\s*\1""", episode.get("description_html", "")
     )
     return {unquote(html.unescape(link)) for _, link in links}
 
@@ -177,14 +145,9 @@ def differences(original: bytes, imported: bytes) -> list[str]:
     for before, after in zip(old, new, strict=True):
         keys = "guid", "published", "title", "link", "season", "number"
         changes = [
-            f"{key} {before.get(key)!r} → {after.get(key)!r}"
-            for key in keys
-            if before.get(key) != after.get(key)
+            f"{key} {before.get(key)!r} → {after.get(key)!r}" for key in keys if before.get(key) != after.get(key)
         ]
-        changes += [
-            f"no link to {link}"
-            for link in sorted(note_links(before) - note_links(after))
-        ]
+        changes += [f"no link to {link}" for link in sorted(note_links(before) - note_links(after))]
         if note_text(before) not in ("", note_text(after)):
             changes.append("other notes")
         found += [f"{before['guid']}: {change}" for change in changes]

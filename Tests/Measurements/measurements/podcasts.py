@@ -385,6 +385,7 @@ def audits(scene: PodcastScene) -> None:
 STEPS = {
     "moving_in": podcast_imports.moving_in,
     "odd_feeds": podcast_imports.odd_feeds,
+    "awkward": podcast_imports.awkward_hosts,
     "failures": podcast_imports.failures,
     "interruptions": podcast_imports.interruptions,
     "website": podcast_imports.website,
