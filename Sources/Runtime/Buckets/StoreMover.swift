@@ -25,6 +25,8 @@ final class StoreMover: Sendable {
 
     /// The URL of the bucket to which `state` refers; empty for the disk.
     private let countedFor = Mutex<String?>(nil)
+    /// The length of the files that are on their way.
+    private let moving = Mutex(ByteCount.zero)
     private let wasted = Mutex<(since: ContinuousClock.Instant, bytes: ByteCount, causes: [FileID: String])>(
         (.now, .zero, [:]))
 
@@ -148,19 +150,27 @@ final class StoreMover: Sendable {
             context.fileStore.stored(manifest.pieces.indices, of: file)
             return context.inbox.post(.file(.checked(file, manifest.pieces.indices, isSound: true)))
         }
-        try checkRoom(for: manifest, in: target)
+        let length = manifest.geometry.length
+        try moving.withLock {
+            try checkRoom(for: manifest, in: target, beside: $0)
+            $0 += length
+        }
+        defer { moving.withLock { $0 -= length } }
         try await copy(manifest, to: target)
         try await store.settle([manifest], at: target?.location)
     }
 
-    private func checkRoom(for manifest: Manifest, in target: BucketStore?) throws {
+    private func checkRoom(for manifest: Manifest, in target: BucketStore?, beside others: ByteCount) throws {
         if let bucket = target ?? context.remote[manifest.file]?.store.flatMap({ store.stores[$0] }) {
             // Readers keep a quarter of the share.
             try store.checkAllowance(
-                for: [manifest], to: bucket, leaving: context.allowance.usage.limits.most / 4, isWritten: target != nil)
+                for: [manifest], to: bucket,
+                leaving: context.allowance.usage.limits.most / 4 + others
+                    * (target != nil && context.allowance.paysForReceiving ? 2 : 1), isWritten: target != nil)
         }
         let length = manifest.geometry.length
-        guard target == nil, try context.folder.freeDisk() < min(length + Self.leastCache, state.withLock(\.bytes))
+        guard target == nil,
+            try context.folder.freeDisk() < min(others + length + Self.leastCache, state.withLock(\.bytes))
         else { return }
         throw AdminError(
             .noRoom, "“\(manifest.posting.name.excerpt)” takes \(length), and the disk has no room for it; make room.")

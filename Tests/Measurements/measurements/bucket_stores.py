@@ -4,6 +4,7 @@ import hashlib
 import re
 import secrets
 import shutil
+import subprocess
 import time
 
 from harness.bucket_scene import MB, PART, Scene, repeating
@@ -145,3 +146,29 @@ def expect_spent(scene: Scene, name: str, wanted: int, length: int) -> None:
     # Packet headers and acknowledgements count too.
     most = wanted * 1.1 + 0.05
     scene.figures.promise(name, f"{spent:.2f}", f"{wanted} to {most:.2f}", wanted <= spent <= most)
+
+
+def limits(scene: Scene) -> None:
+    """Needs root, for a small disk."""
+    [node] = scene.network()
+    node.stop()
+    mount = ["mount", "--types", "tmpfs", "tmpfs", str(node.data / "files"), "--options"]
+    subprocess.run([*mount, "size=300m"], check=True)
+    scene.stack.callback(subprocess.run, ["umount", "--lazy", str(node.data / "files")], check=True)
+    node.restart()
+    files = scene.post(node, *[20 * MB] * 6)
+    node.succeed("allowance", "--share", "100MB")
+    node.configure(store=scene.place("store", cache="2MB"))
+    scene.expect_cause(node, "of the allowance")
+    scene.expect_at_most("a move takes of a share of 100 MB", scene.proxy.counts["bytes"] / MB, 75, "MB")
+    node.succeed("allowance", "--share", "5GB")
+    scene.expect_soon("with a larger share, it goes on", node.has_moved)
+
+    subprocess.run([*mount, "remount,size=125m"], check=True)
+    node.configure(store=None)
+    scene.expect_cause(node, "no room")
+    scene.expect_soon("files that do not fit stay in the bucket", lambda: len(scene.stored()) == 4)
+    scene.expect_served("  all links", files)
+    subprocess.run([*mount, "remount,size=300m"], check=True)
+    scene.expect_soon("with more room, they come back", lambda: not scene.bucket.objects())
+    scene.expect_served("  all links", files)

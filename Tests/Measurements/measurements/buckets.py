@@ -35,7 +35,11 @@ STEPS: dict[str, Callable[[Scene], None]] = {
 }
 LANES = 6
 # These run alone, and only with --long or --part.
-LONG_STEPS = {"source_archive": bucket_archives.in_source, "store_archive": bucket_archives.in_store}
+LONG_STEPS = {
+    "limits": bucket_stores.limits,
+    "source_archive": bucket_archives.in_source,
+    "store_archive": bucket_archives.in_store,
+}
 PARTS = [*STEPS, *LONG_STEPS]
 
 
