@@ -91,4 +91,14 @@ final class PieceCacheTests: Sendable {
         #expect(try await isRight(sample.all, of: file(wrongAt: -1)))
         await #expect(throws: DamagedPiece.self) { try await file(wrongAt: 5).read(0..<9, of: 0..<9) }
     }
+
+    @Test func `a cache goes on when another process has marked the folder`() async throws {
+        let database = try Database(at: sample.folder.path + "/potluck.sqlite")
+        let file = file(
+            in: PieceCache(
+                "test", in: try PieceFolder(at: sample.folder.path, holding: [], database), limit: .megabytes(9)))
+        #expect(try await isRight(0..<1, of: file))
+        _ = try PieceFolder(at: sample.folder.path, holding: [], database)
+        #expect(try await isRight(sample.all, of: file))
+    }
 }

@@ -1,4 +1,5 @@
 import Allowance
+import Catalogue
 import Primitives
 import Transport
 
@@ -30,6 +31,8 @@ struct ResponseBudget: Sendable {
     /// The allowance that this response must leave for other publishers' readers.
     private let withheld: ByteCount
     private var isOpenEnded: Bool
+    /// Whether slices also end where pieces do, as those of a `RemoteFile` may.
+    private let isInPieces: Bool
     /// The bytes of the file that are not paid yet.
     private(set) var rest: Range<Int64>
     /// Reserved in the allowance and not yet paid.
@@ -54,10 +57,12 @@ struct ResponseBudget: Sendable {
     /// Nil when the response does not fit into the allowance.
     init?(
         head: Int, body: Range<Int64>, isOpenEnded: Bool, traffic: TrafficClass, cost: PacketOverhead = .payload,
-        opening: Int64 = 0, withheld: ByteCount = .zero, allowance: LockedAllowance
+        opening: Int64 = 0, withheld: ByteCount = .zero, isInPieces: Bool = false, allowance: LockedAllowance
     ) {
         let count = Self.bytesToReserve(of: body, isOpenEnded: isOpenEnded)
-        let held = opening + cost.ahead(Int64(head)) + Self.holding(count, cost)
+        let held =
+            opening + cost.ahead(Int64(head)) + Self.holding(count, cost)
+            + Self.pieceEnds(in: isInPieces ? count : 0, cost)
         guard allowance.reserve(ByteCount(held), for: traffic, leaving: withheld) else { return nil }
         self.traffic = traffic
         self.cost = cost
@@ -65,6 +70,7 @@ struct ResponseBudget: Sendable {
         self.opening = opening
         self.withheld = withheld
         self.isOpenEnded = isOpenEnded
+        self.isInPieces = isInPieces
         rest = body
         reserved = held
     }
@@ -81,7 +87,9 @@ struct ResponseBudget: Sendable {
         var count = min(Self.slice, most, Int64(rest.count))
         if cost.of(count) > reserved - headCost { count = min(count, cost.affordable(reserved - headCost)) }
         guard isFirst || count > 0 else { return .exhausted }
-        let later = cost.of(max(0, bytesToReserve - count), slice: Self.slice)
+        let later =
+            cost.of(max(0, bytesToReserve - count), slice: Self.slice)
+            + Self.pieceEnds(in: isInPieces ? bytesToReserve - count : 0, cost)
         let due = headCost + min(cost.ahead(count), max(cost.of(count), reserved - headCost - later))
         // The period's number is read before the bytes are charged. So if a new period begins in between, unsent bytes
         // are not given back to the new period.
@@ -130,10 +138,17 @@ struct ResponseBudget: Sendable {
         return cost.of(count, slice: slice) + cost.ahead(next) - cost.of(next)
     }
 
+    /// Each piece may end in a packet that is not full.
+    private static func pieceEnds(in count: Int64, _ cost: PacketOverhead) -> Int64 {
+        count > 0 ? (count / PieceGeometry.smallestPiece.bytes + 2) * cost.of(1) : 0
+    }
+
     /// Tops up the reservation, so that it covers the surplus of the next slice and, for an open-ended range, a full
     /// window.
     private mutating func slide(_ allowance: LockedAllowance) {
-        let more = Self.holding(bytesToReserve, cost) - (reserved - headCost)
+        let more =
+            Self.holding(bytesToReserve, cost) + Self.pieceEnds(in: isInPieces ? bytesToReserve : 0, cost)
+            - (reserved - headCost)
         if more > 0, allowance.reserve(ByteCount(more), for: traffic, leaving: withheld) { reserved += more }
     }
 }

@@ -42,6 +42,7 @@ extension Connection {
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
             withheld: services.routing.withheld(from: request.file, isCopy: request.signer != nil),
+            isInPieces: remote != nil,
             allowance: services.allowance)
         guard var budget else {
             reservation.giveBack(sent: 0, shared)

@@ -79,6 +79,10 @@ final class BucketService: Service, BucketBackend {
             [settings.current.store?.url ?? ""] + identities(withHealth: false)
         }
         let chores = [
+            Chore(every: .seconds(600)) {
+                for cache in sources.caches + [store.cache] { cache.removeStrays() }
+                return true
+            },
             Chore(every: Self.tick) {
                 await sources.followSettings()
                 await sources.siblings.update(sources.buckets)

@@ -39,6 +39,8 @@ final class BucketSources: BucketSourceHost {
 
     var buckets: [String: Bucket] { open.withLock { $0.mapValues(\.bucket) } }
 
+    var caches: [PieceCache] { open.withLock { $0.values.map(\.cache) } }
+
     var problem: String? {
         guard let (found, time) = wrong.withLock({ $0 }), .now - time < Self.memory,
             let url = buckets[found.source]?.settings.url

@@ -38,6 +38,8 @@ struct CacheIndex: Sendable {
     private var (count, clock) = (0, 0)
     private(set) var size: Int64 = 0
 
+    var names: Set<String> { Set(files.values.joined().map(\.name)) }
+
     /// The extent that contains this byte, or else the next one.
     func extent(of file: FileID, from offset: Int64) -> Extent? {
         files[file]?.dropFirst(position(of: offset, in: file)).first

@@ -70,6 +70,14 @@ public final class PieceCache: Sendable {
         state.withLock { delete($0.index.removeAll(of: file)) }
     }
 
+    /// Removes what an earlier process has fetched since this one began.
+    public func removeStrays() {
+        disk.async { [self] in
+            let known = state.withLock(\.index).names
+            for name in (try? names(in: path)) ?? [] where !known.contains(name) { unlink("\(path)/\(name)") }
+        }
+    }
+
     /// Takes a whole file out of the folder of posted files. It stays cached if it fits.
     public func adopt(_ file: FileID, length: ByteCount) async {
         let extent = Extent(file: file, bytes: 0..<length.bytes, end: length.bytes)
@@ -242,6 +250,8 @@ public final class PieceCache: Sendable {
     // MARK: The disk
 
     private func makeFolder() throws(StorageError) {
+        // A process that finishes downloads after a restart no longer finds its mark.
+        guard !isDirectory(path) else { return }
         try folder.checkMounted()
         try makeDirectory(folder.cachePath)
         try makeDirectory(path)

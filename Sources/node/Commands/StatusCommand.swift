@@ -77,7 +77,9 @@ struct StatusCommand: AsyncParsableCommand {
         sheet.append("Network", network(status))
         sheet.append("Members", members(status, option))
         sheet.append("Files", files(status.files))
-        sheet.append("Disk", "\(status.stored) stored, \(status.freeDisk) free")
+        sheet.append(
+            "Disk",
+            "\(status.stored) stored\(status.store == nil ? "" : " here or in a bucket"), \(status.freeDisk) free")
         if let store = status.store { sheet.append("Store", store.summary) }
         if let room = status.roomForOthers {
             sheet.append("Room", "\(room) for copies of other members' files")
