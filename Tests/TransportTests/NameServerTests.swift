@@ -1,5 +1,6 @@
 import Allowance
 import Glibc
+import IOTestSupport
 import Primitives
 import Testing
 
@@ -88,30 +89,28 @@ struct NameServerTests {
     }
 
     @Test func `answers on as many TCP connections as it may have, and closes further ones`() async throws {
-        let earlier = TinyServer { _ in .stall("") }
-        earlier.close()
+        let port = try FreePorts.take(1)[0]
         let server = try #require(
             await NameServer.open(
-                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance(),
+                at: [.v4(0x7F00_0001)], port: port, for: "cdn.friends.example", allowance(),
                 current: { Self.addresses }))
-        let connections = (0..<NameServer.connectionLimit).map { _ in connection(to: earlier.port) }
+        let connections = (0..<NameServer.connectionLimit).map { _ in connection(to: port) }
         defer { for connection in connections { close(connection) } }
         #expect(connections.allSatisfy { answerLength(on: $0) ?? 0 > 2 })
-        let further = connection(to: earlier.port)
+        let further = connection(to: port)
         defer { close(further) }
         #expect(answerLength(on: further) == 0)
         await server.close()
     }
 
     @Test func `pays for the packets of an answer, not only for its content`() async throws {
-        let earlier = TinyServer { _ in .stall("") }
-        earlier.close()
+        let port = try FreePorts.take(1)[0]
         let allowance = allowance()
         let server = try #require(
             await NameServer.open(
-                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
+                at: [.v4(0x7F00_0001)], port: port, for: "cdn.friends.example", allowance,
                 current: { Self.addresses }))
-        let connection = connection(to: earlier.port)
+        let connection = connection(to: port)
         defer { close(connection) }
         let length = try #require(answerLength(on: connection))
         #expect(allowance.usage.spent.sum == ByteCount(length + 5 * 66))
@@ -119,14 +118,13 @@ struct NameServerTests {
     }
 
     @Test func `stops at a hundredth of the share, and takes nothing from gossip`() async throws {
-        let earlier = TinyServer { _ in .stall("") }
-        earlier.close()
+        let port = try FreePorts.take(1)[0]
         let allowance = allowance(share: .megabytes(1))
         let server = try #require(
             await NameServer.open(
-                at: [.v4(0x7F00_0001)], port: earlier.port, for: "cdn.friends.example", allowance,
+                at: [.v4(0x7F00_0001)], port: port, for: "cdn.friends.example", allowance,
                 current: { Self.addresses }))
-        let connection = connection(to: earlier.port)
+        let connection = connection(to: port)
         defer { close(connection) }
         for _ in 0..<100 where answerLength(on: connection) == 0 { break }
         #expect((9000...10_000).contains(allowance.usage.spent.answers.bytes) && allowance.usage.spent.overlay == .zero)
