@@ -20,6 +20,7 @@ NEIGHBOURHOODS = 1_000
 # Files up to 64 KiB are neither redirected nor copied.
 SMALL, LARGE = 2_000, 300_000
 TIMEOUT = 90
+BROWSER = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/140 Safari/537.36"
 DISK_ALERTS = ("diskFailing", "diskNotMounted", "lostFiles", "damagedFiles", "strayFiles", "database")
 
 
@@ -37,7 +38,7 @@ class Reading:
         self.url, self.response = url, None
         host = urlsplit(url).netloc
         self.connection = http.client.HTTPConnection(host, timeout=TIMEOUT)
-        self.connection.request("GET", url.partition(host)[2], headers={"User-Agent": "Mozilla/5.0"} | self.fields)
+        self.connection.request("GET", url.partition(host)[2], headers={"User-Agent": BROWSER} | self.fields)
         # Otherwise the system could take a whole file for a reader who pauses.
         self.connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 18)
 
