@@ -180,7 +180,7 @@ public final class Bucket: Sendable {
         guard [400, 403].contains(head.status), let ahead = head.date("date")?.timeIntervalSinceNow,
             max(abs(ahead), abs(usedSkew)) > Self.skewLimit
         else { return nil }
-        // libcurl 7.88 sends a given date twice, which some servers refuse.
+
         let isNews = abs(ahead - usedSkew) > Self.skewLimit
         skew.withLock { $0 = abs(ahead) > Self.skewLimit ? ahead : 0 }
         return BucketError(

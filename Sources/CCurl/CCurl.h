@@ -89,3 +89,24 @@ static inline CURLMcode curl_multi_set_long(CURLM *multi, CURLMoption option, lo
 static inline CURLcode curl_result(const CURLMsg *message) {
     return message->data.result;
 }
+
+static inline int curl_blank_after_signing(CURL *handle, curl_infotype kind, char *text, size_t length, void *line) {
+    static const char sign[] = "Server auth using AWS_SIGV4";
+    if (kind == CURLINFO_TEXT && length >= strlen(sign) && memcmp(text, sign, strlen(sign)) == 0) {
+        strchr(line, ':')[1] = 0;
+    }
+    return 0;
+}
+
+/// Before version 8.3, libcurl sends a given date with the signature and again with the other fields, which servers
+/// refuse. Only its log runs between the two steps, so that removes the field's value. A request on a used connection
+/// could be signed a second time.
+static inline void curl_send_date_once(CURL *handle, struct curl_slist *fields) {
+    while (fields && strstr(fields->data, "X-Amz-Date:") != fields->data) fields = fields->next;
+    if (!fields || curl_version_info(CURLVERSION_NOW)->version_num >= 0x080300) return;
+    curl_easy_setopt(handle, CURLOPT_DEBUGFUNCTION, curl_blank_after_signing);
+    curl_easy_setopt(handle, CURLOPT_DEBUGDATA, fields->data);
+    curl_easy_setopt(handle, CURLOPT_VERBOSE, 1L);
+    curl_easy_setopt(handle, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(handle, CURLOPT_FORBID_REUSE, 1L);
+}

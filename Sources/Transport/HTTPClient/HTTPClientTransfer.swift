@@ -259,6 +259,7 @@ final class HTTPClientTransfer {
         }
         for line in lines { fieldList = curl_slist_append(fieldList, line) }
         curl_set_list(handle, CURLOPT_HTTPHEADER, fieldList)
+        if request.signing != nil { curl_send_date_once(handle, fieldList) }
     }
 
     private func set(_ option: CURLoption, _ value: Int) { curl_set_long(handle, option, value) }
