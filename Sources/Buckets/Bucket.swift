@@ -27,6 +27,8 @@ public final class Bucket: Sendable {
         var download: (bytes: Range<Int64>, sink: ByteSink)?
         /// Whether a long transfer would have to begin again. It is then tried for about a minute.
         var hasMuchToLose = false
+        /// Whether the transfer ends after the head of a successful answer.
+        var needsOnlyHead = false
 
         var isWrite: Bool { ["PUT", "POST"].contains(method) }
         var operation: BucketHealth.Operation {
@@ -140,8 +142,13 @@ public final class Bucket: Sendable {
         let signed = try signed(request, with: keys, skew: usedSkew)
         if !request.isWrite { health.withLock { $0.beginRead(number) } }
         defer { health.withLock { $0.endRead(number) } }
-        let isExpected: @Sendable (AnswerHead) -> Bool = { head in
-            download.map { Self.has($0.bytes, head) && version ?? head.tag == head.tag } ?? false
+        let onlyHead = Mutex<AnswerHead?>(nil)
+        let isExpected: @Sendable (AnswerHead) -> Bool = { [needsOnlyHead = request.needsOnlyHead] head in
+            if needsOnlyHead, head.status < 300 {
+                onlyHead.withLock { $0 = head }
+                return true
+            }
+            return download.map { Self.has($0.bytes, head) && version ?? head.tag == head.tag } ?? false
         }
         let answer: HTTPClientResponse
         do {
@@ -152,6 +159,7 @@ public final class Bucket: Sendable {
                 return isTaken
             }
         } catch {
+            if let head = onlyHead.withLock({ $0 }) { return (head, nil) }
             let (received, isDeclined) = progress.withLock { $0 }
             guard !isDeclined, error != .cancelled, error != .stopped else { throw CancellationError() }
             request.download = download.map { ($0.bytes.dropFirst(received), $0.sink) }

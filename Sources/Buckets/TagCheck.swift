@@ -54,10 +54,12 @@ public struct TagCheck {
 
     private func size(ofPart number: Int64) async throws -> Int64? {
         do {
-            return try await bucket.perform(
-                Bucket.Request(method: "HEAD", key: object.key, query: ["partNumber": "\(number)"])
-            )
-            .head.length
+            var request = Bucket.Request(method: "HEAD", key: object.key, query: ["partNumber": "\(number)"])
+            let size = try await bucket.perform(request).head.length
+            guard size == object.length.bytes else { return size }
+            // SeaweedFS tells it only for GET.
+            (request.method, request.needsOnlyHead) = ("GET", true)
+            return try await bucket.perform(request).head.length
         } catch let error as BucketError where error.kind == .refused { return nil }
     }
 }
