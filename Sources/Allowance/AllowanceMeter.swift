@@ -35,6 +35,8 @@ public struct AllowanceMeter: Sendable {
     private var overlayBeforeRun: ByteCount
     /// The bytes spent on questions in this period before today.
     private var questionsBeforeToday = ByteCount.zero
+    /// The bytes of messages that `admitAsReplication` has admitted in this period and this run.
+    private var messagesAsReplication = ByteCount.zero
     /// The budget for answers to nodes that are not members.
     private var strangers: StrangerBudget
     /// For each class, the highest value of `spent` in this period. Updated only when bytes are given back, because
@@ -179,6 +181,20 @@ public struct AllowanceMeter: Sendable {
     /// Whether a look-up that the overlay's class cannot pay for may be paid like the redirect that it leads to. Anybody
     /// can cause look-ups, so they never take more than the guarantee for answers.
     public var canLookUpAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
+
+    /// Whether a message about copies is to be paid like the copies themselves. Thousands of files need more messages than
+    /// the overlay's class has, so these move once requests have taken an eighth of that class. They take at most half of
+    /// the guarantee for replication.
+    public mutating func admitAsReplication(_ size: ByteCount) -> Bool {
+        guard !hasForQuestions(eighths: 1), messagesAsReplication + size <= limits.guaranteed(.replication) / 2,
+            limits.fits(size + Self.messageMargin, for: .replication, beside: spent + reserved)
+        else { return false }
+        messagesAsReplication += size
+        return true
+    }
+
+    /// More than the packets of any message cost beyond its bytes.
+    private static let messageMargin = ByteCount.kibibytes(256)
 
     private func hasForQuestions(eighths: Int64) -> Bool {
         let used = spent[.overlay] + reserved[.overlay]

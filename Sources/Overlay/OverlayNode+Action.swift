@@ -30,6 +30,8 @@ extension OverlayNode {
         case prepare(Manifest)
         /// Like `prepare`, with the manifest that is stored already.
         case reopen(FileID)
+        /// Read the next page of lists. The event `.holderLists` always follows.
+        case readHolderLists(after: FileID?)
         /// Get pieces from a holder, verify and store them. The event `.fetchEnded` follows.
         case fetch(PieceFetchID, FileID, pieces: Range<Int>, from: NodeID)
         /// Compute the SHA-256 of the whole file. The event `.completed` or `.damaged` follows.

@@ -10,7 +10,8 @@ extension OverlayNode {
         case .call(let call, _, let member): called[call] = member
         case .fetch(let fetch, _, _, let member): fetched[fetch] = member
         case .audit, .sample: break
-        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .complete, .discard, .proveBlock,
+        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .complete,
+            .discard, .proveBlock,
             .extend,
             .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only calls, fetches, audits and samples go to members over HTTP")

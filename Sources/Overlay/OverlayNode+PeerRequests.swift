@@ -96,7 +96,8 @@ extension OverlayNode {
         case .fetch(let fetch, _, _, _): catalogue.handle(.fetchEnded(fetch, .failed), at: now, into: &catalogueActions)
         case .audit: _ = endAudit(.inconclusive, at: now)
         case .sample: lines.endSample(SampleTiming(), roundTrip: nil, at: now)
-        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .complete, .discard, .proveBlock,
+        case .persist, .send, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .complete,
+            .discard, .proveBlock,
             .extend,
             .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left, .commandEnded, .notice:
             preconditionFailure("only requests to members wait for a proof")

@@ -141,6 +141,7 @@ public struct OverlayNode: Sendable {
             saveSpeeds(into: &actions)
             saveDemand(at: now, into: &actions)
             ledger.handle(.stop(usage), at: now, into: &ledgerActions)
+            catalogue.handle(.stop, at: now, into: &catalogueActions)
         case .measured(let freeDisk):
             self.freeDisk = freeDisk
             load = lines.gauge.loadClass
@@ -345,6 +346,8 @@ public struct OverlayNode: Sendable {
             actions.append(.prepare(manifest))
         case .reopen(let file):
             actions.append(.reopen(file))
+        case .readHolderLists(let last):
+            actions.append(.readHolderLists(after: last))
         case .fetch(let id, let file, let pieces, let holder):
             reach(holder, .fetch(id, file, pieces: pieces, from: holder), at: now, into: &actions)
         case .check(let member, let moment):

@@ -42,11 +42,21 @@ public enum PeerRequest: Hashable, Sendable {
         if case .catalogue(.announce) = self { true } else { false }
     }
 
-    /// The class that pays for sending this request; nil if the node cannot afford it.
-    public func trafficClass(within meter: AllowanceMeter) -> TrafficClass? {
-        if isAnnouncement ? meter.canAnnounce : meter.canSendRequests { return .overlay }
-        guard case .catalogue(.lookUp) = self, meter.canLookUpAsAnswer else { return nil }
-        return .answers
+    /// Whether the request serves to make or to list copies, so that the number of such requests grows with that of files.
+    public var isAboutCopies: Bool {
+        switch self {
+        case .catalogue(.lookUp), .catalogue(.demand), .introduce, .prove, .callBack, .rules, .audit: false
+        case .catalogue, .batch: true
+        }
+    }
+
+    /// See `CatalogueRequest.offeredFiles`.
+    public var offeredFiles: [FileID] {
+        switch self {
+        case .catalogue(let request): request.offeredFiles
+        case .batch(let requests): requests.flatMap(\.offeredFiles)
+        case .introduce, .prove, .callBack, .rules, .audit: []
+        }
     }
 
     /// Whether the request withdraws files. A node acts on such a request even if it has no allowance left for the
@@ -66,6 +76,16 @@ public enum PeerRequest: Hashable, Sendable {
         case .audit: Self.audit
         case .batch: "batch"
         }
+    }
+}
+
+extension AllowanceMeter {
+    /// The class that pays for sending a request; nil if the node cannot afford it.
+    public mutating func trafficClass(of request: PeerRequest, size: ByteCount) -> TrafficClass? {
+        if request.isAboutCopies, admitAsReplication(size) { return .replication }
+        if request.isAnnouncement ? canAnnounce : canSendRequests { return .overlay }
+        guard case .catalogue(.lookUp) = request, canLookUpAsAnswer else { return nil }
+        return .answers
     }
 }
 

@@ -28,12 +28,15 @@ public struct RestoredState: Sendable {
     public var ledger: LedgerState?
     public var ownDemand: OwnDemand
     public var speeds: StoredSpeeds
+    /// The lists themselves are read after the start.
+    public var hasHolderLists: Bool
 
     public init(
         news: [Verified<MemberNews>] = [], statements: [Verified<NetworkStatement>] = [], lastVersion: UInt64 = 0,
         holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
-        ledger: LedgerState? = nil, ownDemand: OwnDemand = OwnDemand(), speeds: StoredSpeeds = StoredSpeeds()
+        ledger: LedgerState? = nil, ownDemand: OwnDemand = OwnDemand(), speeds: StoredSpeeds = StoredSpeeds(),
+        hasHolderLists: Bool = false
     ) {
         self.news = news
         self.statements = statements
@@ -46,5 +49,6 @@ public struct RestoredState: Sendable {
         self.ledger = ledger
         self.ownDemand = ownDemand
         self.speeds = speeds
+        self.hasHolderLists = hasHolderLists
     }
 }

@@ -93,6 +93,7 @@ extension RoutingFile {
             id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
             publisher: posting.publisher, permittedServers: permittedServers,
             holders: route.holders.map { RoutingHolder(id: $0.id, isComplete: $0.isComplete) }, own: own,
-            sha256: route.sha256, postedAt: posting.postedAt, expires: posting.expires)
+            sha256: route.sha256, postedAt: posting.postedAt, expires: posting.expires,
+            isClaimedByMember: route.isClaimedByMember)
     }
 }

@@ -47,17 +47,10 @@ public struct FileTable<Value: Sendable>: Sendable {
     @inlinable public func ids(after last: FileID? = nil, limit: Int = .max, where isIncluded: (FileID, Value) -> Bool)
         -> [FileID]
     {
-        var (page, row, isFound) = last.map(position) ?? (0, 0, false)
-        if isFound { row += 1 }
         var ids: [FileID] = []
-        while page < pages.count, ids.count < limit {
-            let rows = pages[page]
-            for index in row..<rows.files.count where ids.count < limit {
-                if let value = rows.values[index], isIncluded(rows.files[index], value) {
-                    ids.append(rows.files[index])
-                }
-            }
-            (page, row) = (page + 1, 0)
+        visit(after: last) { file, value in
+            if ids.count < limit, isIncluded(file, value) { ids.append(file) }
+            return ids.count < limit
         }
         return ids
     }
@@ -67,6 +60,19 @@ public struct FileTable<Value: Sendable>: Sendable {
             for row in page.files.indices {
                 if let value = page.values[row] { body(page.files[row], value) }
             }
+        }
+    }
+
+    /// Goes through the files whose IDs are above `last`, until `body` returns false.
+    @inlinable public func visit(after last: FileID?, while body: (FileID, Value) -> Bool) {
+        var (page, row, isFound) = last.map(position) ?? (0, 0, false)
+        if isFound { row += 1 }
+        while page < pages.count {
+            let rows = pages[page]
+            for index in row..<rows.files.count {
+                if let value = rows.values[index], !body(rows.files[index], value) { return }
+            }
+            (page, row) = (page + 1, 0)
         }
     }
 

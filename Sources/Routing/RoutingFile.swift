@@ -33,6 +33,8 @@ public struct RoutingFile: Equatable, Sendable {
     public var postedAt: WallTime? { shared.traits.hasDate ? posted : nil }
     /// When the file expires; nil for never.
     public var expires: WallTime? { shared.traits.expires }
+    /// Whether the file was posted here, and by a member too, which may send its readers here.
+    public var isClaimedByMember: Bool { shared.traits.isClaimedByMember }
 
     /// What many files have in common.
     struct Traits: Hashable, Sendable {
@@ -44,6 +46,7 @@ public struct RoutingFile: Equatable, Sendable {
         let expires: WallTime?
         let hasDigest: Bool
         let hasDate: Bool
+        let isClaimedByMember: Bool
     }
 
     final class SharedTraits: Hashable, Sendable, CustomDebugStringConvertible {
@@ -76,7 +79,8 @@ public struct RoutingFile: Equatable, Sendable {
     public init(
         id: FileID, length: ByteCount, name: String, mediaType: String, publisher: NodeID,
         permittedServers: PermittedServers,
-        holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil, expires: WallTime? = nil
+        holders: [RoutingHolder], own: OwnCopy, sha256: Bytes32?, postedAt: WallTime? = nil, expires: WallTime? = nil,
+        isClaimedByMember: Bool = false
     ) {
         self.id = id
         self.length = length
@@ -86,7 +90,8 @@ public struct RoutingFile: Equatable, Sendable {
         shared = SharedTraits(
             Traits(
                 mediaType: mediaType, publisher: publisher, permittedServers: permittedServers, holders: holders,
-                own: own, expires: expires, hasDigest: sha256 != nil, hasDate: postedAt != nil))
+                own: own, expires: expires, hasDigest: sha256 != nil, hasDate: postedAt != nil,
+                isClaimedByMember: isClaimedByMember))
     }
 
     /// Whether the publisher permits this node to hold and serve the file.

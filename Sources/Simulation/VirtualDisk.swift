@@ -22,6 +22,8 @@ struct VirtualDisk {
 
     private(set) var holdings: [FileID: Holding] = [:]
     private(set) var withdrawals: [FileID: [NodeID: RememberedWithdrawal]] = [:]
+    private var archive: [FileID: [NodeID: RememberedWithdrawal]] = [:]
+    private var holderLists = FileTable<Verified<HolderList>>()
     private(set) var owed: [FileID: Withdrawal] = [:]
     private(set) var denials: [DenyRule: DenialReason] = [:]
     private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
@@ -146,9 +148,15 @@ struct VirtualDisk {
         case .holding(.complete(let file, let sha256)):
             holdings[file]?.sha256 = sha256
             if hasWhole(file) { heldOnce.insert(file) }
-        case .holding(.removed(let file)): holdings[file] = nil
+        case .holding(.removed(let file)): (holdings[file], holderLists[file]) = (nil, nil)
         case .holding(.withdrawal(let withdrawal)):
             withdrawals[withdrawal.file, default: [:]][withdrawal.publisher] = withdrawal
+            holderLists[withdrawal.file] = nil
+        case .holding(.withdrawalArchived(let withdrawal, _)):
+            archive[withdrawal.file, default: [:]].merge([withdrawal.publisher: withdrawal]) {
+                $0.sequence < $1.sequence ? $1 : $0
+            }
+        case .holding(.holders(let file, let list)): holderLists[file] = list
         case .holding(.withdrawalForgotten(let file, let publisher)): withdrawals[file]?[publisher] = nil
         case .holding(.withdrawalToSign(let withdrawal)): owed[withdrawal.file] = withdrawal
         case .holding(.withdrawalToSignRemoved(let file)): owed[file] = nil
@@ -223,7 +231,26 @@ struct VirtualDisk {
                 ($0.file, $0.publisher) < ($1.file, $1.publisher)
             },
             owed: owed.values.sorted { $0.file < $1.file }, denials: denials, misbehaviour: misbehaviour,
-            ledger: ledger, ownDemand: ownDemand, speeds: speeds)
+            ledger: ledger, ownDemand: ownDemand, speeds: speeds, hasHolderLists: holderLists.count > 0)
+    }
+
+    func holderLists(after last: FileID?) -> [Verified<HolderList>] {
+        holderLists.ids(after: last, limit: HolderList.pageSize) { _, _ in true }.compactMap { holderLists[$0] }
+    }
+
+    /// The latest one, whether or not it is archived.
+    func withdrawal(of file: FileID, by publisher: NodeID) -> Withdrawal? {
+        [withdrawals[file], archive[file]].compactMap { $0?[publisher]?.statement.value }.max {
+            $0.sequence < $1.sequence
+        }
+    }
+
+    /// What `WithdrawalArchive` finds for a request.
+    func archivedWithdrawals(for request: PeerRequest) -> [RememberedWithdrawal] {
+        guard !archive.isEmpty else { return [] }
+        return request.offeredFiles.flatMap { file in
+            [withdrawals[file], archive[file]].flatMap { $0?.values.sorted { $0.publisher < $1.publisher } ?? [] }
+        }
     }
 
     private var knownNews: [Verified<MemberNews>] {

@@ -33,7 +33,7 @@ extension VirtualNetwork {
     /// Returns false if the node has no allowance left for requests.
     private mutating func ask(_ request: PeerRequest, _ id: CallID, from run: Run, to index: Int) -> Bool {
         let size = ByteCount(request.wireCount + MessageOverhead.callHead)
-        guard let meter = nodes[run.node].process?.publicServer.meter, let kind = request.trafficClass(within: meter),
+        guard let kind = nodes[run.node].process?.publicServer.meter.trafficClass(of: request, size: size),
             reserve(size, for: kind, at: run)
         else {
             note("\(run.node) has nothing left to ask with: \(id)")
@@ -76,7 +76,7 @@ extension VirtualNetwork {
         }
         guard canAnswerRequests(currentRun(of: index)) else {
             if request.hasWithdrawals, request.wireCount <= PeerRequest.unansweredLimit.bytes {
-                deliver(.asked(Verified(checked: request), from: asker, Self.refusedRequest), to: currentRun(of: index))
+                deliver(request, from: asker, Self.refusedRequest, to: currentRun(of: index))
             }
             return schedule(.callFailed(call, .refused(status: 503), caller), after: back)
         }
@@ -90,8 +90,14 @@ extension VirtualNetwork {
         }
         numbers += 1
         let id = IncomingRequestID(UInt64(numbers))
-        nodes[index].process?.publicServer.asked[id] = (caller, call)
-        deliver(.asked(Verified(checked: request), from: asker, id), to: currentRun(of: index))
+        nodes[index].process?.publicServer.asked[id] = (caller, call, request.isAboutCopies)
+        deliver(request, from: asker, id, to: currentRun(of: index))
+    }
+
+    private mutating func deliver(_ request: PeerRequest, from asker: NodeID, _ id: IncomingRequestID, to run: Run) {
+        let archived = nodes[run.node].disk.archivedWithdrawals(for: request)
+        if !archived.isEmpty { deliver(.file(.archived(archived)), to: run) }
+        deliver(.asked(Verified(checked: request), from: asker, id), to: run)
     }
 
     /// The ID for refused requests that the overlay still handles, because they contain withdrawals.
@@ -99,22 +105,28 @@ extension VirtualNetwork {
 
     mutating func answer(_ id: IncomingRequestID, _ answer: PeerAnswer, from run: Run) {
         guard id != Self.refusedRequest else { return }
-        guard let (caller, call) = nodes[run.node].process?.publicServer.asked.removeValue(forKey: id) else {
+        guard let (caller, call, isAboutCopies) = nodes[run.node].process?.publicServer.asked.removeValue(forKey: id)
+        else {
             return judge(.unsolicitedAnswer, at: run.node, "sends an answer without a request")
         }
-        send(answer, to: caller, call, from: run)
+        send(answer, to: caller, call, from: run, isAboutCopies: isAboutCopies)
     }
 
-    private mutating func send(_ answer: PeerAnswer, to caller: Run, _ call: CallID, from run: Run) {
+    private mutating func send(
+        _ answer: PeerAnswer, to caller: Run, _ call: CallID, from run: Run, isAboutCopies: Bool = false
+    ) {
         let size = ByteCount(answer.wireCount + MessageOverhead.callHead)
         guard let answer = read(answer, by: run.node) else { return schedule(.callFailed(call, .malformed, caller)) }
-        guard !isLost(from: run.node, to: caller.node), reserve(size, for: .overlay, at: run) else {
+        let isReplication =
+            isAboutCopies && nodes[run.node].process?.publicServer.meter.admitAsReplication(size) == true
+        let kind: TrafficClass = isReplication ? .replication : .overlay
+        guard !isLost(from: run.node, to: caller.node), reserve(size, for: kind, at: run) else {
             return schedule(.callFailed(call, .timedOut, caller), after: VirtualNetworkSettings.callTimeout)
         }
         measures.traffic.sent(Int(size.bytes), .http, by: run.node)
         let arrival = SimulationEvent.answer(answer, size, to: caller, call)
         let back = delay(from: run.node, to: caller.node)
-        pay(VirtualServer.UnpaidMessage(size: size, kind: .overlay, then: arrival, delay: back), at: run)
+        pay(VirtualServer.UnpaidMessage(size: size, kind: kind, then: arrival, delay: back), at: run)
     }
 
     mutating func arrive(_ answer: PeerAnswer, _ size: ByteCount, at caller: Run, _ call: CallID) {
@@ -175,13 +187,13 @@ extension PeerRequest {
         return switch request {
         case .lookUp: .unknown
         case .announce, .demand: .noted
-        case .offer, .firstCopy, .manifest, .pieces, .confirm: nil
+        case .offer, .firstCopy, .manifest, .pieces, .confirm, .compare: nil
         }
     }
 
     fileprivate var isUnknownToOlderNodes: Bool {
         switch self {
-        case .rules, .audit: true
+        case .rules, .audit, .catalogue(.compare): true
         case .introduce, .catalogue, .prove, .callBack, .batch: false
         }
     }

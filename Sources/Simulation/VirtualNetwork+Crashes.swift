@@ -23,7 +23,7 @@ extension VirtualNetwork {
         noteWaste(of: process.publicServer.meter, in: process.publicServer.period, at: index)
         for id in transfers.keys.sorted() where transfers[id]?.source.node == index { breakOff(id) }
         for request in process.publicServer.asked.keys.sorted(by: { $0.number < $1.number }) {
-            guard let (caller, call) = process.publicServer.asked[request] else { continue }
+            guard let (caller, call, _) = process.publicServer.asked[request] else { continue }
             schedule(.callFailed(call, .unreachable, caller), after: delay(from: index, to: caller.node))
         }
         for unpaidMessage in process.publicServer.unpaid { lose(unpaidMessage.then, at: index) }

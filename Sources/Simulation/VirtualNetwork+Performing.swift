@@ -33,6 +33,8 @@ extension VirtualNetwork {
         case .sign(let draft): schedule(.event(.signed(lie(draft, at: run.node).signed), run))
         case .prepare(let manifest): prepare(manifest, at: run)
         case .reopen(let file): if let manifest = manifest(of: file, at: run.node) { prepare(manifest, at: run) }
+        case .readHolderLists(let last):
+            schedule(.event(.file(.holderLists(nodes[run.node].disk.holderLists(after: last))), run))
         case .fetch(let id, let file, let pieces, let holder):
             checkHonest(holder, by: run.node)
             fetch(id, file, pieces, by: run, from: holder)

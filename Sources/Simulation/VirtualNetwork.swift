@@ -162,8 +162,9 @@ struct VirtualNetwork {
                 generator: nodes[index].chance.split()),
             catalogue: FileCatalogue(
                 own: id, holdings: restored.holdings, withdrawals: restored.withdrawals, owed: restored.owed,
-                denials: restored.denials, misbehaviour: restored.misbehaviour, policy: HoldingPolicy(),
-                generator: nodes[index].chance.split()),
+                denials: restored.denials, misbehaviour: restored.misbehaviour, hasHolderLists: restored.hasHolderLists,
+                policy: HoldingPolicy(),
+                generator: nodes[index].chance.split(), limits: conditions.catalogueLimits),
             ledger: Ledger(limits: limits, period: stored ?? period(of: index), restored: restored.ledger),
             limits: limits, demand: restored.ownDemand, speeds: restored.speeds,
             exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)

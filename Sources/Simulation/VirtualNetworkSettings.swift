@@ -1,4 +1,5 @@
 internal import Allowance
+import Catalogue
 internal import Overlay
 internal import Primitives
 
@@ -19,6 +20,7 @@ struct VirtualNetworkSettings {
     /// Whether nodes exchange their bans and charters, and audit each other. A change affects only nodes that are
     /// created later.
     var exchangesStatements = false
+    var catalogueLimits = FileCatalogue.Limits()
 
     static let usualTick = TrustedClock.interval
     /// The longest allowed `tick`: the overlay has to be told the time at least once a minute.

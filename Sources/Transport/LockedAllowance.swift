@@ -87,8 +87,13 @@ public final class LockedAllowance: Sendable {
     public var canSendRequests: Bool { state.withLock(\.meter.canSendRequests) }
 
     /// The class that pays for a request to another node; nil if this node cannot afford it.
-    func trafficClass(of request: PeerRequest) -> TrafficClass? {
-        state.withLock { request.trafficClass(within: $0.meter) }
+    func trafficClass(of request: PeerRequest, size: ByteCount) -> TrafficClass? {
+        state.withLock { $0.meter.trafficClass(of: request, size: size) }
+    }
+
+    /// The class that pays for the answer to a request about copies.
+    public func trafficClass(ofAnswerAboutCopies size: ByteCount) -> TrafficClass {
+        state.withLock { $0.meter.admitAsReplication(PeerClient.headSize + size) } ? .replication : .overlay
     }
 
     /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers have a lower

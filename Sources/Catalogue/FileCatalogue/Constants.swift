@@ -178,6 +178,12 @@ extension FileCatalogue {
         /// confirmation. The time is long enough for a tracker to restart or recover. The value is a guess.
         public static let confirmationPatience = Duration.seconds(600)
         public static let confirmationTries = 3
+        /// After so many failed questions, which take about a minute, a starting node goes on without the member.
+        public static let comparisonTries = 8
+        /// How long a changed `HolderList` waits for the disk. After a crash, its file is announced again.
+        public static let listPause = Duration.seconds(60)
+        /// The most lists that a stopping node still writes. They take about a second.
+        public static let listsAtStop = 30_000
         /// How long a holder keeps its copy after the publisher has renewed its identity. Meanwhile, the holder waits
         /// for a posting that is signed with the new key. The posting usually reaches the trackers within a second.
         public static let successionPatience = Duration.seconds(60)

@@ -89,8 +89,9 @@ extension FileCatalogue {
     /// Sends the file's announcement to its current trackers, or only to those that were not its trackers before.
     /// - Parameter isAlone: whether this is the only announcement for now. If so, it is sent at once.
     mutating func tellTrackers(of file: FileID, onlyNew: Bool, isAlone: Bool = true) {
-        guard let before = files[file]?.trackers, files[file]?.heard(from: own) != nil else { return }
-        let trackers = trackers(of: file)
+        guard let entry = files[file], entry.heard(from: own) != nil, entry.revalidation == nil || entry.holding == nil
+        else { return }
+        let (before, trackers) = (entry.trackers, trackers(of: file))
         files[file]?.trackers = trackers
         for tracker in trackers where !onlyNew || !before.contains(tracker) {
             guard tracker != own else {
@@ -165,7 +166,7 @@ extension FileCatalogue {
     /// Sends everything known of the file to a holder that is reachable again, because it may have missed changes.
     mutating func relayMissed(_ file: FileID, to holder: NodeID) {
         guard let entry = files[file], entry.heard(from: holder).map({ $0.state != .gone }) ?? false,
-            isFirstTracker(of: file)
+            entry.revalidation == nil, isFirstTracker(of: file)
         else { return }
         send(file, to: holder, everything: true)
     }
@@ -194,7 +195,7 @@ extension FileCatalogue {
         deliver(to: receiver)
     }
 
-    private mutating func enqueue(_ file: FileID, for receiver: NodeID, _ part: Outbox.Part) {
+    mutating func enqueue(_ file: FileID, for receiver: NodeID, _ part: Outbox.Part) {
         guard !members.refuses(file, receiver) else { return }
         outboxes[receiver, default: Outbox(restsUntil: now)].add(file, part)
     }

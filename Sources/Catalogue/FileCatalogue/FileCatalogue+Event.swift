@@ -11,6 +11,8 @@ extension FileCatalogue {
         case start(WallTime, isConfirmed: Bool = true)
         /// The time `nextDeadline` has been reached.
         case wake
+        /// The node stops, and saves what can wait otherwise.
+        case stop
         /// A reading of the wall clock. The clock may be ahead unless another member has confirmed it. So the catalogue
         /// deletes no file just because an unconfirmed clock says that the file has expired. `lead` is how far even a
         /// confirmed clock can be ahead of the true time.
@@ -77,6 +79,11 @@ extension FileCatalogue {
         /// A client asks this node for a file that is not in the routing table. The catalogue returns `resolved` when
         /// it has looked for the file.
         case wanted(FileID)
+        /// The result of `readHolderLists`. It is empty at the end, or if the disk fails.
+        case holderLists([Verified<HolderList>])
+        /// The withdrawals on disk for the `offeredFiles` of the request that comes next. The runtime need not look for them
+        /// while none is archived.
+        case archived([RememberedWithdrawal])
         /// Disk space for the file has been reserved.
         case prepared(FileID)
         /// There is not enough disk space for the file.
@@ -108,6 +115,8 @@ extension FileCatalogue {
         case prepare(Manifest)
         /// Like `prepare`, with the manifest that is stored already.
         case reopen(FileID)
+        /// Read the next page of lists, in ascending order of their files.
+        case readHolderLists(after: FileID?)
         /// Fetch these pieces, verify and write each, and report them by `stored` as they arrive.
         case fetch(PieceFetchID, FileID, pieces: Range<Int>, from: NodeID)
         /// Make the file durable and compute the SHA-256 of the whole file.

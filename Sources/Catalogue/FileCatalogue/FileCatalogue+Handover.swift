@@ -56,7 +56,7 @@ extension FileCatalogue {
         switch leaving?.stage {
         case .handingOver(let deadline):
             checkHandover()
-            if now < deadline, notHandedOver > 0 || !areSuccessorsThere() {
+            if now < deadline, notHandedOver > 0 || isSendingWithdrawals || !areSuccessorsThere() {
                 timers.add(.leave, at: min(deadline, now + Constants.leavingPause))
             } else {
                 sayGoodbye()
@@ -74,6 +74,12 @@ extension FileCatalogue {
             turn.actions.append(.left)
         case .gone, nil: break
         }
+    }
+
+    /// Members that keep failing are not waited for.
+    private var isSendingWithdrawals: Bool {
+        withdrawals.count > 0
+            && (!withdrawals.unsaved.isEmpty || outboxes.values.contains { $0.failures < Constants.confirmationTries })
     }
 
     private mutating func sayGoodbye() {

@@ -7,6 +7,7 @@ extension FileCatalogue {
     public mutating func expect(members count: Int) { members.reserve(count) }
 
     mutating func learn(_ facts: MemberFacts) {
+        let wasOlder = members.isOlderVersion(facts.id)
         let before = members.update(facts)
         if let before, hasMoreRoom(facts, than: before) {
             lookForRoom()
@@ -16,18 +17,26 @@ extension FileCatalogue {
         if let before, before.isUnproven != facts.isUnproven { recount(facts.id) }
         if facts.isSilent != (before?.isSilent ?? false) { silenceChanged(of: facts.id, isSilent: facts.isSilent) }
         if let before, facts.isAlive, !before.isAlive || facts.since > before.since, clock.isRunning {
-            let moment = max(before.since, facts.since)
-            let more = hasManyFiles ? Constants.renewalPatiencePerFile * routedCopies[facts.id, default: 0] : .zero
-            timers.add(.checkHolder(facts.id, heardBefore: moment), at: now + Constants.renewalPatience + more)
+            compareAfterAbsence(of: facts.id)
+            if !holderLists.areKept { expectAnnouncements(of: facts.id, since: max(before.since, facts.since)) }
         }
         if facts.isAlive != (before?.isAlive ?? false) {
             livenessChanged(of: facts.id, isAlive: facts.isAlive)
         } else if facts.isAlive, let before, facts.since > before.since {
             // The member restarted so quickly that it never counted as dead, but it may have forgotten the files that
             // it tracks. So this node announces them again.
-            sweep(.restart(of: facts.id))
+            if !holderLists.areKept || wasOlder { sweep(.restart(of: facts.id)) }
             handOffTrackedFiles(concerning: facts.id)
         }
+    }
+
+    /// Gives a member that is back the time to announce its files, and to hear of their holders. It may also have withdrawn
+    /// files of which nobody has told this node.
+    mutating func expectAnnouncements(of member: NodeID, since moment: Instant) {
+        let more = hasManyFiles ? Constants.renewalPatiencePerFile * routedCopies[member, default: 0] : .zero
+        let due = now + Constants.renewalPatience + more
+        timers.add(.checkHolder(member, heardBefore: moment), at: due)
+        if files.occupied[member] != nil { timers.addOnce(.compareAgain(member), at: due) }
     }
 
     /// Whether the member has clearly more allowance or disk space than before. Members report these values in steps of
@@ -64,6 +73,7 @@ extension FileCatalogue {
     }
 
     mutating func forget(_ id: NodeID) {
+        withdrawals.formerHolders.remove(id)
         guard let before = members.remove(id), id != own, before.isAlive else { return }
         livenessChanged(of: id, isAlive: false)
     }
@@ -71,12 +81,16 @@ extension FileCatalogue {
     private mutating func livenessChanged(of id: NodeID, isAlive: Bool) {
         if !isAlive { outboxes[id] = nil }
         guard clock.isRunning else { return }
+        if !isAlive {
+            endComparison(with: id, .unanswered)
+            if holderLists.areKept { timers.add(.replaceTracker(id), at: now + Constants.returnPatience) }
+        }
         // Its outbox was dropped, which the last sweep has not noted for all withdrawals.
         if isAlive, sweeps[.withdrawals(concerning: id)] != nil { withdrawals.forgetTelling(id) }
         sweep(.withdrawals(concerning: id))
         handOffTrackedFiles(concerning: id)
         // For the files that the last sweep has not reached, it would look as if the member had never been away.
-        if isAlive, sweeps[.liveness(of: id)] != nil { sweep(.restart(of: id)) }
+        if isAlive, sweeps[.liveness(of: id)] != nil, !holderLists.areKept { sweep(.restart(of: id)) }
         sweep(.liveness(of: id))
     }
 
@@ -91,7 +105,7 @@ extension FileCatalogue {
         if isAlive, entry.freshUntil != nil, entry.heard(from: id)?.isWhole ?? false, isServed(entry) {
             stopAwaitingTrackers(of: file)
         }
-        if isAlive { relayMissed(file, to: id) }
+        if isAlive, comparisons[id]?.replacesAnnouncing != true { relayMissed(file, to: id) }
         if entry.holding != nil { followTrackers(of: file, id, isAlive: isAlive) }
         if downloads[file] != nil, isAlive {
             _ = downloads[file]?.swarm.retry(id, at: now)
@@ -104,6 +118,11 @@ extension FileCatalogue {
         guard let known = files[file]?.trackers, members.mayChange(known, of: file, by: id),
             audience(of: file).permits(id)
         else { return }
+        if comparisons[id]?.replacesAnnouncing == true, !known.contains(id), trackers(of: file).contains(id) {
+            // It is told of the file only if the comparison shows that it has to be.
+            files[file]?.trackers.append(id)
+        }
+        guard !isWorthWaiting(for: known) else { return }
         tellTrackers(of: file, onlyNew: true)
         // The announcement is repeated, because a new tracker forgets the file if it still thinks that the old tracker
         // is alive. In a network where the founder has not invited all members, each member may have to detect the
@@ -111,6 +130,14 @@ extension FileCatalogue {
         guard !isAlive, members.invitations?.isFlat == false, files[file]?.trackers != known else { return }
         files[file]?.repetitionsLeft = Constants.repetitions
         timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
+    }
+
+    /// Whether just one of the trackers is away, and is probably restarting. Another one would have to be told of many
+    /// files, only to forget them a minute later.
+    private func isWorthWaiting(for trackers: [NodeID]) -> Bool {
+        guard holderLists.areKept else { return false }
+        let absent = trackers.filter { !members.isAlive($0) }
+        return absent.count == 1 && members[absent[0]].map { now < $0.since + Constants.returnPatience } == true
     }
 
     /// If the last known holder of a looked-up file is gone, the trackers are asked again, because they may know other

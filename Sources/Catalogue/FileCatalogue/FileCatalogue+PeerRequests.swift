@@ -7,6 +7,7 @@ extension FileCatalogue {
         case .announce(let announcements, let postings, let withdrawals):
             receive(request, announcements, postings, withdrawals, from: asker, id)
         case .lookUp(let file):
+            if files[file]?.revalidation == .notBegun, clock.isRunning { resumeAfterRestart(file) }
             answer(id, found(file, for: asker))
             if isUnsaved(file) { awaitDisk() }
         case .offer(let offer):
@@ -29,6 +30,8 @@ extension FileCatalogue {
             }
         case .confirm(let files):
             answer(id, revalidation(of: files, for: asker))
+        case .compare(let ranges):
+            answer(id, differences(in: ranges, of: asker))
         case .demand(let reports):
             for report in reports { note(report, from: asker) }
             answer(id, .noted)
@@ -89,6 +92,10 @@ extension FileCatalogue {
             // The sender holds the file under an old posting and does not know the publisher's new one yet.
             let isHolder = announcements.contains { $0.holder == asker && $0.file == posting.file }
             if isHolder { send(posting.file, to: asker, everything: true) }
+        }
+        for posting in postings where !self.withdrawals[posting.file].isEmpty && isVoid(posting) && !isVoided(posting) {
+            // The sender does not know yet that the posting is withdrawn.
+            send(posting.file, to: asker, everything: true)
         }
         for posting in postings where isOverlooked(here: posting.file, among: announcements, from: asker) {
             send(posting.file, to: asker, everything: false)
@@ -179,12 +186,6 @@ extension FileCatalogue {
         _ announcements: [HolderAnnouncement], in request: Verified<CatalogueRequest>, from asker: NodeID
     ) {
         for announcement in announcements {
-            if announcement.holder == asker, announcement.state != .gone, !withdrawals[announcement.file].isEmpty,
-                files[announcement.file].map({ inForce($0).isEmpty }) ?? true
-            {
-                // The sender does not know yet that the file is no longer offered.
-                send(announcement.file, to: asker, everything: true)
-            }
             let change = insert(request.part { _ in announcement }, into: announcement.file)
             relay(announcement.file, from: announcement.holder, change)
             let known = files[announcement.file]?.heard(from: announcement.holder)?.announcement.value

@@ -45,10 +45,12 @@ extension FileCatalogue {
         let shown = inForce.filter { $0.value.publisher == own || !rules.isDenied($0.value) }
         guard let first = shown.first else { return .ended(.denied(rules.reason(against: inForce))) }
         let posting = entry.holding.map(\.posting.value) ?? first.value
-        return .offered(
-            entry.route(posting, audience: Self.audience(of: shown), isBlocked: rules.isBlocked(file)) {
-                $0 == own || isExcluded($0)
-            })
+        var route = entry.route(posting, audience: Self.audience(of: shown), isBlocked: rules.isBlocked(file)) {
+            $0 == own || isExcluded($0)
+        }
+        route.isClaimedByMember =
+            posting.publisher == own && shown.contains { $0.value.publisher != own && mayHold($0.value) }
+        return .offered(route)
     }
 
     /// The nodes that at least one of the publishers allows to serve the file.

@@ -30,6 +30,7 @@ extension FileCatalogue {
             entry.postings.append(posting)
         }
         entry.goneUntil = nil
+        noteListChange(of: entry)
         files[file] = entry
         noteEnd(posting.value.expires)
         if entry.holding != nil || downloads[file] != nil { review(file) } else { markRouteChanged(file) }
@@ -84,6 +85,7 @@ extension FileCatalogue {
             files[file] = entry
         }
         markRouteChanged(file)
+        noteListChange(of: entry)
         holderChanged(file, holder, announcement.value.state)
         return .changed
     }
@@ -136,8 +138,9 @@ extension FileCatalogue {
     /// a cached look-up result. The default lifetime is enough to tell the trackers that this node gave the file up.
     mutating func treatAsLookedUp(_ file: FileID, for lifetime: Duration? = nil) {
         guard let entry = files[file], entry.holding == nil, entry.placement == nil, entry.freshUntil == nil,
-            downloads[file] == nil
+            entry.revalidation == nil, downloads[file] == nil
         else { return }
+        noteListChange(of: entry)
         let hasEnded = !entry.postings.isEmpty && inForce(entry).isEmpty && isNearTracker(own, of: file)
         // The entry is kept at least until `goneUntil`, since clients are told until then that the file is gone.
         let until = max(
@@ -151,7 +154,9 @@ extension FileCatalogue {
     mutating func keepPermanently(_ file: FileID) {
         lookUps.forgetFailure(of: file)
         if files[file] == nil { files[file] = FileEntry(file: file) }
-        if files[file]?.freshUntil != nil { files[file]?.freshUntil = nil }
+        guard files[file]?.freshUntil != nil else { return }
+        files[file]?.freshUntil = nil
+        holderLists.noteChange(of: file)
     }
 
     /// Keeps the entry of a file whose posting another member sent without being asked. If the file is new to this node
@@ -166,7 +171,7 @@ extension FileCatalogue {
     }
 
     mutating func drop(_ file: FileID) {
-        files[file] = nil
+        if let entry = files[file].take() { noteListChange(of: entry) }
         markRouteChanged(file)
     }
 }

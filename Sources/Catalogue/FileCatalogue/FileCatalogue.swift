@@ -29,6 +29,9 @@ public struct FileCatalogue: Sendable {
     var outboxes: [NodeID: Outbox] = [:]
     /// After a restart, the files about which this node must still ask each tracker.
     var inquiries: [NodeID: ConfirmationQueue] = [:]
+    var comparisons: OrderedDictionary<NodeID, FileComparison> = [:]
+    var holderLists: HolderLists
+    var resumption: Resumption?
     var leaving: Leaving?
     /// The files that were posted here last, at most `Limits.announced`.
     var latestPosts: [FileID] = []
@@ -62,14 +65,14 @@ public struct FileCatalogue: Sendable {
         }
     }
 
-    /// Creates the catalogue of a node that has not started yet. The arguments from `holdings` to `misbehaviour` were
+    /// Creates the catalogue of a node that has not started yet. The arguments from `holdings` to `hasHolderLists` were
     /// read from the disk. `owed` lists the withdrawals that this node has yet to sign.
     /// - Parameter restored: further holdings, which the caller has added one by one to save memory.
     public init(
         own: NodeID, holdings: [Holding] = [], restored: KnownFiles? = nil, withdrawals: [RememberedWithdrawal] = [],
         owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
-        policy: HoldingPolicy, generator: SeededGenerator, limits: Limits = Limits()
+        hasHolderLists: Bool = false, policy: HoldingPolicy, generator: SeededGenerator, limits: Limits = Limits()
     ) {
         self.own = own
         self.limits = limits
@@ -79,6 +82,8 @@ public struct FileCatalogue: Sendable {
         rules = PolicyAndDenials(policy: policy, denials: denials)
         misbehaviourLog = MisbehaviourLog(misbehaviour, limits: limits)
         publisherShares = DiskQuotaRefusals(limits: limits)
+        holderLists = HolderLists(areKept: hasHolderLists)
+        resumption = hasHolderLists ? Resumption() : nil
         lookUps = TrackerLookUps(limits: limits)
         downloads = ReplicaDownloads(limits: limits)
         self.withdrawals = WithdrawalTable(own: own, limits: limits)
@@ -107,6 +112,7 @@ public struct FileCatalogue: Sendable {
         switch event {
         case .start(let wall, let isConfirmed): start(wall, isConfirmed: isConfirmed)
         case .wake: continueSweeps()
+        case .stop: saveLists(limit: Constants.listsAtStop)
         case .wallClock(let wall, let isConfirmed, let lead): read(wall, isConfirmed: isConfirmed, lead: lead)
         case .member(let facts): learn(facts)
         case .memberGone(let id): forget(id)
@@ -135,6 +141,7 @@ public struct FileCatalogue: Sendable {
         case .file(let event): handle(event)
         }
         runTimers()
+        arrangeSavingLists()
         if !turn.isEmpty {
             finishTurn()
             actions += turn.actions
@@ -151,6 +158,8 @@ public struct FileCatalogue: Sendable {
         case .allow(let denial): allow(denial)
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
+        case .holderLists(let lists): restore(lists)
+        case .archived(let withdrawals): bringBack(withdrawals)
         case .prepared(let file): prepared(file)
         case .noRoom(let file):
             // If the download is no longer being prepared, the file was posted here or completed in the meantime. The
@@ -195,6 +204,11 @@ public struct FileCatalogue: Sendable {
                 arrangeExpiry()
             case .checkHolder(let holder, let moment):
                 if members.isAlive(holder) { sweep(.announcements(of: holder, heardBefore: moment)) }
+            case .compare: continueComparing()
+            case .compareAgain(let member): if comparisons[member] == nil { compare(with: member) }
+            case .replaceTracker(let member): if !members.isAlive(member) { sweep(.liveness(of: member)) }
+            case .saveLists: saveLists(limit: limits.filesPerStep)
+            case .releaseWithdrawals: releaseWithdrawals()
             case .leave: goOnLeaving()
             case .repeatAnnouncements: sweep(.repeatAnnouncements)
             case .refresh: refreshAnnouncements()
@@ -217,7 +231,7 @@ public struct FileCatalogue: Sendable {
         signRemaining()
         for denial in denials { if case .file(let file) = denial { markRouteChanged(file) } }
         sweep(.restore)
-        sweep(.resume)
+        if resumption == nil { sweep(.resume) }
         timers.add(.refresh, at: now + Constants.refresh)
         for file in lookUps.early { wanted(file) }
         lookUps.early = []
@@ -250,6 +264,7 @@ public struct FileCatalogue: Sendable {
         case .manifest(let file): manifestAnswered(file, answer)
         case .pieces(let file): piecesAnswered(file, by: call.to, answer?.value)
         case .confirm(let files): inquired(files, at: call.to, answer)
+        case .compare: compared(with: call.to, answer?.value, failure)
         case .proof(let file): proofAnswered(file, answer?.value)
         case .demand(let files): if let failure { reportFailed(files, to: call.to, failure) }
         case .presence: if failure != nil { noteSuccessor(call.to, isThere: false) }

@@ -41,6 +41,10 @@ public enum StoredCatalogueChange: Equatable, Sendable {
     /// Replaces an earlier withdrawal of the same file and publisher.
     case withdrawal(RememberedWithdrawal)
     case withdrawalForgotten(FileID, NodeID)
+    /// Keeps a withdrawal for which the memory has no room. It is not read at the start.
+    case withdrawalArchived(RememberedWithdrawal, isOwn: Bool)
+    /// Replaces or removes a file's list. The changes `removed` and `withdrawal` remove it too.
+    case holders(FileID, Verified<HolderList>?)
     /// A withdrawal that has yet to be signed. Replaces an earlier one of the same file.
     case withdrawalToSign(Withdrawal)
     /// The file's withdrawal has been signed, or is no longer necessary.
@@ -96,6 +100,8 @@ public struct FileRoute: Equatable, Sendable {
     /// Whether the operator denies the file for legal reasons, although it was posted here. This node then does not
     /// serve it.
     public let isBlocked: Bool
+    /// Whether this node would hold the file for another publisher if it withdrew its own posting.
+    public internal(set) var isClaimedByMember = false
 
     /// - Parameter audience: the nodes that may serve the file. By default, these are the nodes that `posting` allows.
     ///   Other publishers may allow more.

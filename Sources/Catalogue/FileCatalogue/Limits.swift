@@ -37,10 +37,15 @@ extension FileCatalogue {
         public var relays = 32
         /// The most files that are announced in one request.
         public var announced = 64
-        /// Remembered withdrawals. Beyond: the publisher with the most withdrawals loses its oldest one. This node's
-        /// own withdrawals are forgotten last.
+        /// The files that are all announced again after a restart. Beyond: the node keeps their holders on disk, and
+        /// compares them with the members.
+        public var announcedAgain = 500
+        /// Unanswered questions of comparisons. Beyond: the other members wait.
+        public var comparisons = 8
+        /// Withdrawals in memory. Beyond: the oldest one of the publisher with the most is archived on disk. This node's
+        /// own withdrawals go last.
         public var withdrawals = 10_000
-        /// Remembered withdrawals of one publisher other than this node. Beyond: its oldest is forgotten.
+        /// Withdrawals in memory of one publisher other than this node. Beyond: its oldest is archived.
         public var withdrawalsPerPublisher = 1000
         /// Remembered withdrawals of one file. Beyond: a new withdrawal is ignored, unless it is this node's own or
         /// voids a posting known here. In these two cases, it displaces a withdrawal that voided no known posting. If

@@ -38,6 +38,8 @@ struct Outbox: Sendable {
 
     var items: [Item] { order.compactMap { file in parts[file].map { Item(file: file, part: $0) } } }
 
+    func contains(_ file: FileID) -> Bool { parts[file] != nil }
+
     func isReady(at now: Instant) -> Bool { !isUnderWay && restsUntil <= now }
 
     /// The next file to announce.

@@ -11,6 +11,7 @@ struct PendingCalls: Sendable {
             case manifest(FileID)
             case pieces(FileID)
             case confirm([FileID])
+            case compare
             /// To find out the true length of a file whose postings state different lengths.
             case proof(FileID)
             /// To report how many bytes this node lately sent to readers.
@@ -23,7 +24,7 @@ struct PendingCalls: Sendable {
                 switch self {
                 case .announce(let items): items.map(\.file).filter(\.isPrivate)
                 case .offer(let file, _): file.isPrivate ? [file] : []
-                case .lookUp, .firstCopy, .manifest, .pieces, .confirm, .proof, .demand, .presence: []
+                case .lookUp, .firstCopy, .manifest, .pieces, .confirm, .compare, .proof, .demand, .presence: []
                 }
             }
         }

@@ -31,6 +31,14 @@ struct TimerQueue: Sendable {
         /// Ask again whether a file is still offered.
         case confirm(FileID)
         case hedgeInquiry(CallID)
+        /// Ask the next question of some comparison.
+        case compare
+        case compareAgain(NodeID)
+        /// Give other trackers to the files of a member that has not come back.
+        case replaceTracker(NodeID)
+        case saveLists
+        /// Forget the archived withdrawals that are no longer in use.
+        case releaseWithdrawals
         /// Forward a changed posting to the holders.
         case relay(FileID)
         /// The publisher of a held file has a successor. Check whether the successor has posted the file.

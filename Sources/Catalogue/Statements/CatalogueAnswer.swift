@@ -20,6 +20,8 @@ public enum CatalogueAnswer: Hashable, Sendable {
     /// know. It also lists withdrawn files for which this node has no valid posting, because another tracker may have
     /// one.
     case confirmed([Posting], [Withdrawal], unknown: [FileID])
+    /// Answers `compare`, with a bit for each range.
+    case differing(Bitfield)
 
     /// Why a node declines an offer or an announcement, or does not answer a question.
     public enum Refusal: UInt8, Hashable, Sendable, CaseIterable {
@@ -80,6 +82,7 @@ extension CatalogueAnswer: WireCodable {
             writer.write(list: postings)
             writer.write(list: withdrawals)
             writer.write(files: unknown)
+        case .differing(let ranges): writer.write(kind: 10, ranges)
         }
     }
 
@@ -109,6 +112,7 @@ extension CatalogueAnswer: WireCodable {
             let withdrawals = try reader.list(
                 of: Withdrawal.self, limit: files * Self.withdrawalLimit, what: "withdrawals at once")
             self = .confirmed(postings, withdrawals, unknown: try reader.files(limit: files, what: "unknown files"))
+        case 10: self = .differing(try reader.value())
         default: throw .malformed("a catalogue answer of an unknown kind")
         }
     }
@@ -122,7 +126,7 @@ extension CatalogueAnswer: StatementContainer {
         case .withdrawn(let withdrawals): withdrawals
         case .confirmed(let postings, let withdrawals, _): postings as [any Statement] + withdrawals
         case .manifest(let manifest): manifest.statements
-        case .noted, .unknown, .accepted, .declined, .pieces: []
+        case .noted, .unknown, .accepted, .declined, .pieces, .differing: []
         }
     }
 }

@@ -14,7 +14,7 @@ public enum CatalogueRequest: Hashable, Sendable {
     case manifest(FileID)
     /// Asks a holder which pieces of the file it has.
     case pieces(FileID)
-    /// After a restart, a holder asks a tracker whether these files are still offered.
+    /// After a restart, a holder asks a publisher or a tracker whether these files are still offered.
     case confirm([FileID])
     /// A holder tells a tracker how many bytes of each listed file it has recently sent to readers. Nodes of the first
     /// release refuse this request.
@@ -22,6 +22,8 @@ public enum CatalogueRequest: Hashable, Sendable {
     /// A publisher asks a member to hold a file that no other node can serve, and says how often it was read lately.
     /// Nodes of older versions refuse this request.
     case firstCopy(FileOffer, reads: UInt32)
+    /// Asks in which of these ranges the member knows something else. Nodes of older versions refuse this request.
+    case compare(FileRanges)
 
     public static let announcementLimit = 256
     public static let postingLimit = 64
@@ -33,7 +35,17 @@ public enum CatalogueRequest: Hashable, Sendable {
     public var fitsBatch: Bool {
         switch self {
         case .offer, .manifest, .pieces: true
-        case .announce, .lookUp, .confirm, .demand, .firstCopy: false
+        case .announce, .lookUp, .confirm, .demand, .firstCopy, .compare: false
+        }
+    }
+
+    /// The files that the receiver would take as offered if it had forgotten their withdrawals.
+    public var offeredFiles: [FileID] {
+        switch self {
+        case .announce(_, let postings, _): postings.map(\.file)
+        case .offer(let offer), .firstCopy(let offer, _): [offer.posting.file]
+        case .confirm(let files): files
+        case .lookUp, .manifest, .pieces, .demand, .compare: []
         }
     }
 
@@ -47,6 +59,7 @@ public enum CatalogueRequest: Hashable, Sendable {
         case .pieces: "pieces"
         case .confirm: "confirm"
         case .demand: "demand"
+        case .compare: "compare"
         }
     }
 }
@@ -81,6 +94,7 @@ extension CatalogueRequest: WireCodable {
             writer.write(8 as UInt8)
             writer.write(offer)
             writer.write(reads)
+        case .compare(let ranges): writer.write(kind: 9, ranges)
         }
     }
 
@@ -99,6 +113,7 @@ extension CatalogueRequest: WireCodable {
         case 6: self = .confirm(try reader.files(limit: Self.confirmLimit, what: "files to confirm at once"))
         case 7: self = .demand(try reader.list(limit: Self.reportLimit, what: "reports at once"))
         case 8: self = .firstCopy(try reader.value(), reads: try reader.uint32())
+        case 9: self = .compare(try reader.value())
         default: throw .malformed("a catalogue request of an unknown kind")
         }
     }
@@ -110,7 +125,7 @@ extension CatalogueRequest: StatementContainer {
         case .announce(let announcements, let postings, let withdrawals):
             announcements as [any Statement] + postings + withdrawals
         case .offer(let offer), .firstCopy(let offer, _): offer.statements
-        case .lookUp, .manifest, .pieces, .confirm, .demand: []
+        case .lookUp, .manifest, .pieces, .confirm, .demand, .compare: []
         }
     }
 }

@@ -19,7 +19,7 @@ extension CatalogueAnswer: PartiallyVerifiable {
         case .withdrawn(let withdrawals): return .withdrawn(sieve.take(withdrawals, holds))
         case .confirmed(let postings, let withdrawals, let unknown):
             return .confirmed(sieve.take(postings, holds), sieve.take(withdrawals, holds), unknown: unknown)
-        case .noted, .unknown, .accepted, .declined, .manifest, .pieces: return self
+        case .noted, .unknown, .accepted, .declined, .manifest, .pieces, .differing: return self
         }
     }
 }

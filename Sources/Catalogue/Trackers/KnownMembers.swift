@@ -146,6 +146,8 @@ struct KnownMembers: Sendable {
 
     mutating func noteOlderVersion(_ id: NodeID) { olderMembers.insert(id) }
 
+    func isOlderVersion(_ id: NodeID) -> Bool { !olderMembers.isEmpty && olderMembers.contains(id) }
+
     /// Whether the member refuses every request about this file.
     func refuses(_ file: FileID, _ id: NodeID) -> Bool { file.isPrivate && olderMembers.contains(id) }
 

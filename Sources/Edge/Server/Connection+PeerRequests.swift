@@ -168,8 +168,13 @@ extension Connection {
                     PeerProtocol.bucketsName,
                 ].contains(
                     body.name)
+            var traffic: TrafficClass = isOptional ? .answers : .overlay
+            if response.isAboutCopies, !isOptional {
+                traffic = connection.services.allowance.trafficClass(
+                    ofAnswerAboutCopies: ByteCount(response.body.count))
+            }
             connection.respond(
-                response.status, traffic: isOptional ? .answers : .overlay, isStranger: isStranger,
+                response.status, traffic: traffic, isStranger: isStranger,
                 contentType: response.isRefusal ? "text/plain; charset=utf-8" : "application/vnd.potluck",
                 body: response.body
             ) {
@@ -237,7 +242,7 @@ extension Connection {
         guard let answer = await services.backend.handle(request, from: signer) else {
             throw HTTPError(.unavailable, "This node cannot answer now; ask again in a moment.")
         }
-        return PeerResponse(status: .ok, body: answer.wireBytes)
+        return PeerResponse(status: .ok, body: answer.wireBytes, isAboutCopies: decoded.isAboutCopies)
     }
 }
 
@@ -303,6 +308,7 @@ private struct PeerResponse: Sendable {
     var body: [UInt8]
     /// The body is a sentence for people.
     var isRefusal = false
+    var isAboutCopies = false
 }
 
 extension HTTPRequestHead {

@@ -6,6 +6,7 @@ import Operations
 import Overlay
 import Primitives
 import Routing
+import Storage
 import Transport
 
 /// Passes each action of the overlay (the node's state machine) to the service that performs it. The executor makes no
@@ -60,6 +61,8 @@ struct ActionExecutor: Sendable {
             fileStore.prepare(manifest)
         case .reopen(let file):
             fileStore.reopen(file)
+        case .readHolderLists(let last):
+            readHolderLists(after: last)
         case .fetch(let id, let file, let pieces, let holder):
             fetcher.fetch(id, file, pieces: pieces, from: cards[holder] ?? statementVerifier.card(of: holder))
         case .complete(let file):
@@ -120,6 +123,19 @@ struct ActionExecutor: Sendable {
             }
         }
         return cards
+    }
+
+    private func readHolderLists(after last: FileID?) {
+        Task { [inbox, writeQueue, logger] in
+            var lists: [Verified<HolderList>] = []
+            do {
+                lists = try await writeQueue.perform { try $0.holderLists(after: last) }
+            } catch {
+                logger.warning(
+                    "The stored holders of files cannot be read, so the members are asked for them: \(error)")
+            }
+            inbox.post(.file(.holderLists(lists)))
+        }
     }
 
     private func prove(_ member: NodeID) {

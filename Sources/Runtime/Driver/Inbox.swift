@@ -43,6 +43,12 @@ final class Inbox: Sendable {
         put(.event(event))
     }
 
+    /// No other event comes between these.
+    func post(_ events: [OverlayNode.Event]) {
+        state.withLock { if !$0.isClosed { $0.items += events.map(Item.event) } }
+        signal.yield()
+    }
+
     /// Adds a datagram if there is room.
     func offer(_ event: OverlayNode.Event) {
         let hasRoom = state.withLock { state in

@@ -77,6 +77,8 @@ struct PendingWrites {
         case complete(FileID)
         case removed(FileID)
         case withdrawal(FileID, NodeID)
+        case archived(FileID, NodeID, sequence: UInt64)
+        case holders(FileID)
         case owed(FileID)
         case denial(DenyRule)
         case misbehaviour(NodeID)
@@ -107,6 +109,9 @@ struct PendingWrites {
             case .holding(.withdrawal(let withdrawal)):
                 self = .withdrawal(withdrawal.file, withdrawal.publisher)
             case .holding(.withdrawalForgotten(let file, let publisher)): self = .withdrawal(file, publisher)
+            case .holding(.withdrawalArchived(let withdrawal, _)):
+                self = .archived(withdrawal.file, withdrawal.publisher, sequence: withdrawal.sequence)
+            case .holding(.holders(let file, _)): self = .holders(file)
             case .holding(.withdrawalToSign(let withdrawal)): self = .owed(withdrawal.file)
             case .holding(.withdrawalToSignRemoved(let file)): self = .owed(file)
             case .holding(.denial(let denial, _)), .holding(.denialLifted(let denial)): self = .denial(denial)

@@ -36,7 +36,7 @@ extension NodeRunner {
         let dialBack = DialBackService(client: client)
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
-            fileStore: fileStore, writeQueue: writeQueue, dialBack: dialBack,
+            fileStore: fileStore, writeQueue: writeQueue, archive: try WithdrawalArchive(database), dialBack: dialBack,
             reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)

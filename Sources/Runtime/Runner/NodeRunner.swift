@@ -137,7 +137,7 @@ struct NodeRunner {
             catalogue: FileCatalogue(
                 own: identity.nodeID, restored: files, withdrawals: restored.withdrawals,
                 owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
-                policy: settings.policy, generator: generator.split()),
+                hasHolderLists: restored.hasHolderLists, policy: settings.policy, generator: generator.split()),
             ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, speeds: restored.speeds,
             exchange: generator.split())
         overlay = ParkedOverlay(initial)

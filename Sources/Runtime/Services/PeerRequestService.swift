@@ -14,6 +14,7 @@ struct PeerRequestService: EdgeBackend {
     let currentNetwork: CurrentNetwork
     let fileStore: FileStore
     let writeQueue: DurableWriteQueue
+    let archive: WithdrawalArchive
     let dialBack: DialBackService
     let reports: FileReportInbox
     let refusesPrivate: Bool
@@ -60,9 +61,12 @@ struct PeerRequestService: EdgeBackend {
     }
 
     private func machine(_ request: Verified<PeerRequest>, from asker: NodeID) async -> PeerAnswer? {
+        // Without the archive, a withdrawn file could pass as offered. The member then turns to others.
+        let archived = try? await archive.withdrawals(of: request.value.offeredFiles)
+        guard let archived = archived ?? (request.value.hasWithdrawals ? [] : nil) else { return nil }
         let id = IncomingRequestID(answers.newNumber())
         let answer = await answers.value(for: id, within: Self.answerLimit) {
-            inbox.post(.asked(request, from: asker, id))
+            inbox.post((archived.isEmpty ? [] : [.file(.archived(archived))]) + [.asked(request, from: asker, id)])
         }
         guard let answer, answer.hasManifests else { return answer }
         return await fileStore.readingManifests { answer.withPieceHashes { fileStore.manifest(of: $0)?.pieces } }

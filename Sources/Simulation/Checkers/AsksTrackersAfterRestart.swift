@@ -16,6 +16,7 @@ struct AsksTrackersAfterRestart {
         /// Files that the node holds for others, and about which no tracker has answered yet.
         var files: Set<FileID>
         var questions: [CallID: [FileID]] = [:]
+        var comparisons: [CallID: FileRanges] = [:]
     }
 
     private var returns: [Int: Return] = [:]
@@ -31,6 +32,19 @@ struct AsksTrackersAfterRestart {
     /// Records that the tracker has answered.
     mutating func heard(_ node: Int, answering call: CallID) {
         for file in returns[node]?.questions.removeValue(forKey: call) ?? [] { returns[node]?.files.remove(file) }
+    }
+
+    mutating func compares(_ node: Int, _ ranges: FileRanges, _ call: CallID) {
+        returns[node]?.comparisons[call] = ranges
+    }
+
+    /// A member that agrees on a range confirms the files in it.
+    mutating func heard(_ node: Int, differing: Bitfield, answering call: CallID) {
+        guard let asked = returns[node]?.comparisons.removeValue(forKey: call), let files = returns[node]?.files else {
+            return
+        }
+        let agreed = asked.ranges.indices.filter { !differing[$0] }.map { asked.ranges[$0].prefixes }
+        returns[node]?.files = files.filter { file in !agreed.contains { $0.contains(file.bytes.words.0) } }
     }
 
     /// Call this when the node no longer holds the file, or has become a publisher of it. From then on, this checker

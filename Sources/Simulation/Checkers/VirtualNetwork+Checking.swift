@@ -24,6 +24,8 @@ extension VirtualNetwork {
         case .answer(_, .catalogue(.manifest(let manifest))): checkSaved(manifest.posting, at: run)
         case .call(let call, .catalogue(.confirm(let files)), _):
             checkers.returning.asks(run.node, about: files, call)
+        case .call(let call, .catalogue(.compare(let ranges)), _):
+            checkers.returning.compares(run.node, ranges, call)
         case .answer(_, .catalogue(.found(let postings, let announcements, _))):
             for announcement in announcements { checkTelling(announcement, at: run) }
             for posting in postings { checkTelling(posting, at: run) }
@@ -38,7 +40,8 @@ extension VirtualNetwork {
         case .route(.file(let file)):
             checkOffer(of: file.id, at: run)
             judge(.restrictedFiles, at: run.node, checkers.audiences.check(knowing: file.id, nodes[run.node].id))
-        case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .reopen, .fetch, .complete, .endPeriod,
+        case .route, .send, .call, .answer, .prove, .learn, .ban, .prepare, .reopen, .readHolderLists, .fetch,
+            .complete, .endPeriod,
             .proveBlock, .audit, .sample, .changeLimits, .resolved, .left, .commandEnded, .notice:
             break
         }
@@ -79,7 +82,7 @@ extension VirtualNetwork {
             case .gone: nil
             }
         // If a file was just withdrawn, the node may still sign an announcement for it, but must not send one.
-        let isTakenBack = node.disk.withdrawals[file]?[node.id] != nil
+        let isTakenBack = node.disk.withdrawal(of: file, by: node.id) != nil
         if complaint != nil, isTakenBack, node.process?.overlay.catalogue.holds(file) != true {
             checkers.overtaken.append(announcement)
         } else {
@@ -115,7 +118,7 @@ extension VirtualNetwork {
     private mutating func checkTelling(_ withdrawal: Withdrawal, at run: Run) {
         guard withdrawal.publisher == nodes[run.node].id else { return }
         checkers.audiences.withdrew(withdrawal, at: now)
-        let kept = nodes[run.node].disk.withdrawals[withdrawal.file]?[withdrawal.publisher]?.statement.value
+        let kept = nodes[run.node].disk.withdrawal(of: withdrawal.file, by: withdrawal.publisher)
         if kept.map({ $0.sequence >= withdrawal.sequence }) != true {
             judge(
                 .durability, at: run.node, "tells that it took back \(withdrawal.file.brief), which is not on its disk")
@@ -243,8 +246,11 @@ extension VirtualNetwork {
 
     /// Checks an event before a node handles it.
     mutating func checkHeard(_ event: OverlayNode.Event, by run: Run) {
-        guard case .answered(let call, let answer) = event, case .catalogue(.confirmed) = answer.value else { return }
-        checkers.returning.heard(run.node, answering: call)
+        guard case .answered(let call, let answer) = event, case .catalogue(let reply) = answer.value else { return }
+        if case .confirmed = reply { checkers.returning.heard(run.node, answering: call) }
+        if case .differing(let ranges) = reply {
+            checkers.returning.heard(run.node, differing: ranges, answering: call)
+        }
     }
 
     /// Returns the withdrawals in the event that the node has to remember, because it holds or tracks their files.

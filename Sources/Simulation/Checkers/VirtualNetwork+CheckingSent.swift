@@ -179,7 +179,7 @@ extension VirtualNetwork {
     }
 
     mutating func checkOffer(_ posting: Posting, at run: Run) {
-        let kept = nodes[run.node].disk.withdrawals[posting.file]?[posting.publisher]?.statement.value
+        let kept = nodes[run.node].disk.withdrawal(of: posting.file, by: posting.publisher)
         if kept.map({ $0.voids(posting) }) ?? false {
             return judge(.withdrawals, at: run.node, "offers \(posting.file.brief), which it remembers as withdrawn")
         }

@@ -20,7 +20,8 @@ extension VirtualNetwork {
             let subject = measures.index(of: vote.subject)
             let isLive = subject.map { nodes[$0].isUp && canReach($0, from: run.node) } ?? false
             measures.noteFailureVote(vote, isLive: isLive, at: now)
-        case .persist, .send, .call, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .fetch, .complete,
+        case .persist, .send, .call, .answer, .prove, .sign, .learn, .ban, .prepare, .reopen, .readHolderLists, .fetch,
+            .complete,
             .discard,
             .proveBlock, .audit, .sample, .extend, .endPeriod, .beginPeriod, .changeLimits, .route, .resolved, .left,
             .commandEnded, .notice:

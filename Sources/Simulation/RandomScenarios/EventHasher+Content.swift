@@ -38,6 +38,7 @@ extension WireWriter {
             tag(18)
             for banned in nodes { write(banned.node) }
         case .prepare(let manifest): tag(8) { $0.write(manifest) }
+        case .readHolderLists: tag(60)
         case .reopen(let file): tag(48) { $0.write(file) }
         case .fetch(let id, let file, let pieces, let holder):
             tag(9, id.number)
@@ -125,6 +126,8 @@ extension WireWriter {
         case .withdrawal(let withdrawal):
             tag(9, withdrawal.isEffective ? 1 : 0) { $0.write(withdrawal.statement.value) }
         case .withdrawalForgotten(let file, let publisher): tag(10, publisher.short.word) { $0.write(file) }
+        case .withdrawalArchived(let withdrawal, _): tag(61) { $0.write(withdrawal.statement.value) }
+        case .holders(let file, let list): tag(62, list == nil ? 0 : 1) { $0.write(file) }
         case .withdrawalToSign(let withdrawal): tag(11) { $0.write(withdrawal) }
         case .withdrawalToSignRemoved(let file): tag(12) { $0.write(file) }
         case .denial(let denial, let reason): tag(13, reason == .legal ? 1 : 0) { $0.write(told: denial) }
@@ -282,6 +285,8 @@ extension WireWriter {
         case .withdraw(let file): tag(21) { $0.write(file) }
         case .deny(let denial, let reason): tag(22, reason == .legal ? 1 : 0) { $0.write(told: denial) }
         case .allow(let denial): tag(23) { $0.write(told: denial) }
+        case .holderLists(let lists): tag(63, UInt64(lists.count))
+        case .archived(let withdrawals): tag(64, UInt64(withdrawals.count))
         case .wanted(let file): tag(24) { $0.write(file) }
         case .prepared(let file): tag(25) { $0.write(file) }
         case .noRoom(let file): tag(26) { $0.write(file) }

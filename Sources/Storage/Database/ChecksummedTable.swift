@@ -33,6 +33,10 @@ struct ChecksummedTable {
     static let progress = ChecksummedTable("progress", key: ["file"], ["pieces", "sha256"])
     static let withdrawals = ChecksummedTable(
         "withdrawals", key: ["file", "publisher"], ["statement", "is_effective", "audiences"])
+    static let archivedWithdrawals = ChecksummedTable(
+        "archived_withdrawals", key: ["file", "publisher"],
+        ["statement", "is_effective", "audiences", "sequence", "is_own"])
+    static let holderLists = ChecksummedTable("holder_lists", key: ["file"], ["list"])
     static let owedWithdrawals = ChecksummedTable("owed_withdrawals", key: ["file"], ["publisher", "statement"])
     static let privateLinks = ChecksummedTable("private_links", key: ["file"], ["content", "key"])
     static let denials = ChecksummedTable("denials", key: ["kind", "id"], ["is_legal"])
@@ -58,6 +62,10 @@ struct ChecksummedTable {
 
 extension GRDB::Database {
     func upsert(_ table: ChecksummedTable, _ values: StatementArguments) throws { try run(table.upsert, values) }
+
+    func hasRows(in table: ChecksummedTable) throws -> Bool {
+        try Bool.fetchOne(cachedStatement(sql: "SELECT EXISTS (SELECT 1 FROM \(table.name))")) == true
+    }
 
     /// Returns the only row of a table, with the values of `columns`; nil if the table is empty. Throws if the row is
     /// damaged, since the node needs these values and must not guess them.

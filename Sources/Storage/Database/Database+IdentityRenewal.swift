@@ -20,7 +20,7 @@ extension Database {
             if let previous { try database.keep(previous) }
             for statement in statements { try database.write(StoredMemberChange.statement(statement)) }
             for change in files { try database.write(change) }
-            try database.run("DELETE FROM invites")
+            for table in ["invites", "holder_lists"] { try database.run("DELETE FROM \(table)") }
             try database.write(membership)
         }
     }

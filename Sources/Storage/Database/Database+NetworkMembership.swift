@@ -50,7 +50,9 @@ extension Database {
         try transaction { database in
             let founder = try Row.fetchOne(database, sql: "SELECT founder FROM network")
             if try founder?.bytes32(at: 0) != membership.founder.bytes {
-                for table in ["news", "network_statements", "invites"] { try database.run("DELETE FROM \(table)") }
+                for table in ["news", "network_statements", "invites", "holder_lists"] {
+                    try database.run("DELETE FROM \(table)")
+                }
             }
             for certificate in certificates { try database.keep(certificate.value) }
             for news in table { try database.write(.news(news)) }
@@ -73,10 +75,10 @@ extension Database {
             let files = try database.fileIDs("SELECT file FROM holdings WHERE \(dropped) ORDER BY file")
             try database.run("DELETE FROM holdings WHERE \(dropped)")
             for file in files { try database.noteLeftover(file) }
-            for table in ["withdrawals", "owed_withdrawals"] {
+            for table in ["withdrawals", "archived_withdrawals", "owed_withdrawals"] {
                 try database.run("DELETE FROM \(table) WHERE publisher <> ?", [own.founder.bytes.data])
             }
-            for table in ["news", "network_statements", "certificates", "invites"] {
+            for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {
                 try database.run("DELETE FROM \(table)")
             }
             try database.run("DELETE FROM settings WHERE key LIKE 'network.%'")

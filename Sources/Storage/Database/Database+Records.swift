@@ -4,7 +4,7 @@ import Foundation
 import GRDB
 import Membership
 public import Overlay
-@_spi(Verification) import Primitives
+@_spi(Verification) public import Primitives
 
 extension Database {
     /// Writes the records in order. Either all or none are stored, and they are durable on return.
@@ -50,8 +50,17 @@ extension Database {
                 owed: try database.values("SELECT statement FROM owed_withdrawals ORDER BY file"),
                 denials: try database.denials(), misbehaviour: try database.misbehaviour(),
                 ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state,
-                ownDemand: try database.ownDemand(), speeds: try database.speeds())
+                ownDemand: try database.ownDemand(), speeds: try database.speeds(),
+                hasHolderLists: try database.hasRows(in: .holderLists))
         }
+    }
+
+    /// The next page of lists in ascending order of their files, without damaged ones.
+    public func holderLists(after last: FileID?) throws(StorageError) -> [Verified<HolderList>] {
+        let sql =
+            "SELECT list FROM holder_lists WHERE file > ? AND NOT \(ChecksummedTable.holderLists.isDamaged) "
+            + "ORDER BY file LIMIT \(HolderList.pageSize)"
+        return try read { try $0.values(sql, [last?.bytes.data ?? Data([0])]).map { Verified(checked: $0) } }
     }
 
     /// Reads one holding after the other, until `body` returns false. `body` must not use the database.
@@ -149,13 +158,16 @@ extension GRDB::Database {
             // The caller removes the file's bytes once this record is durable. If the node is killed before that, the
             // next start removes them.
             try noteLeftover(file)
+            try write(.holders(file, nil))
         case .withdrawal(let withdrawal):
-            try upsert(
-                .withdrawals,
-                [
-                    withdrawal.file.bytes.data, withdrawal.publisher.bytes.data, withdrawal.statement.value.wireData,
-                    withdrawal.isEffective, Self.column(of: withdrawal.audiences),
-                ])
+            try upsert(.withdrawals, withdrawal.columns)
+            try write(.holders(withdrawal.file, nil))
+        case .withdrawalArchived(let withdrawal, let isOwn):
+            try archive(withdrawal, isOwn: isOwn)
+        case .holders(let file, let list?):
+            try upsert(.holderLists, [file.bytes.data, list.value.wireData])
+        case .holders(let file, nil):
+            try run("DELETE FROM holder_lists WHERE file = ?", [file.bytes.data])
         case .withdrawalForgotten(let file, let publisher):
             try run(
                 "DELETE FROM withdrawals WHERE file = ? AND publisher = ?", [file.bytes.data, publisher.bytes.data])
@@ -205,28 +217,6 @@ extension GRDB::Database {
             throw UnrecoverableRecord(name: name)
         }
         return LedgerBackup.Entry(number: ledger["number"], state: state)
-    }
-
-    fileprivate func withdrawals() throws -> [RememberedWithdrawal] {
-        let sql = "SELECT statement, is_effective, audiences FROM withdrawals ORDER BY file, publisher"
-        return try Row.fetchAll(self, sql: sql).compactMap { row in
-            guard let withdrawal: Withdrawal = try? row.value(at: 0) else { return nil }
-            return RememberedWithdrawal(
-                Verified(checked: withdrawal), isEffective: row[1], audiences: try Self.audiences(in: row[2]))
-        }
-    }
-
-    private static func column(of audiences: [PermittedHolders]) -> Data? {
-        guard audiences != [.network] else { return nil }
-        var writer = WireWriter()
-        writer.write(shortList: audiences)
-        return Data(writer.bytes)
-    }
-
-    private static func audiences(in column: Data?) throws -> [PermittedHolders] {
-        guard let column else { return [.network] }
-        var reader = WireReader(Array(column))
-        return try reader.shortList(limit: RememberedWithdrawal.audienceLimit, what: "audiences")
     }
 
     fileprivate func denials() throws -> [DenyRule: DenialReason] {

@@ -23,7 +23,7 @@ enum Schema {
             ("14 trees, sources", fourteenth),
             ("15 buckets", fifteenth),
             ("16 speeds of downloads", sixteenth),
-            ("17 claims", seventeenth),
+            ("17 claims", seventeenth), ("18 absences", eighteenth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -361,5 +361,28 @@ enum Schema {
 
         INSERT INTO settings SELECT 'claims.incomplete', ''
             WHERE EXISTS (SELECT 1 FROM holdings) OR EXISTS (SELECT 1 FROM website_records);
+        """
+
+    private static let eighteenth = """
+        -- Withdrawals for which the memory has no room. `number` counts them in the order of their arrival.
+        CREATE TABLE archived_withdrawals (
+            number INTEGER PRIMARY KEY,
+            file BLOB NOT NULL CHECK (length(file) = 32),
+            publisher BLOB NOT NULL CHECK (length(publisher) = 32),
+            statement BLOB NOT NULL,
+            is_effective INTEGER NOT NULL,
+            audiences BLOB,
+            sequence INTEGER NOT NULL,
+            is_own INTEGER NOT NULL,
+            checksum INTEGER NOT NULL,
+            UNIQUE (file, publisher)
+        ) STRICT;
+
+        -- `HolderList` in its wire format.
+        CREATE TABLE holder_lists (
+            file BLOB NOT NULL UNIQUE CHECK (length(file) = 32),
+            list BLOB NOT NULL,
+            checksum INTEGER NOT NULL
+        ) STRICT;
         """
 }

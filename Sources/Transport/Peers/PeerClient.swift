@@ -64,7 +64,9 @@ public struct PeerClient: Sendable {
         _ request: PeerRequest, to card: ContactCard, at url: String, within limit: Duration
     ) async -> Result<VerifiedAnswer, CallFailure> {
         let body = request.wireBytes
-        guard let traffic = allowance.trafficClass(of: request) else { return .failure(.untried) }
+        guard let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count)) else {
+            return .failure(.untried)
+        }
         let path = PeerProtocol.path(of: request)
         let result = await post(body, to: path, at: url, receiver: card.nodeID, paying: traffic) {
             $0.timeLimit = limit

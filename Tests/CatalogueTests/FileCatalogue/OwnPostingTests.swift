@@ -180,7 +180,9 @@ struct OwnPostingTests {
             case .withdrawalToSign(let new): owed = new
             case .withdrawalToSignRemoved: owed = nil
             case .removed: holding = nil
-            case .pieces, .complete, .withdrawalForgotten, .denial, .denialLifted, .misbehaviour: break
+            case .pieces, .complete, .withdrawalForgotten, .withdrawalArchived, .holders, .denial, .denialLifted,
+                .misbehaviour:
+                break
             }
         }
         return ([holding].compactMap { $0 }, [withdrawal].compactMap { $0 }, [owed].compactMap { $0 })

@@ -21,6 +21,7 @@ struct WireTests {
     static let requests: [CatalogueRequest] = [
         .announce([announcement], [manifest.posting]), .lookUp(manifest.file), .offer(offer), .manifest(manifest.file),
         .firstCopy(offer, reads: 7),
+        .compare(FileRanges([.init(1...5, digest: 3), .init(7...7, digest: 4)], salt: 9, asksBack: true)),
         .pieces(manifest.file), .announce([announcement], [manifest.posting], [withdrawal, endingWithdrawal]),
         .announce([], [], [withdrawal]), .confirm([manifest.file, FileID(Bytes32(1, 2, 3, 4))]), .confirm([]),
         .demand([report]), .announce([], [secret.posting]),
@@ -30,6 +31,7 @@ struct WireTests {
             .noted, .found([manifest.posting], [announcement]), .unknown, .accepted, .manifest(manifest),
             .pieces(Bitfield(count: 13, full: true)), .withdrawn([withdrawal, endingWithdrawal]),
             .found([manifest.posting], [announcement], [withdrawal]),
+            .differing(Bitfield(count: 9, full: true)),
             .confirmed([manifest.posting], [endingWithdrawal], unknown: [FileID(Bytes32(1, 2, 3, 4))]),
             .manifest(secret),
         ] + CatalogueAnswer.Refusal.allCases.map { .declined($0) }
@@ -40,7 +42,7 @@ struct WireTests {
         for answer in Self.answers { #expect(try CatalogueAnswer(wireBytes: answer.wireBytes) == answer) }
         #expect(Self.requests.allSatisfy { $0.wireCount == $0.wireBytes.count })
         #expect(Self.answers.allSatisfy { $0.wireCount == $0.wireBytes.count })
-        #expect(Self.requests.map(\.statements.count) == [2, 0, 1, 0, 1, 0, 4, 1, 0, 0, 0, 1])
+        #expect(Self.requests.map(\.statements.count) == [2, 0, 1, 0, 1, 0, 0, 4, 1, 0, 0, 0, 1])
     }
 
     @Test

@@ -179,6 +179,7 @@ struct World: EventLoop {
             case .signWithdrawal(let draft):
                 schedule(.withdrawalSigned(.believed(draft)), for: run, after: .microseconds(50))
             case .prepare(let manifest): schedule(.file(.prepared(manifest.file)), for: run, after: .milliseconds(1))
+            case .readHolderLists: schedule(.file(.holderLists([])), for: run, after: .milliseconds(1))
             case .reopen(let file): schedule(.file(.prepared(file)), for: run, after: .milliseconds(1))
             case .fetch(let fetch, let file, let pieces, let from):
                 guard let source = nodes.firstIndex(where: { $0.id == from }) else { continue }
@@ -217,7 +218,8 @@ struct World: EventLoop {
         case .pieces(let file, let pieces): nodes[index].disk[file]?.pieces = pieces
         case .complete(let file, let sha256): nodes[index].disk[file]?.sha256 = sha256
         case .removed(let file): nodes[index].disk[file] = nil
-        case .withdrawal, .withdrawalForgotten, .withdrawalToSign, .withdrawalToSignRemoved, .denial, .denialLifted,
+        case .withdrawal, .withdrawalForgotten, .withdrawalArchived, .holders, .withdrawalToSign,
+            .withdrawalToSignRemoved, .denial, .denialLifted,
             .misbehaviour:
             break
         }

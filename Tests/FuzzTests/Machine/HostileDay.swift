@@ -192,6 +192,7 @@ struct HostileScenario {
             try claim(source != Self.own, "a fetch from itself")
             fetches.append((id, file, pieces))
         case .prepare(let manifest): preparing.append(manifest.file)
+        case .readHolderLists: preconditionFailure("a node without lists reads none")
         case .reopen(let file): preparing.append(file)
         case .complete(let file): completing.append(file)
         case .discard(let file): discarding.append(file)

@@ -124,10 +124,12 @@ enum Samples {
     static let catalogueRequests: [CatalogueRequest] = [
         .announce([announcement, announcement], postings, [withdrawal]), .confirm([file]), .lookUp(file), .offer(offer),
         .firstCopy(offer, reads: 7),
+        .compare(FileRanges([.init(1...5, digest: 3), .init(7...7, digest: 4)], salt: 9, asksBack: true)),
         .manifest(file), .pieces(file),
     ]
     static let catalogueAnswers: [CatalogueAnswer] = [
         .noted, .found(postings, [announcement], [withdrawal]), .withdrawn([withdrawal]),
+        .differing(Bitfield(count: 9, full: true)),
         .confirmed(postings, [withdrawal], unknown: [file]), .unknown, .accepted, .declined(.policy),
         .manifest(manifest),
         .pieces(bitfield),

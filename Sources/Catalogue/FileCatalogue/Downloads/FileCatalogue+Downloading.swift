@@ -74,7 +74,7 @@ extension FileCatalogue {
         switch answer {
         case .pieces(let pieces): downloads[file]?.swarm.note(pieces, of: peer, at: now)
         case .unknown: downloads[file]?.swarm.missed(peer, at: now)
-        case .noted, .found, .withdrawn, .accepted, .declined, .manifest, .confirmed, nil:
+        case .noted, .found, .withdrawn, .accepted, .declined, .manifest, .confirmed, .differing, nil:
             downloads[file]?.swarm.failed(peer, at: now)
         }
         continueDownload(file)

@@ -132,7 +132,7 @@ extension FileCatalogue {
             case nil:
                 let others = trackers(of: file).filter { $0 != own }
                 if members.exhausted.contains(tracker) { lookUps[file]?.include(others) }
-            case .noted, .accepted, .declined, .manifest, .pieces, .confirmed: break
+            case .noted, .accepted, .declined, .manifest, .pieces, .confirmed, .differing: break
             }
             askNextTracker(file)
         }
@@ -161,7 +161,7 @@ extension FileCatalogue {
             for withdrawal in withdrawals where withdrawal.file == file {
                 lookUps[file]?.withdrawals.append(answer.part { _ in withdrawal })
             }
-        case .noted, .unknown, .accepted, .declined, .manifest, .pieces, .confirmed: break
+        case .noted, .unknown, .accepted, .declined, .manifest, .pieces, .confirmed, .differing: break
         }
     }
 

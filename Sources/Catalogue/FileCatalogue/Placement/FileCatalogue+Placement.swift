@@ -239,7 +239,7 @@ extension FileCatalogue {
         case .declined:
             if refusal == .publisherShare { noteDecline(member, with: file, of: publisher) }
             stage = .resting(until: now + Constants.declinedRest)
-        case .noted, .found, .withdrawn, .unknown, .manifest, .pieces, .confirmed:
+        case .noted, .found, .withdrawn, .unknown, .manifest, .pieces, .confirmed, .differing:
             stage = .resting(until: now + Constants.unansweredRest)
         }
         offerEnded(file, publisher, with: member, stage, refusal)

@@ -13,6 +13,7 @@ enum Sweep: Hashable, Sendable {
     case repeatAnnouncements
     case liveness(of: NodeID)
     case restart(of: NodeID)
+    case missed(by: NodeID)
     case announcements(of: NodeID, heardBefore: Instant)
     case recount(NodeID)
     case handOff(concerning: NodeID?)
@@ -32,7 +33,8 @@ enum Sweep: Hashable, Sendable {
     fileprivate var isUrgent: Bool {
         switch self {
         case .restore, .bans, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
-        case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .announcements,
+        case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .missed,
+            .announcements,
             .recount, .handOff, .substitutes, .room, .idleCopies, .withdrawals:
             false
         }
@@ -41,9 +43,9 @@ enum Sweep: Hashable, Sendable {
     /// Files without these marks are not concerned.
     fileprivate var marks: FileMarks {
         switch self {
-        case .restore, .liveness, .restart, .withdrawals, .bans, .denial, .exclusion, .leave: []
+        case .restore, .resume, .liveness, .restart, .missed, .withdrawals, .bans, .denial, .exclusion, .leave: []
         case .idleCopies: .copy
-        case .resume, .readmitted, .goodbye, .filesLeftAlone: .stored
+        case .readmitted, .goodbye, .filesLeftAlone: .stored
         case .repeatAnnouncements: .repeating
         case .announcements, .recount, .handOff, .substitutes: .tracked
         case .confirmedClock, .expiry: .expiring
@@ -105,6 +107,12 @@ extension FileCatalogue {
             sweeps[sweep] = Sweep.Progress()
         } else if sweep == .idleCopies {
             capacity.idleCopies = exchange(&capacity.idleCopiesSoFar, with: .zero)
+        } else if sweep == .restore, resumption != nil {
+            turn.actions.append(.readHolderLists(after: nil))
+        } else if sweep == .resume {
+            endResumption()
+        } else if case .liveness(let member) = sweep, comparisons[member] != nil {
+            timers.addOnce(.compare, at: now)
         }
         guard !sweeps.isEmpty else { return }
         guard !isCatchingUp else { return sweepDue.bringForward(to: now + Constants.urgentPause) }
@@ -129,11 +137,14 @@ extension FileCatalogue {
         case .repeatAnnouncements: repeatAnnouncement(of: file)
         case .liveness(let member): followLiveness(of: member, for: file)
         case .restart(let member):
-            if members.isAlive(member), files[file]?.trackers.contains(member) == true {
+            if members.isAlive(member), let entry = files[file], entry.trackers.contains(member),
+                entry.revalidation == nil
+            {
                 send(file, to: member, everything: false)
             }
             // The member might have been updated to a version that can track private files.
             if file.isPrivate { tellTrackers(of: file, onlyNew: true) }
+        case .missed(let member): if members.isAlive(member) { relayMissed(file, to: member) }
         case .announcements(let holder, let moment): checkAnnouncement(of: file, by: holder, heardBefore: moment)
         case .recount(let member):
             if files[file]?.heard(from: member)?.state ?? .gone != .gone { timers.add(.updateCopies(file), at: now) }

@@ -50,6 +50,26 @@ public struct FileEntries: Sendable {
         slots.ids(after: last, limit: limit) { wanted.isEmpty || marks(of: $1).isSuperset(of: wanted) }
     }
 
+    /// Goes through the files of which the member is a party, without unpacking them, until `body` returns false.
+    func visitFiles(
+        inCommonWith member: NodeID, after last: FileID? = nil, within prefixes: ClosedRange<UInt64> = 0 ... .max,
+        while body: (CommonFile) -> Bool
+    ) {
+        let before = prefixes.lowerBound > 0 ? FileID(Bytes32(prefixes.lowerBound - 1, .max, .max, .max)) : nil
+        slots.visit(after: last ?? before) { file, slot in
+            guard file.bytes.words.0 <= prefixes.upperBound else { return false }
+            return digest(of: slot, with: member).map { body(CommonFile(id: file, digest: $0)) } ?? true
+        }
+    }
+
+    private func digest(of slot: Slot, with member: NodeID) -> UInt64? {
+        guard let packed = slot.packed else {
+            return slot.entry.flatMap { FileParties($0, own: own).digest(with: member) }
+        }
+        var reader = FieldReader(packed.fields, shared)
+        return FileParties.read(from: &reader, digestWith: member)
+    }
+
     subscript(file: FileID) -> FileEntry? {
         guard let slot = slots[file] else { return nil }
         return slot.entry ?? slot.packed.map { unpack(file, $0, .entry).entry }
@@ -81,6 +101,7 @@ public struct FileEntries: Sendable {
         slots[file]?.entry = nil
         var availability = availabilities[file].take()
         var writer = FieldWriter(exchange(&shared, with: SharedValues()))
+        FileParties(entry, own: own).write(to: &writer)
         entry.fields.packStatements(with: &writer, seal: seal)
         if writer.packed(availability != nil), !writer.packed(availability == usualAvailability(of: entry)) {
             writer.keep(&availability)
@@ -100,6 +121,7 @@ public struct FileEntries: Sendable {
     ) {
         var (entry, reader) = (FileEntry(file: file), FieldReader(packed.fields, shared))
         var availability: FileAvailability?
+        _ = FileParties.read(from: &reader, digestWith: nil)
         entry.fields.packStatements(with: &reader, seal: packed.seal)
         if reader.packed(false) {
             if !reader.packed(false) {

@@ -80,9 +80,15 @@ extension FileCatalogue {
         let isEffective = files[value.file]?.isPublisher(value.publisher) ?? false
         let (kept, forgotten) = withdrawals.insert(
             RememberedWithdrawal(withdrawal, isEffective: isEffective, audiences: audiences(of: value)))
-        for other in forgotten { markRouteChanged(other.value.file) }
         guard let kept else { return false }
-        turn.actions.append(.persist(forgotten.map(\.forgetting) + [.withdrawal(kept)], then: []))
+        let archiving = forgotten.flatMap { archive($0) }
+        turn.actions.append(.persist(archiving + [.withdrawal(kept)], then: []))
+        if let entry = files[value.file] {
+            noteListChange(of: entry)
+            if isEffective, entry.placement != nil || value.publisher == own {
+                withdrawals.formerHolders.formUnion(entry.holders.map(\.holder).filter { members[$0] != nil })
+            }
+        }
         if withdrawals.told(of: value.file).isEmpty {
             withdrawals.setTold(withdrawalTrackers(of: value.file), of: value.file)
         }
@@ -123,6 +129,7 @@ extension FileCatalogue {
         entry.postings.removeAll { withdrawal.value.voids($0.value) }
         guard entry.postings.count < before else { return markRouteChanged(file) }
         files[file] = entry
+        noteListChange(of: entry)
         review(file)
     }
 
@@ -143,6 +150,37 @@ extension FileCatalogue {
     /// publisher's choice of trackers.
     func isConcerned(with withdrawal: Withdrawal, from asker: NodeID) -> Bool {
         files[withdrawal.file] != nil || withdrawal.publisher == asker || isNearTracker(own, of: withdrawal.file)
+    }
+
+    // MARK: The archive
+
+    private mutating func archive(_ withdrawal: RememberedWithdrawal) -> [StoredCatalogueChange] {
+        markRouteChanged(withdrawal.file)
+        if withdrawal.isEffective, isInUse(withdrawal.file) { linger(withdrawal) }
+        return [withdrawal.statement.forgetting, .withdrawalArchived(withdrawal, isOwn: withdrawal.publisher == own)]
+    }
+
+    mutating func bringBack(_ archived: [RememberedWithdrawal]) {
+        if withdrawals.areManyLingering { releaseWithdrawals() }
+        for withdrawal in archived {
+            linger(withdrawal)
+            apply(withdrawal.statement)
+        }
+    }
+
+    private mutating func linger(_ withdrawal: RememberedWithdrawal) {
+        withdrawals.linger(withdrawal)
+        timers.addOnce(.releaseWithdrawals, at: now + Constants.settledLifetime)
+    }
+
+    mutating func releaseWithdrawals() {
+        withdrawals.release(withdrawals.lingering.ids.filter { !isInUse($0) })
+        if withdrawals.lingering.count > 0 { timers.addOnce(.releaseWithdrawals, at: now + Constants.settledLifetime) }
+    }
+
+    /// Whether some member may still have to be told of the file's withdrawal.
+    private func isInUse(_ file: FileID) -> Bool {
+        files[file] != nil || outboxes.values.contains { $0.contains(file) }
     }
 
     // MARK: Trackers
@@ -185,12 +223,13 @@ extension FileCatalogue {
         }
     }
 
-    /// After a restart, finds the current trackers, which may have changed, and sends them this node's own withdrawals
-    /// again.
+    /// After a restart, finds the current trackers, which may have changed, and sends them this node's latest
+    /// withdrawals again. Holders that have missed earlier ones find out when they compare their files.
     mutating func restoreWithdrawals() {
+        let latest = withdrawals.latestOwn(limits.withdrawalsPerPublisher)
         for file in withdrawals.files() {
             withdrawals.setTold(withdrawalTrackers(of: file), of: file)
-            tellWithdrawal(of: file)
+            if latest.contains(file) { tellWithdrawal(of: file) }
         }
         noteEnd(withdrawals.soonestEnd)
     }

@@ -21,6 +21,7 @@ public struct RememberedWithdrawal: Equatable, Sendable {
 
     public var file: FileID { statement.value.file }
     public var publisher: NodeID { statement.value.publisher }
+    public var sequence: UInt64 { statement.value.sequence }
 
     /// Whether this member may learn of the withdrawal.
     func isVisible(to member: NodeID) -> Bool {

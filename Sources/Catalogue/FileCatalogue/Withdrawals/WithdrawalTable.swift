@@ -1,7 +1,8 @@
 internal import DequeModule
 internal import Primitives
 
-/// The withdrawals that this node remembers. The limits prevent a member from displacing the withdrawals of others.
+/// The withdrawals that this node has in memory. Those that are displaced go to the archive on disk, from which the
+/// runtime brings them back when a member speaks of their files.
 ///
 /// The number of withdrawals is limited for each publisher, so a publisher that signs too many only displaces its own.
 /// When the table is full, the publisher with the most withdrawals loses one. That publisher loses its oldest
@@ -36,6 +37,11 @@ struct WithdrawalTable: Sendable {
     /// In ascending order.
     private var byPublisher: [NodeID: Deque<Worth>] = [:]
     private(set) var count = 0
+    /// Archived withdrawals that are in use. They do not count against the limits.
+    private(set) var lingering = FileTable<[RememberedWithdrawal]>()
+    private var lingeringAfterRelease = 0
+    /// The members that held a file when it was withdrawn, and have not been back from an absence since.
+    var formerHolders: Set<NodeID> = []
     /// Withdrawals that this node has yet to sign. If this node posts a file again with an earlier expiry, or drops a
     /// permitted holder, it withdraws the old posting.
     var toSign = FileTable<Withdrawal>()
@@ -57,11 +63,16 @@ struct WithdrawalTable: Sendable {
     }
 
     /// The withdrawals of a file, in ascending order of the publishers.
-    subscript(file: FileID) -> [RememberedWithdrawal] { tombstones[file]?.kept ?? [] }
+    subscript(file: FileID) -> [RememberedWithdrawal] {
+        let kept = tombstones[file]?.kept ?? []
+        guard lingering.count > 0, let archived = lingering[file] else { return kept }
+        let all = (kept + archived).sorted { ($0.publisher, $1.sequence) < ($1.publisher, $0.sequence) }
+        return all.indices.filter { $0 == 0 || all[$0 - 1].publisher != all[$0].publisher }.map { all[$0] }
+    }
 
     /// The highest sequence number among this publisher's withdrawn postings of the file.
     func sequence(of file: FileID, by publisher: NodeID) -> UInt64? {
-        tombstones[file]?.kept.first { $0.publisher == publisher }?.statement.value.sequence
+        self[file].first { $0.publisher == publisher }?.sequence
     }
 
     /// The members that may learn of the file's withdrawals; all members if the file has no withdrawal.
@@ -85,13 +96,13 @@ struct WithdrawalTable: Sendable {
     ///   withdrawal was not stored.
     mutating func insert(
         _ new: RememberedWithdrawal
-    ) -> (kept: RememberedWithdrawal?, forgotten: [Verified<Withdrawal>]) {
+    ) -> (kept: RememberedWithdrawal?, forgotten: [RememberedWithdrawal]) {
         let (file, publisher) = (new.file, new.publisher)
-        var forgotten: [Verified<Withdrawal>] = []
+        if let known = sequence(of: file, by: publisher), known >= new.sequence { return (nil, []) }
+        var forgotten: [RememberedWithdrawal] = []
         var tombstone = tombstones[file] ?? Tombstone()
         if let index = tombstone.kept.firstIndex(where: { $0.publisher == publisher }) {
             let known = tombstone.kept[index]
-            guard known.statement.value.sequence < new.statement.value.sequence else { return (nil, []) }
             let kept = new.including(known)
             tombstone.kept[index] = kept
             unlist(known)
@@ -121,9 +132,9 @@ struct WithdrawalTable: Sendable {
     mutating func purge(at wall: WallTime) -> [Verified<Withdrawal>] {
         var forgotten: [Verified<Withdrawal>] = []
         for file in tombstones.ids {
-            for kept in self[file] {
+            for kept in tombstones[file]?.kept ?? [] {
                 guard let until = kept.statement.value.keptUntil, until <= wall else { continue }
-                forgotten.append(remove(file, kept.publisher))
+                forgotten.append(remove(file, kept.publisher).statement)
             }
         }
         return forgotten
@@ -133,7 +144,7 @@ struct WithdrawalTable: Sendable {
     var soonestEnd: WallTime? {
         var soonest: WallTime?
         for file in tombstones.ids {
-            for kept in self[file] {
+            for kept in tombstones[file]?.kept ?? [] {
                 guard let until = kept.statement.value.keptUntil else { continue }
                 soonest = min(soonest ?? until, until)
             }
@@ -142,7 +153,29 @@ struct WithdrawalTable: Sendable {
     }
 
     /// All withdrawals, ordered by file and publisher.
-    var all: [Verified<Withdrawal>] { tombstones.ids.flatMap { self[$0].map(\.statement) } }
+    var all: [Verified<Withdrawal>] { tombstones.ids.flatMap { tombstones[$0]?.kept.map(\.statement) ?? [] } }
+
+    /// The files that this node has withdrawn last.
+    func latestOwn(_ count: Int) -> Set<FileID> { Set((byPublisher[own] ?? []).suffix(count).map(\.file)) }
+
+    // MARK: Archived withdrawals
+
+    /// Whether so many have come since the last `release` that another one is due.
+    var areManyLingering: Bool { lingering.count > 2 * lingeringAfterRelease + limits.withdrawals }
+
+    mutating func linger(_ withdrawal: RememberedWithdrawal) {
+        let known = lingering[withdrawal.file] ?? []
+        let others = known.filter { $0.publisher != withdrawal.publisher }
+        guard others.count < limits.postings,
+            !known.contains(where: { $0.publisher == withdrawal.publisher && $0.sequence >= withdrawal.sequence })
+        else { return }
+        lingering[withdrawal.file] = others + [withdrawal]
+    }
+
+    mutating func release(_ files: [FileID]) {
+        for file in files { lingering[file] = nil }
+        lingeringAfterRelease = lingering.count
+    }
 
     // MARK: Making room
 
@@ -155,7 +188,7 @@ struct WithdrawalTable: Sendable {
         return tombstone.kept.filter { $0.publisher != own }.min { rank($0) < rank($1) }
     }
 
-    private mutating func remove(_ file: FileID, _ publisher: NodeID) -> Verified<Withdrawal> {
+    private mutating func remove(_ file: FileID, _ publisher: NodeID) -> RememberedWithdrawal {
         guard var tombstone = tombstones[file],
             let index = tombstone.kept.firstIndex(where: { $0.publisher == publisher })
         else {
@@ -165,7 +198,7 @@ struct WithdrawalTable: Sendable {
         tombstones[file] = tombstone.kept.isEmpty ? nil : tombstone
         unlist(removed)
         count -= 1
-        return removed.statement
+        return removed
     }
 
     /// The publisher with the most withdrawals. If several have equally many, it is the one with the lowest ID. It is
@@ -175,7 +208,7 @@ struct WithdrawalTable: Sendable {
             ?? own
     }
 
-    private mutating func removeLeast(of publisher: NodeID) -> [Verified<Withdrawal>] {
+    private mutating func removeLeast(of publisher: NodeID) -> [RememberedWithdrawal] {
         guard let least = byPublisher[publisher]?.first else { return [] }
         return [remove(least.file, publisher)]
     }

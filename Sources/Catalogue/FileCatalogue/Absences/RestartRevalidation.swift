@@ -1,8 +1,8 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// The state of a file that this node held for another publisher before a restart. This node does not serve the file
-/// until a tracker has confirmed that the file is still offered.
+/// The state of a file that this node held or tracked for another publisher before a restart. This node does not serve
+/// the file until the publisher or a tracker has confirmed that the file is still offered.
 struct RestartRevalidation: Equatable, Sendable {
     static let notBegun = RestartRevalidation(waiting: [], began: .zero)
 

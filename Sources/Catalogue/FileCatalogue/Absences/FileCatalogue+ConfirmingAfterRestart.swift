@@ -1,9 +1,9 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// After a restart, this node does not serve other publishers' files before a tracker has confirmed that they are still
-/// offered. So a file that was withdrawn in the meantime is not served again. If there is no other tracker, this node
-/// serves the files at once.
+/// After a restart, this node does not serve other publishers' files before the publisher or a tracker has confirmed
+/// that they are still offered. So a file that was withdrawn in the meantime is not served again. If there is no other
+/// tracker, this node serves the files at once.
 ///
 /// A tracker that remembers a withdrawal may have restarted itself and forgotten that other publishers offer the file
 /// too. So this node gives up a file only after asking every tracker that it can reach.
@@ -17,13 +17,13 @@ internal import Primitives
 extension FileCatalogue {
     /// Does nothing if it was called for the file before, or if the file has arrived since the start.
     mutating func resumeAfterRestart(_ file: FileID) {
-        guard let entry = files[file], let holding = entry.holding else { return }
+        guard let entry = files[file], !resumeIfUnchanged(entry) else { return }
         if entry.revalidation == .notBegun {
             files[file]?.revalidation = RestartRevalidation(waiting: [], began: now)
             confirm(file)
-        } else if holding.isOwn, holding.isComplete {
-            if entry.ownVersion == 0 { announce(file) }
-        } else if holding.isOwn, downloads[file] == nil {
+        } else if let holding = entry.holding, holding.isOwn, holding.isComplete {
+            if entry.ownVersion == 0 || resumption != nil { announce(file) }
+        } else if let holding = entry.holding, holding.isOwn, downloads[file] == nil {
             resume(holding)
         }
     }
@@ -39,11 +39,21 @@ extension FileCatalogue {
         let asked = revalidation.asked
         revalidation.asked = [:]
         for tracker in trackers { revalidation.asked[tracker] = asked[tracker] }
-        revalidation.waiting = trackers.reversed()
+        revalidation.waiting = witnesses(of: file, trackers).reversed()
         revalidation.wasAnswered = false
         revalidation.wasSilent = false
         files[file]?.revalidation = revalidation
         inquireNext(file)
+    }
+
+    /// Whom to ask, in this order. The publisher knows best, and a tracker may have been away itself.
+    private func witnesses(of file: FileID, _ trackers: [NodeID]) -> OrderedSet<NodeID> {
+        guard let entry = files[file] else { return OrderedSet(trackers) }
+        let dissenter = (trackers + entry.holders.map(\.holder)).first { $0.short == resumption?.dissenters[file] }
+        let first = [mainPosting(entry)?.value.publisher, dissenter].compactMap(\.self).filter {
+            $0 != own && members.isAlive($0) && members[$0]?.isSilent == false
+        }
+        return OrderedSet(first + trackers)
     }
 
     private mutating func inquireNext(_ file: FileID) {
@@ -99,7 +109,7 @@ extension FileCatalogue {
         for file in asked { files[file]?.revalidation?.underWay -= 1 }
         guard let answer, case .confirmed(let postings, let withdrawn, let unknown) = answer.value else {
             for file in asked {
-                files[file]?.revalidation?.wasSilent = true
+                if trackers(of: file).contains(tracker) { files[file]?.revalidation?.wasSilent = true }
                 inquireNext(file)
             }
             return
@@ -129,7 +139,7 @@ extension FileCatalogue {
         guard let entry = files[file] else { return false }
         let heard = entry.revalidation?.withdrawals ?? []
         return inForce(entry).map(\.value).contains { posting in
-            mayHold(posting) && !heard.contains { $0.value.voids(posting) }
+            (entry.holding == nil || mayHold(posting)) && !heard.contains { $0.value.voids(posting) }
         }
     }
 
@@ -138,13 +148,14 @@ extension FileCatalogue {
         files[file]?.revalidation?.isWanted = false
         for withdrawal in revalidation.withdrawals { keep(withdrawal) }
         defer { if revalidation.isWanted { wanted(file) } }
-        guard files[file]?.revalidation != nil, let holding = files[file]?.holding else { return believeGone(file) }
+        guard files[file]?.revalidation != nil else { return believeGone(file) }
         files[file]?.revalidation = nil
         markRouteChanged(file)
-        if holding.isComplete { announce(file) } else { resume(holding) }
+        guard let holding = files[file]?.holding else { return resumeTracking(file) }
+        if holding.isComplete { announce(file) } else if downloads[file] == nil { resume(holding) }
     }
 
-    /// As a tracker, answers a holder's question whether files are still offered.
+    /// Answers a holder's question whether files are still offered.
     func revalidation(of asked: [FileID], for asker: NodeID) -> CatalogueAnswer {
         var postings: [Posting] = []
         var withdrawn: [Withdrawal] = []
