@@ -31,10 +31,10 @@ public struct ClaimRecovery {
                 return true
             }
             let unclaimed = try links.values.filter { try database.summaryOfClaims(on: $0.file) == .unclaimed }
+            let ending = Set(try database.unreconciledFiles())
             let forPaths = try database.takePostingsForPaths()
             let (published, operators) = try recoverPublications(links)
             try recoverPaths(links)
-            let ending = Set(try database.unreconciledFiles())
             for link in unclaimed where !ending.contains(link.file) {
                 let isForPaths = forPaths[link.file] == link.since
                 if !isForPaths, operators.contains(link.file) || !published.contains(link.file) {
@@ -75,6 +75,8 @@ public struct ClaimRecovery {
             }
             if !publication.isWithdrawn { published.insert(publication.file) }
             try database.write(publication.claim)
+            // Earlier versions have let members copy drafts.
+            if publication.isUnreleased { try database.mark([publication.file], asReconciled: false) }
         }
         try database.write(website: table.takeChanges())
         return (published, Set(marked.filter { !$1.isSubset(of: unmarked[$0] ?? []) }.keys))

@@ -68,7 +68,7 @@ extension Library {
         }
     }
 
-    /// Call this when a file in a source's folder no longer has the posted bytes.
+    /// Call this when a file in a source's folder or bucket no longer has the posted bytes.
     public func noteChangedAtSource(_ file: FileID) {
         guard changedAtSources.withLock({ $0.insert(file).inserted }) else { return }
         Task { await endChangedSourceFiles() }

@@ -140,8 +140,9 @@ final class BucketSources: BucketSourceHost {
         guard let isOwn = await context.inbox.ask({ $0.catalogue.isPosted(here: file) }),
             case .source = context.remote[file]
         else { return }
-        if !isOwn { context.remote.set(nil, of: file) }
-        context.inbox.post(.file(isOwn ? .withdraw(file) : .damaged(file)))
+        guard !isOwn else { return context.fileStore.sourceChanged(file) }
+        context.remote.set(nil, of: file)
+        context.inbox.post(.file(.damaged(file)))
     }
 
     // MARK: Siblings

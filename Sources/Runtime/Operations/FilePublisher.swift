@@ -116,8 +116,16 @@ struct FilePublisher: PostingHost {
         try await withThrowingDiscardingTaskGroup { group in
             for file in files { group.addTask { try await commands.perform(.withdraw(file), "withdrawn") } }
         }
+        if !files.isEmpty { await fetchAnew(try await files.filter(catalogue().holds)) }
         for (file, name) in names { withdrawnNames.set(name, of: file) }
         if !names.isEmpty { try await save(withdrawnNames, as: FileNameHistory.withdrawn) }
+    }
+
+    /// These files stay as copies for members, which must not depend on a source's folder.
+    private func fetchAnew(_ copies: [FileID]) async {
+        for file in await disk.perform({ copies.filter { folder.target(of: $0) != nil } }) {
+            inbox.post(.file(.damaged(file)))
+        }
     }
 
     func note(names: [FileID: [String]]) async throws {

@@ -14,8 +14,8 @@ final class FileStore: Sendable {
     private let inbox: Inbox
     private let logger: Logger
     private let alerts: ActiveAlerts
-    /// Called if a file in a source's folder no longer has the bytes that were posted.
-    private let sourceChanged: @Sendable (FileID) -> Void
+    /// Called if a file at a source no longer has the bytes that were posted.
+    let sourceChanged: @Sendable (FileID) -> Void
     private let queue = DispatchQueue(label: "potluck.files")
     /// Reads damaged files again. This queue is separate, since a failing disk may take minutes to read a file.
     private let rereading = DispatchQueue(label: "potluck.rereading", qos: .utility)

@@ -87,15 +87,19 @@ extension SourceLibrary {
         for (name, source) in sources where source.folder != nil { await check(name, source) }
         guard folders.nextCheck <= .now else { return }
         folders.nextCheck = .now + Self.checkInterval
+        var failure: (any Error)?
         for (key, entry) in entries where entry.record.version != nil {
             guard let source = sources[entry.record.source], source.folder != nil,
                 let item = try? await item(at: TreePath.segments(of: PercentEncoding.decode(key) ?? key), in: source)
             else { continue }
             if case .file(let file) = item, file.version == entry.record.version {
-                try? await checkLink(of: entry.record.file, to: file, in: source)
+                do { try await checkLink(of: entry.record.file, to: file, in: source) } catch { failure = error }
             } else if folders.waiting[key] == nil, entries[key]?.demand === entry.demand {
                 end(key)
             }
+        }
+        await site.library.background.attempt("follow files that have moved in a source") { [failure] in
+            if let failure { throw failure }
         }
     }
 
