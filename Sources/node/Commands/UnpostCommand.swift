@@ -40,7 +40,7 @@ struct UnpostCommand: AsyncParsableCommand {
         let daemon = try commonOptions.data.daemon()
         if try await removeFolder(at: daemon) { return }
         var words: [String] = []
-        for word in files.words { words.append(try await StableNameLookup.resolve(word, at: daemon)) }
+        for word in files.words { words.append(try await Self.resolve(word, at: daemon)) }
         let known = try await daemon.files(for: words)
         let meant = try await requests(for: words, among: known, at: daemon)
         var withdrawn: [WithdrawnView] = []
@@ -64,6 +64,19 @@ struct UnpostCommand: AsyncParsableCommand {
         } else {
             try Terminal.printJSON(withdrawn)
         }
+    }
+
+    /// Drafts and private episodes have no stable name, so their claims have to tell them from files with the same name.
+    private static func resolve(_ word: String, at daemon: DaemonClient) async throws -> String {
+        let resolved = try await StableNameLookup.resolve(word, at: daemon)
+        guard resolved == word, let path = try? StableName(checking: word) else { return resolved }
+        let namesakes = try await daemon.files(matching: FileSearch(names: [path.name]))
+        var claimed: [FileID] = []
+        for file in namesakes where file.isPostedHere {
+            let detail: FileDetailView = try await daemon.ask("\(AdminAPI.Path.files)/\(file.id)")
+            if detail.claims?.contains(where: { $0.name == path.description }) == true { claimed.append(file.id) }
+        }
+        return claimed.count == 1 ? claimed[0].description : word
     }
 
     /// - Parameter words: the arguments, with IDs in place of stable names.
