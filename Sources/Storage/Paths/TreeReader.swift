@@ -1,3 +1,4 @@
+import Claims
 import GRDB
 public import Primitives
 
@@ -36,14 +37,24 @@ public struct TreeReader: Sendable {
         }
     }
 
-    /// - Complexity: grows with the result, and not with what lies in the folders.
-    public func entries(in folder: String, of account: String, limit: Int) throws(StorageError) -> [FolderEntry] {
+    /// Paths whose claims have ended are left out, and so are folders that have only such paths.
+    /// - Complexity: grows with the result and with these paths, and not with what else lies in the folders.
+    public func entries(in folder: String, of account: String, limit: Int, at now: WallTime) throws(StorageError)
+        -> [FolderEntry]
+    {
         try read { database in
             var (next, end) = pathBounds(below: folder)
             let prefix = folder.isEmpty ? "" : folder + "/"
-            let clauses = "account = ? AND path >= ? AND path < ? AND ended = 0 ORDER BY path LIMIT 1"
+            let clauses = """
+                account = ? AND path >= ? AND path < ? AND ended = 0 AND EXISTS (
+                    SELECT 1 FROM claims WHERE claims.file = tree_files.file AND kind = \(Claim.Kind.path.rawValue)
+                        AND owner = account AND key = path AND NOT is_withdrawn AND (expires IS NULL OR expires > ?))
+                ORDER BY path LIMIT 1
+                """
             var entries: [FolderEntry] = []
-            while entries.count < limit, let file = try database.treeFiles(clauses, [account, next, end]).first {
+            while entries.count < limit,
+                let file = try database.treeFiles(clauses, [account, next, end, now.milliseconds]).first
+            {
                 let rest = file.path.utf8.dropFirst(prefix.utf8.count)
                 let name = String(decoding: rest.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
                 let isFile = name.utf8.count == rest.count

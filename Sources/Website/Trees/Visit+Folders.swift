@@ -79,6 +79,7 @@ extension Visit {
     private func treeEntries(limit: Int) async throws -> [FolderEntry] {
         let (account, folder) = (request.segments[0], TreePath.composed(request.segments.dropFirst()))
         guard records.trees[account] != nil else { return [] }
-        return try await site.library.trees.read { try $0.entries(in: folder, of: account, limit: limit) }
+        let now = site.now()
+        return try await site.library.trees.read { try $0.entries(in: folder, of: account, limit: limit, at: now) }
     }
 }
