@@ -36,6 +36,16 @@ extension [Claim] {
         filter { $0.owner == owner && $0.isLive(at: now) }.compactMap(\.terms.budget).filter { $0 < .max }.max()
     }
 
+    /// The owner whose budget limits the readers of a claim's link. Where the operator has the same link and has stated a
+    /// budget for it, that one holds, since no other link could.
+    public func budgetOwner(of claim: Claim, at now: WallTime) -> Claim.Owner {
+        let isOperators = contains {
+            $0.owner == .nodeOperator && $0.terms.budget != nil && $0.isLive(at: now)
+                && [claim.name, claim.postedName].contains($0.name)
+        }
+        return isOperators && !claim.namesOwner ? .nodeOperator : claim.owner
+    }
+
     /// Nil unless all live claims have the same owner, and no other has come and gone since the first of them.
     public func soleOwner(at now: WallTime) -> Claim.Owner? {
         guard let first = filter({ $0.isLive(at: now) }).min(by: { $0.since < $1.since }) else { return nil }

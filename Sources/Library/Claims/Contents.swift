@@ -21,10 +21,6 @@ final class Contents: Sendable {
         }
     }
 
-    /// While the length of a denied content is unknown, files up to this length may be it. Hashing longer ones first
-    /// would keep their readers waiting too long.
-    private static let longestSuspect = ByteCount.megabytes(100)
-
     private let state: Mutex<State>
     /// Spares each request a lock.
     private let hasDenials: Atomic<Bool>
@@ -68,7 +64,7 @@ final class Contents: Sendable {
 
     func mayBeDenied(length: ByteCount) -> Bool {
         state.withLock { state in
-            state.rules.contains { state.lengths[$0].map { $0 == length } ?? (length <= Self.longestSuspect) }
+            state.rules.contains { state.lengths[$0] ?? length == length }
         }
     }
 }

@@ -71,7 +71,7 @@ extension Library: PublishingOperations {
             var posted = PostedLink(posting)
             (posted.expires, posted.account) = (link.terms.expires, link.ownerInLinks)
             if let claims = store.readIndex({ $0.detailed[link.file] }), claims.soleOwner(at: now()) == nil {
-                posted.budgetID = link.file.id(for: link.owner)
+                posted.budgetID = link.file.id(for: claims.budgetOwner(of: link, at: now()))
             }
             posted.otherClaims = others.map { ClaimView($0, records, snapshot) }
             let files = Set(replaced.map(\.file)).sorted()

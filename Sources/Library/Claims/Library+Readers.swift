@@ -31,6 +31,15 @@ extension Library {
         }
     }
 
+    /// The same for the file's bytes. A plain link that has ended here may be a member's too.
+    public func permit(for file: RoutingFile, linkedAs name: [UInt8], by account: String?) -> Permit {
+        let permit = permit(for: file.id, of: file.publisher, linkedAs: name, by: account)
+        guard let refusal = permit.access.refusal, refusal != .blocked, account == nil, file.isClaimedByMember else {
+            return permit
+        }
+        return Permit()
+    }
+
     /// For a path of an account's tree. Unlike a link, it never leads to what only other nodes have posted.
     public func permit(for file: FileID, at name: StableName) -> Permit {
         var permit = permit(for: file, isOwn: true) { claims, now in
@@ -56,7 +65,7 @@ extension Library {
         permit.access.refusal = claim.refusal(at: now, isDenied: isDenied).map(GoneReason.init)
         permit.access.expires = claim.terms.expires
         if claims.contains(where: { $0.terms.budget != nil }), claims.soleOwner(at: now) == nil {
-            permit.access.budgetID = file.id(for: claim.owner)
+            permit.access.budgetID = file.id(for: claims.budgetOwner(of: claim, at: now))
         }
         (permit.payer, permit.ownerInLinks) = (claim.owner.account, claim.ownerInLinks)
         // The readers of another claim can work out the link to a draft of the same bytes.
@@ -142,6 +151,9 @@ extension Library {
     public var deniedFiles: Set<FileID> { contents.denied }
 
     public func isDenied(_ file: FileID) -> Bool { contents.denial(of: file) != nil }
+
+    /// The ID by which the operator has denied this file's content.
+    public func denial(of file: FileID) -> FileID? { contents.denial(of: file) }
 
     /// Whether a file of this length has to be hashed before any of it is sent.
     public func mayBeDenied(length: ByteCount) -> Bool { contents.mayBeDenied(length: length) }

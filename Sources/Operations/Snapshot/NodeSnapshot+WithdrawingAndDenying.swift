@@ -134,12 +134,22 @@ extension NodeSnapshot {
     public func denial(undoing text: String) throws(AdminError) -> DenyRule {
         let denials = overlay.catalogue.denials
         if let id = FileLink.file(in: text), denials.contains(.file(id)) { return .file(id) }
+        if let id = FileLink.file(in: text), let denial = legalDenial(ofContentOf: id) { return denial }
         if let id = NodeID(text), denials.contains(.publisher(id)) { return .publisher(id) }
         if let denial = try one(of: denials, named: text) { return denial }
         let advice =
             ItemLookup.advice(onShort: text, ids: views(of: denials).map(\.id))
             ?? "`\(program) deny --list` shows all denials."
         throw AdminError(.unknown, "“\(text.excerpt)” is not denied; \(advice)")
+    }
+
+    /// A denial for legal reasons covers a content under its public ID and all its private ones.
+    private func legalDenial(ofContentOf file: FileID) -> DenyRule? {
+        func content(_ file: FileID) -> FileID { facts.privateLinks[file]?.content ?? file }
+        return overlay.catalogue.denials.first { denial in
+            guard case .file(let denied) = denial else { return false }
+            return content(denied) == content(file) && overlay.catalogue.reason(for: denial) == .legal
+        }
     }
 
     /// The file or node that a text refers to. A link refers to a file. An ID of 52 characters refers to a node or file

@@ -19,10 +19,17 @@ struct FileModerator: ModerationOperations {
 
     func deny(_ denial: DenyRule, for reason: DenialReason) async throws { try await set(denial, reason) }
 
-    func allow(_ denial: DenyRule) async throws { try await set(denial, nil) }
+    func allow(_ denial: DenyRule) async throws {
+        try await set(denial, nil)
+        guard case .file(let file) = denial else { return }
+        // The same content may have been denied by its private links too.
+        while let other = library.denial(of: file) { try await set(.file(other), nil) }
+    }
 
     private func set(_ denial: DenyRule, _ reason: DenialReason?) async throws {
         guard case .file(let file) = denial else { return try await commands.perform(.deny(denial, reason)) }
+        // Without the length, sources would have to hash every new file before they send it.
+        if reason == .legal, !isKnown(file) { _ = await peers.resolve(file) }
         let length = routing.file(file)?.length
         try await commands.perform(.deny(denial, reason))
         try await library.set(file, isDenied: reason == .legal, length: length)

@@ -12,7 +12,7 @@ extension Website: DownloadObserver {
     public func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)? {
         let size = ByteCount(download.bytes.count)
         let permit = library.permit(
-            for: download.file.id, of: download.file.publisher, linkedAs: download.name, by: download.account)
+            for: download.file, linkedAs: download.name, by: download.account)
         // A reader who combines parts loses some, for example in a reload.
         let length = download.file.length.percent(download.extent == .unknown ? 100 : 150)
         let payer =
@@ -57,7 +57,7 @@ extension Website: DownloadObserver {
     }
 
     public func access(to file: RoutingFile, name: [UInt8], account: String?) -> LinkAccess {
-        library.permit(for: file.id, of: file.publisher, linkedAs: name, by: account).access
+        library.permit(for: file, linkedAs: name, by: account).access
     }
 
     /// Ignores counts for files that are not posted here, and for days that cannot be right.
