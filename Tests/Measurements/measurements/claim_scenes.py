@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 from harness.claim_scene import (
     GONE,
     LIST,
+    SOURCE,
     TIMEOUT,
     ClaimScene,
     claim_scene,
@@ -79,6 +80,41 @@ def budget(scene: ClaimScene, figures: Figures) -> None:
     until(TIMEOUT, lambda: scene.get(limited).status == 503, "the budget stops the operator's link")
     statuses = {scene.get(link).status for link in [free, "/bob/free.mp3"] * 3}
     figures.expect("  once it is spent, the account's link answers", statuses, {200})
+
+
+def budget_of_shared_link(scene: ClaimScene, figures: Figures) -> None:
+    audio = mp3(5)
+    scene.post("shared.mp3", audio, "--as", "anna/shared.mp3", "--replicas", "0")
+    link = scene.post("shared.mp3", audio, "--budget", "200kB", "--replicas", "0")
+    until(TIMEOUT, lambda: scene.get(link).status == 503, "a budget stops a link that an account has too")
+    scene.post("shared.mp3", audio, "--budget", "none")
+    figures.expect("the operator sets and lifts the budget of an account's link", scene.get(link).status, 200)
+
+
+def drafts_of_one_name(scene: ClaimScene, figures: Figures) -> None:
+    links = [each.publish("twice.mp3", mp3(), audience="draft")["link"] for each in scene.accounts.values()]
+    scene.node.succeed("unpost", "bob/twice.mp3")
+    found = [scene.get(link).status in GONE for link in links]
+    figures.expect("of two drafts with one name, an account's path ends its own", found, [False, True])
+
+
+def emptied_folder(scene: ClaimScene, figures: Figures) -> None:
+    for folder in "kept", "emptied":
+        scene.put("bob", f"releases/{folder}/a.mp3", mp3())
+    scene.node.succeed("unpost", "bob/releases/emptied/a.mp3")
+    figures.expect("an index omits a folder whose files are withdrawn", scene.index("bob/releases"), ["kept/"])
+
+
+def denied_by_other_links(scene: ClaimScene, figures: Figures) -> None:
+    audio = mp3()
+    links = [scene.post("disputed.mp3", audio, *options) for options in ([], ["--private"])]
+    for denied in links[1:], links:
+        for link in denied:
+            scene.node.succeed("deny", "--legal", link)
+        before = [scene.get(link).status for link in links]
+        scene.node.succeed("deny", "--undo", links[0])
+        found = before + [scene.get(link).status for link in links]
+        figures.expect(f"a denial by {len(denied)} of two links is undone by the public one", found, [451, 451, 200, 200])
 
 
 def counts(scene: ClaimScene, figures: Figures) -> None:
@@ -157,6 +193,26 @@ def renewed_link(scene: ClaimScene, figures: Figures) -> None:
     figures.expect("  the member outside the list knows it", known_to_member(scene, new), [False])
 
 
+def member_posts_too(scene: ClaimScene, figures: Figures) -> None:
+    audio, [member] = mp3(5), scene.members
+    path = scene.folder({"both.mp3": audio}, SOURCE) / "both.mp3"
+    succeeded(scene.get(f"/{SOURCE}/both.mp3"))
+    until(TIMEOUT, lambda: any(file["name"] == path.name for file in scene.posted()), "the source's file is posted")
+    link = member.succeed("post", str(path))
+    until(TIMEOUT, lambda: len(scene.node.holders(link)) == 2, "the node knows of the member's posting")
+    scene.node.succeed("unpost", link)
+    path.unlink()
+    files = scene.node.data / "files"
+    until(TIMEOUT, lambda: any(copy.exists() for copy in files.rglob(file_id(link))), "the copy has bytes of its own")
+    until(TIMEOUT, lambda: len(scene.node.holders(link)) == 2, "the copy is complete")
+    for account in scene.accounts.values():
+        account.publish("both.mp3", audio)
+    scene.node.succeed("unpost", "anna/both.mp3")
+    reply = scene.get(target(link) + "?direct")
+    figures.expect("a member's link works here after the claims with that link have ended", reply.body == audio, True)
+
+
 SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
+    member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
 ]  # fmt: skip
