@@ -21,6 +21,7 @@ public final class Library: Sendable {
     let reconciler: Reconciler
     let contents: Contents
     let changedAtSources = Mutex<Set<FileID>>([])
+    let memberCopies = Mutex(MemberCopies())
     /// By the ID of the upload.
     let uploadLocks = KeyedLocks<String>()
     /// Each account has one file hashed at a time, so that its uploads cannot take all memory.
@@ -83,6 +84,7 @@ public final class Library: Sendable {
     public func maintain() async {
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await endChangedSourceFiles()
+        beginKeepingMemberCopies()
         await releaseScheduled()
         await background.attempt("delete replaced files of folders") { try await expireTreeFiles(at: now()) }
         await background.attempt("read the durations of episodes") { try await examineRemaining() }

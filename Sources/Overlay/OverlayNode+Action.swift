@@ -84,4 +84,6 @@ public enum Notice: Equatable, Sendable {
     /// A publisher has reached its quota on this disk (the given number of bytes), so its further files were declined.
     /// Reported again only after another of its files was accepted.
     case shareTaken(NodeID, name: String, ByteCount)
+    /// A file of a restored backup is deleted, because this node has withdrawn that posting since.
+    case endedSinceBackup(FileID, name: String)
 }

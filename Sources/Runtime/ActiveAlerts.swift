@@ -71,6 +71,15 @@ extension ActiveAlerts {
         update(.settings, warnings.isEmpty ? nil : warnings.joined(separator: " "))
     }
 
+    /// Stays until the next start.
+    func raiseEndedSinceBackup(_ name: String) {
+        raise(
+            .endedSinceBackup,
+            "Files of the restored backup are deleted, because they were withdrawn, or got a narrower list or an earlier "
+                + "expiry, after it was made, such as “\(name.excerpt)”; the log names all. Post those again that you "
+                + "still want: the backup has their bytes. `\(program) restart` ends this message.")
+    }
+
     /// Raises or clears the alerts about proxies in front of the public server.
     func raise(_ notice: ProxySetupNotice) {
         switch notice {

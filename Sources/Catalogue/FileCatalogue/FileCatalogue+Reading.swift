@@ -125,4 +125,7 @@ extension FileCatalogue {
     /// The disk space taken by files of other publishers. Files that are still being fetched count with their full
     /// length.
     public var heldForOthers: ByteCount { files.heldForOthers }
+
+    /// The disk space that further files of other publishers may take.
+    public var roomForCopies: ByteCount { capacity.freeDisk - downloads.promised() }
 }

@@ -91,6 +91,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case background
         /// A bucket fails, or files cannot be moved to it or from it.
         case bucket
+        /// Files of a restored backup are deleted, because their postings were withdrawn after it was made.
+        case endedSinceBackup
     }
 
     public var kind: Kind
@@ -151,6 +153,7 @@ extension Alert.Kind {
         case .restartNeeded: "No setting waits for a restart any more."
         case .bill: "The machine's traffic is counted again."
         case .background: "Work in the background no longer fails."
+        case .endedSinceBackup: "No file of the backup has been deleted lately."
         case .sources: "All sources can be read again."
         case .bucket: "All buckets work again."
         case .notify: "Notifications no longer fail."

@@ -1,5 +1,6 @@
 import Catalogue
 import Edge
+import Library
 import Logging
 import Membership
 import Operations
@@ -27,6 +28,8 @@ struct ActionExecutor: Sendable {
     let writeQueue: DurableWriteQueue
     let leaving: LeavingGate
     let secureURLs: MemberSecureURLs
+    let library: Library
+    let alerts: ActiveAlerts
     let logger: Logger
 
     /// Safe to call from any thread: the write queue calls it for actions that waited for the disk.
@@ -88,6 +91,7 @@ struct ActionExecutor: Sendable {
             allowance.amend(limits)
         case .route(let change):
             if case .nodeGone(let member) = change { statementVerifier.noteForgotten(member) }
+            if case .file(let file) = change, file.isClaimedByMember { library.noteClaimedByMember(file.id) }
             routing.apply(change)
         case .resolved(let file, let outcome):
             peerRequests.resolved(file, outcome)
@@ -97,6 +101,7 @@ struct ActionExecutor: Sendable {
             inbox.answers.fulfil(id.number, with: isCarriedOut)
         case .notice(let notice):
             logger.log(notice)
+            if case .endedSinceBackup(_, let name) = notice { alerts.raiseEndedSinceBackup(name) }
         }
     }
 
@@ -188,6 +193,10 @@ extension Logger {
                 .info,
                 "A file was declined: its publisher's share of this disk is used up; see publisherShare in node.yaml.",
                 id, name, ["held": "\(size)"])
+        case .endedSinceBackup(let file, let name):
+            warning(
+                "A file of the restored backup is deleted, because it was withdrawn or restricted after the backup.",
+                metadata: ["file": "\(file)", "name": "\(FileNameCheck.printable(name))"])
         }
     }
 

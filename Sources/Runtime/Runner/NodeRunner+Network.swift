@@ -99,7 +99,8 @@ extension NodeRunner {
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: network.buckets,
                 currentNetwork: currentNetwork, own: identity.nodeID), routing: routing,
             peerRequests: network.peerRequests, writeQueue: writeQueue,
-            leaving: leaving, secureURLs: MemberSecureURLs(client: client), logger: logger)
+            leaving: leaving, secureURLs: MemberSecureURLs(client: client), library: library, alerts: alerts,
+            logger: logger)
     }
 
     /// The endpoint at which this node receives datagrams. A node behind a proxy on the same machine usually listens

@@ -9,8 +9,8 @@ struct UnpostCommand: AsyncParsableCommand {
         abstract: "Withdraw files that were posted here: every node deletes its copies.",
         discussion: """
             Afterwards, the link answers "410 Gone", unless another node has posted the same content. Nodes that are away \
-            delete their copies when they return, before they serve anything. If you post the file again, the link works again; \
-            only a private file gets a new link.
+            delete their copies when they return, as soon as they reach this node or a member that knows of the withdrawal. If \
+            you post the file again, the link works again; only a private file gets a new link.
 
             With a link, an ID or a file's name, this ends everything that has the same content, also the episodes and \
             paths of accounts. With account/name, it ends that content in this account, and in no other. With --only, it \

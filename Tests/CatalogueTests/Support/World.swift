@@ -197,7 +197,7 @@ struct World: EventLoop {
                     world.perform(then, at: index)
                 }
             case .discard(let file): schedule(.file(.discarded(file)), for: run, after: .microseconds(50))
-            case .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken,
+            case .route, .routeEnding, .unroute, .resolved, .check, .left, .caught, .shareTaken, .endedSinceBackup,
                 .invitedLiars:
                 continue
             }

@@ -1,5 +1,6 @@
 """Short scenes with claims, at a node that has one member."""
 
+import shutil
 from collections.abc import Callable
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
@@ -212,7 +213,46 @@ def member_posts_too(scene: ClaimScene, figures: Figures) -> None:
     figures.expect("a member's link works here after the claims with that link have ended", reply.body == audio, True)
 
 
+def member_is_away(scene: ClaimScene, figures: Figures) -> None:
+    [member], in_source, posted = scene.members, mp3(5), mp3(5)
+    path = scene.folder({"away.mp3": in_source}, SOURCE) / "away.mp3"
+    succeeded(scene.get(f"/{SOURCE}/away.mp3"))
+    until(TIMEOUT, lambda: any(file["name"] == path.name for file in scene.posted()), "the source's file is posted")
+    own = scene.post("own.mp3", posted, "--replicas", "0")
+    links = [member.succeed("post", str(file)) for file in (path, scene.folder({"its.mp3": posted}) / "its.mp3")]
+    until(TIMEOUT, lambda: all(len(scene.node.holders(link)) == 2 for link in links), "the node knows the postings")
+    [copy] = (scene.node.data / "files").rglob(file_id(links[0]))
+    until(TIMEOUT, lambda: not copy.is_symlink(), "the node has copied the file out of its source")
+    for node in member, scene.node:
+        node.stop()
+    path.unlink()
+    scene.start()
+    # The source may have ended its claim already.
+    scene.node.command("unpost", links[0])
+    scene.node.succeed("unpost", own)
+    found = [scene.get(target(link)).body for link in links]
+    figures.expect("copies for an absent member outlast a restart and the claims here", found == [in_source, posted], True)
+    member.start()
+    until(TIMEOUT, member.is_up, "the member answers")
+
+
+def restricted_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    audio, node, archive = mp3(5), scene.node, str(scene.root / "backup.tar")
+    link = scene.post("restricted.mp3", audio)
+    wait_for_copy(scene, link)
+    node.succeed("backup", archive)
+    scene.post("restricted.mp3", audio, "--replace", "--to", LIST)
+    until(TIMEOUT, lambda: member_files(scene).get(file_id(link)) != "complete", "the member gives up its copy")
+    node.stop()
+    shutil.rmtree(node.data)
+    node.succeed("restore", "--used", "1GB", archive)
+    scene.start()
+    until(TIMEOUT, lambda: "restricted.mp3" in node.command("status").stdout, "status names the deleted file")
+    figures.expect("a restored backup does not undo a narrower list", scene.get(link).status in GONE, True)
+
+
 SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
+    member_is_away, restricted_after_backup,
 ]  # fmt: skip

@@ -6,7 +6,10 @@ extension FileCatalogue {
 
     /// Results of look-ups have no list.
     mutating func noteListChange(of entry: FileEntry) {
-        if entry.freshUntil == nil { holderLists.noteChange(of: entry.file) }
+        guard entry.freshUntil == nil else { return }
+        // A copy is stored with one posting. Without the others, a withdrawal after a restart would delete it.
+        if !holderLists.areKept, entry.holding != nil, entry.postings.count > 1 { holderLists.beginKeeping(files.ids) }
+        holderLists.noteChange(of: entry.file)
     }
 
     mutating func arrangeSavingLists() {

@@ -59,7 +59,7 @@ extension FileCatalogue {
     mutating func withdrawalSigned(_ withdrawal: Verified<Withdrawal>) {
         let file = withdrawal.value.file
         guard withdrawal.value.publisher == own else { return }
-        let isKept = keep(withdrawal)
+        let isKept = keep(withdrawal, isSignedHere: true)
         // The draft is removed only after the withdrawal itself is recorded.
         if let draft = withdrawals.toSign[file], draft.sequence <= withdrawal.value.sequence { settle(file) }
         guard isKept, let draft = draft(file) else { return }
@@ -71,7 +71,7 @@ extension FileCatalogue {
     /// withdrawal is written to disk before the changes that follow from it. Otherwise a crash could leave the file
     /// withdrawn here and still offered elsewhere.
     @discardableResult
-    mutating func keep(_ withdrawal: Verified<Withdrawal>) -> Bool {
+    mutating func keep(_ withdrawal: Verified<Withdrawal>, isSignedHere: Bool = false) -> Bool {
         let value = withdrawal.value
         // Such a withdrawal comes from another process that has this node's key and has renewed its identity. The
         // withdrawal must not delete the files here.
@@ -93,7 +93,9 @@ extension FileCatalogue {
             withdrawals.setTold(withdrawalTrackers(of: value.file), of: value.file)
         }
         noteEnd(value.keptUntil)
+        let posted = isSignedHere ? nil : posting(here: value.file)
         apply(withdrawal)
+        if let posted, !holds(value.file) { turn.actions.append(.endedSinceBackup(posted.file, name: posted.name)) }
         recallExcluded(value.file)
         return true
     }
