@@ -228,9 +228,12 @@ struct LeaveCommand: AsyncParsableCommand {
     }
 
     private static func showProgress(_ daemon: DaemonClient) async {
-        var display: ProgressDisplay?
+        var (display, total) = (ProgressDisplay?.none, 0)
         while !Task.isCancelled {
             if let view: LeavingView = try? await daemon.ask(AdminAPI.Path.leave), view.of > 0 {
+                // The node counts many files in steps.
+                if view.of != total { display.take()?.end() }
+                total = view.of
                 let shown =
                     display ?? ProgressDisplay("Handing over", total: ByteCount(view.of), unit: .items("copies"))
                 shown.update(ByteCount(view.of - view.left))
