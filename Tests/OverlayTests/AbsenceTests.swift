@@ -11,7 +11,7 @@ import Testing
     /// With this variable, the nodes have their real limits, and so many files are withdrawn.
     private static let realCount = ProcessInfo.processInfo.environment["POTLUCK_WITHDRAWALS"].flatMap { Int($0) }
 
-    private func network(seed: UInt64, keepsLists: Bool = true) -> VirtualNetwork {
+    private func network(seed: UInt64, keepsLists: Bool = true, filesPerStep: Int = 16) -> VirtualNetwork {
         var conditions = VirtualNetworkSettings()
         conditions.exchangesStatements = true
         if Self.realCount == nil {
@@ -19,7 +19,7 @@ import Testing
             conditions.catalogueLimits.withdrawalsPerPublisher = 4
             if keepsLists {
                 conditions.catalogueLimits.announcedAgain = 5
-                conditions.catalogueLimits.filesPerStep = 16
+                conditions.catalogueLimits.filesPerStep = filesPerStep
                 conditions.catalogueLimits.unpacked = 20
             }
         }
@@ -93,6 +93,23 @@ import Testing
         network.post(.kibibytes(1), on: 0)
         network.run(for: .seconds(5))
         #expect(statementsSent(in: network) > 0)
+        #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
+    }
+
+    @Test func `nothing is announced when two members return in turn, and the others are slow to follow`() {
+        // The members go through these files as slowly as through 200,000.
+        var network = network(seed: 4, filesPerStep: 1)
+        let files = post(400, copies: 4, in: &network)
+        network.run(for: .seconds(120))
+        network.isLogging = true
+        for node in [1, 2] { network.crash(node) }
+        for node in [1, 2] {
+            network.run(for: .seconds(30))
+            network.start(node)
+        }
+        network.run(for: .seconds(900))
+        #expect(statementsSent(in: network) == 0)
+        #expect(network.askEverywhere(for: files[0]).allSatisfy { $0.isServed })
         #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
     }
 

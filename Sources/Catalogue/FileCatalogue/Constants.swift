@@ -180,6 +180,9 @@ extension FileCatalogue {
         public static let confirmationTries = 3
         /// After so many failed questions, which take about a minute, a starting node goes on without the member.
         public static let comparisonTries = 8
+        /// So many answers that a member is busy, in about ten minutes, do not count as failures. When members come and
+        /// go, a node needs minutes to go through 100,000 files.
+        public static let busyComparisonTries = 120
         /// How long a changed `HolderList` waits for the disk. After a crash, its file is announced again.
         public static let listPause = Duration.seconds(60)
         /// The most lists that a stopping node still writes. They take about a second.

@@ -116,13 +116,12 @@ extension FileCatalogue {
     /// Called when a member has appeared or disappeared. Announces the file to any new trackers.
     private mutating func followTrackers(of file: FileID, _ id: NodeID, isAlive: Bool) {
         guard let known = files[file]?.trackers, members.mayChange(known, of: file, by: id),
-            audience(of: file).permits(id)
+            audience(of: file).permits(id), !isWorthWaiting(for: known)
         else { return }
         if comparisons[id]?.replacesAnnouncing == true, !known.contains(id), trackers(of: file).contains(id) {
             // It is told of the file only if the comparison shows that it has to be.
             files[file]?.trackers.append(id)
         }
-        guard !isWorthWaiting(for: known) else { return }
         tellTrackers(of: file, onlyNew: true)
         // The announcement is repeated, because a new tracker forgets the file if it still thinks that the old tracker
         // is alive. In a network where the founder has not invited all members, each member may have to detect the
@@ -132,12 +131,13 @@ extension FileCatalogue {
         timers.addOnce(.repeatAnnouncements, at: now + Constants.repetitionPause)
     }
 
-    /// Whether just one of the trackers is away, and is probably restarting. Another one would have to be told of many
-    /// files, only to forget them a minute later.
-    private func isWorthWaiting(for trackers: [NodeID]) -> Bool {
+    /// Whether some of the trackers are away and probably restarting, while another still answers. New ones would have to
+    /// be told of many files, only to forget them a minute later.
+    func isWorthWaiting(for trackers: [NodeID]) -> Bool {
         guard holderLists.areKept else { return false }
         let absent = trackers.filter { !members.isAlive($0) }
-        return absent.count == 1 && members[absent[0]].map { now < $0.since + Constants.returnPatience } == true
+        return !absent.isEmpty && absent.count < trackers.count
+            && absent.allSatisfy { members[$0].map { now < $0.since + Constants.returnPatience } == true }
     }
 
     /// If the last known holder of a looked-up file is gone, the trackers are asked again, because they may know other

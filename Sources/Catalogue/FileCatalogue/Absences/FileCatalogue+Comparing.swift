@@ -51,6 +51,14 @@ extension FileCatalogue {
             sweep(.restart(of: member))
             sweep(.missed(by: member))
             expectAnnouncements(of: member, since: members[member]?.since ?? now)
+        } else if answer == .declined(.busy), comparison.busyAnswers < Constants.busyComparisonTries {
+            // Going on without the member would cost an announcement of every file.
+            let longest = Constants.longestConfirmationPause
+            comparison.restsUntil =
+                now + pause(Constants.firstPause, afterFailures: comparison.busyAnswers, longest: longest)
+            comparison.noteBusy()
+            comparisons[member] = comparison
+            timers.add(.compare, at: comparison.restsUntil)
         } else {
             comparison.restsUntil =
                 now

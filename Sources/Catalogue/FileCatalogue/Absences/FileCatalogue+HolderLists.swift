@@ -90,7 +90,7 @@ extension FileCatalogue {
         if entry.revalidation != nil { markRouteChanged(entry.file) }
         files[entry.file]?.revalidation = nil
         if entry.holding == nil || entry.trackers.contains(own) { resumeTracking(entry.file) }
-        if entry.holding != nil, entry.trackers != trackers(of: entry.file) {
+        if entry.holding != nil, entry.trackers != trackers(of: entry.file), !isWorthWaiting(for: entry.trackers) {
             tellTrackers(of: entry.file, onlyNew: true)
         }
         return true

@@ -12,6 +12,7 @@ struct FileComparison: Sendable {
     var call: CallID?
     var restsUntil = Instant.zero
     private(set) var failures = 0
+    private(set) var busyAnswers = 0
     private(set) var isFinished = false
     /// The last file of the pages that are done.
     private var last: FileID?
@@ -54,6 +55,8 @@ struct FileComparison: Sendable {
 
     /// The page begins again, since its files may change before the next attempt.
     mutating func fail() { (failures, page, parts) = (failures + 1, [], []) }
+
+    mutating func noteBusy() { (busyAnswers, page, parts) = (busyAnswers + 1, [], []) }
 
     static func answer(_ question: FileRanges, of member: NodeID, about entries: FileEntries) -> Bitfield {
         var differing = Bitfield(count: question.ranges.count)
