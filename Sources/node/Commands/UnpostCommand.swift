@@ -39,10 +39,6 @@ struct UnpostCommand: AsyncParsableCommand {
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
         if try await removeFolder(at: daemon) { return }
-        if files.words.count > 1, let folder = files.words.first(where: { $0.hasSuffix("/") && !$0.contains("://") }) {
-            throw CommandError(
-                "“\(folder.excerpt)” is a folder, so nothing was withdrawn; give it in a command of its own.")
-        }
         var words: [String] = []
         for word in files.words { words.append(try await Self.resolve(word, at: daemon)) }
         let known = try await daemon.files(for: words)
