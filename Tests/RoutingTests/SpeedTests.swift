@@ -59,6 +59,19 @@ struct SpeedTests {
         }
     }
 
+    @Test func `requests that never become downloads stop counting, until a report shows readers again`() {
+        var router = router(near: line(100), far: line(100))
+        func sentFar(in second: Int, reporting downloads: Int) -> Int {
+            let now = Table.now + .seconds(second)
+            router.apply(.node(Table.node(2, Table.berlin, line: line(100, downloads: downloads, at: now))))
+            return (0..<20).count { _ in router.decide(reader, at: now).chosen == Table.id(3) }
+        }
+        router.apply(.node(Table.node(3, Table.frankfurt, line: line(100, downloads: 1, used: 1))))
+        let far = (1...8).map { sentFar(in: $0, reporting: 0) }
+        #expect(far[0] >= 8 && far[1] > 0 && far[7] == 0, "\(far)")
+        #expect(sentFar(in: 9, reporting: 1) > 0)
+    }
+
     @Test(arguments: [(10, 6), (500, 3)])
     func `readers behind one address count, and a flood of requests does not`(gap: Int, far: Int) {
         var (router, reader) = (router(near: line(1), far: line(1)), reader)

@@ -20,6 +20,10 @@ struct LineModel: Sendable {
             return Load(downloads: downloads * (rest / backlog).squareRoot(), backlog: rest, rate: rate)
         }
 
+        func scaled(by factor: Double) -> Load {
+            Load(downloads: downloads * factor, backlog: backlog * factor, rate: rate * factor)
+        }
+
         static func += (load: inout Load, more: Load) {
             load.downloads += more.downloads
             load.backlog += more.backlog
@@ -33,6 +37,7 @@ struct LineModel: Sendable {
     private var updatedAt: Instant
     /// The last readers that were sent to the holder, whom a report may not include yet.
     private var underWay = (load: Load(), since: Instant.zero)
+    private var turnout = Turnout()
 
     /// How long a redirected reader takes to appear in a report.
     private static let wayNanoseconds: Int64 = 700_000_000
@@ -55,8 +60,11 @@ struct LineModel: Sendable {
         own = Load(
             downloads: Double(report.ownLoad.downloads), backlog: Double(report.ownLoad.backlog.bytes), rate: rate)
         updatedAt = line.reportedAt
-        if let older, updatedAt.nanoseconds - older.underWay.since.nanoseconds < Self.wayNanoseconds {
-            all += older.underWay.load
+        guard let older, Double(updatedAt.nanoseconds - older.updatedAt.nanoseconds) / 1e9 < Self.memory else { return }
+        turnout = older.turnout
+        turnout.compare(all, with: older.load(isOwn: false, at: updatedAt))
+        if updatedAt.nanoseconds - older.underWay.since.nanoseconds < Self.wayNanoseconds {
+            all += older.underWay.load.scaled(by: min(1, turnout.weight / older.turnout.weight))
         }
     }
 
@@ -74,7 +82,8 @@ struct LineModel: Sendable {
     mutating func add(_ download: DownloadEstimate, isOwn: Bool, isRedirected: Bool, at now: Instant) {
         (all, own) = (load(isOwn: false, at: now), load(isOwn: true, at: now))
         updatedAt = max(updatedAt, now)
-        let more = Load(downloads: 1, backlog: download.size, rate: download.readerRate)
+        let whole = Load(downloads: 1, backlog: download.size, rate: download.readerRate)
+        let more = isRedirected ? whole.scaled(by: turnout.weight) : whole
         all += more
         if isOwn { own += more }
         guard isRedirected else { return }

@@ -15,7 +15,7 @@ from harness.authorities import Authority
 from harness.clients import download
 from harness.figures import Figures, runs, seconds
 from harness.load import ROUNDS, TLS_VARIABLES, Load
-from harness.network import Folder, Network, Node, Plan, allow_descriptors, sha256
+from harness.network import Folder, Network, Node, Plan, allow_descriptors, sha256, until
 from harness.nginx import Nginx
 from harness.service import PUBLISHER, Service, plans, publisher_kind, show_process
 from harness.tools import require, timed
@@ -79,6 +79,9 @@ def redirects(network: Network, nginx: dict[str, Nginx], authority: Authority, f
     readers = load.redirected_readers(network, list(files))
     figures.figure("files; readers' addresses", f"{len(files):,}; {len({address for _, address in readers}):,}")
     links = Load(folder.path / "links", readers)
+    # wrk follows no redirect. Until the holders' reports have shown that, the node takes their lines for full.
+    settled = until(60, lambda: links.run(node).not_redirected == 0, "the node redirects all requests")
+    figures.figure("all requests are redirected after", seconds(settled))
     for scheme, other in nginx.items():
         if scheme in PARTS:
             figures.heading(f"Redirects over {scheme}, on kept connections")
