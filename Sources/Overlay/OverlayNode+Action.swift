@@ -85,5 +85,5 @@ public enum Notice: Equatable, Sendable {
     /// Reported again only after another of its files was accepted.
     case shareTaken(NodeID, name: String, ByteCount)
     /// A file of a restored backup is deleted, because this node has withdrawn that posting since.
-    case endedSinceBackup(FileID, name: String)
+    case endedSinceBackup(FileID, name: String, isSetAside: Bool)
 }

@@ -382,8 +382,8 @@ public struct OverlayNode: Sendable {
         case .shareTaken(let publisher, let size):
             let name = membership[publisher]?.card.value.name ?? ""
             actions.append(.notice(.shareTaken(publisher, name: name, size)))
-        case .endedSinceBackup(let file, let name):
-            actions.append(.notice(.endedSinceBackup(file, name: name)))
+        case .endedSinceBackup(let file, let name, let isSetAside):
+            actions.append(.notice(.endedSinceBackup(file, name: name, isSetAside: isSetAside)))
         case .left:
             // The departure statement must be sent before this node is stopped for good.
             membership.handle(.leave, at: now, into: &membershipActions)

@@ -140,9 +140,10 @@ extension FileCatalogue {
         /// For the operator: a file was declined because its publisher has used up its share of the disk. Includes the
         /// size of that publisher's files. Reported once, and again only after a file of this publisher was accepted.
         case shareTaken(NodeID, ByteCount)
-        /// A file that was posted here is deleted, because a member has returned a withdrawal that this node signed after
-        /// its backup was made. A narrower list or an earlier expiry has such a withdrawal too.
-        case endedSinceBackup(FileID, name: String)
+        /// A file that was posted here ends, because a member has returned a withdrawal that this node signed after its
+        /// backup was made. If the file may only have got a narrower list or an earlier expiry, its bytes are to be set aside
+        /// before they are discarded.
+        case endedSinceBackup(FileID, name: String, isSetAside: Bool)
         /// This node can leave the network. Either the deadline has passed, or other members hold this node's files and
         /// know that this node no longer holds them.
         case left

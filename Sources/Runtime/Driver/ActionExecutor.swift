@@ -101,7 +101,9 @@ struct ActionExecutor: Sendable {
             inbox.answers.fulfil(id.number, with: isCarriedOut)
         case .notice(let notice):
             logger.log(notice)
-            if case .endedSinceBackup(_, let name) = notice { alerts.raiseEndedSinceBackup(name) }
+            guard case .endedSinceBackup(let file, let name, let isSetAside) = notice else { break }
+            alerts.raiseEndedSinceBackup(name)
+            if isSetAside { fileStore.setAside(file) }
         }
     }
 
@@ -193,9 +195,11 @@ extension Logger {
                 .info,
                 "A file was declined: its publisher's share of this disk is used up; see publisherShare in node.yaml.",
                 id, name, ["held": "\(size)"])
-        case .endedSinceBackup(let file, let name):
+        case .endedSinceBackup(let file, let name, let isSetAside):
             warning(
-                "A file of the restored backup is deleted, because it was withdrawn or restricted after the backup.",
+                isSetAside
+                    ? "A file of the restored backup is set aside, because its terms were changed after the backup."
+                    : "A file of the restored backup is deleted, because it was withdrawn after the backup.",
                 metadata: ["file": "\(file)", "name": "\(FileNameCheck.printable(name))"])
         }
     }

@@ -242,6 +242,16 @@ final class FileStore: Sendable {
         }
     }
 
+    /// Moves a file's bytes to where the operator finds them, if they are on this node's own disk.
+    func setAside(_ file: FileID) {
+        queue.async {
+            self.attempt(nil, when: .damage) { () throws(StorageError) in
+                guard self.folder.target(of: file) == nil, try self.folder.length(of: file) != nil else { return }
+                try self.folder.setAside(file)
+            }
+        }
+    }
+
     // MARK: Damaged and unreadable files
 
     /// Calls `unreadable` without waiting for the disk. Further reports of the file are dropped meanwhile.

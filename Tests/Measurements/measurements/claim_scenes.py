@@ -247,8 +247,11 @@ def restricted_after_backup(scene: ClaimScene, figures: Figures) -> None:
     shutil.rmtree(node.data)
     node.succeed("restore", "--used", "1GB", archive)
     scene.start()
-    until(TIMEOUT, lambda: "restricted.mp3" in node.command("status").stdout, "status names the deleted file")
+    until(TIMEOUT, lambda: "restricted.mp3" in node.command("status").stdout, "status names the ended file")
     figures.expect("a restored backup does not undo a narrower list", scene.get(link).status in GONE, True)
+    set_aside = node.data / "files" / "orphans" / file_id(link)
+    until(TIMEOUT, set_aside.exists, "the file is set aside")
+    figures.expect("  its bytes are kept", set_aside.read_bytes() == audio, True)
 
 
 SCENES: list[Callable[[ClaimScene, Figures], None]] = [

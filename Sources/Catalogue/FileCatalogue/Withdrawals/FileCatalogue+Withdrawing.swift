@@ -12,17 +12,18 @@ extension FileCatalogue {
     /// Returns a withdrawal of the replaced posting if the new posting expires earlier, or excludes nodes that were
     /// permitted before. In the first case, a node that was offline may still have the replaced posting, and would
     /// offer the file for too long. In the second case, the excluded nodes are not told of the new posting, so only the
-    /// withdrawal makes them give the file up.
+    /// withdrawal makes them give the file up. The withdrawal reaches up to the new posting, so that a node that is restored
+    /// with the replaced one can tell that the file had a successor.
     func withdrawal(of replaced: Posting, for posting: Posting) -> Withdrawal? {
         guard let wall, replaced.sequence < posting.sequence else { return nil }
         let isShorter = posting.expires.map { end in replaced.expires.map { $0 > end } ?? true } ?? false
         guard isShorter || !posting.audience.contains(replaced.audience) else { return nil }
-        return takingBack(replaced, at: wall)
+        return takingBack(replaced, upTo: posting.sequence - 1, at: wall)
     }
 
     /// An unsigned withdrawal of this posting and of all this node's earlier postings of the file. Nodes keep the
     /// withdrawal until the last of these postings would have expired.
-    private func takingBack(_ posting: Posting, at wall: WallTime) -> Withdrawal {
+    private func takingBack(_ posting: Posting, upTo sequence: UInt64? = nil, at wall: WallTime) -> Withdrawal {
         let draft = Withdrawal(of: posting, at: wall)
         var keptUntil = draft.keptUntil
         let signed = withdrawals[posting.file].first { $0.publisher == own }?.statement.value
@@ -30,7 +31,8 @@ extension FileCatalogue {
             guard let earlier, let until = keptUntil else { continue }
             keptUntil = earlier.keptUntil.map { max($0, until) }
         }
-        return Withdrawal(file: draft.file, publisher: own, sequence: draft.sequence, at: wall, keptUntil: keptUntil)
+        return Withdrawal(
+            file: draft.file, publisher: own, sequence: sequence ?? draft.sequence, at: wall, keptUntil: keptUntil)
     }
 
     /// After a restart, signs the withdrawals that are still unsigned. They void postings that this node has replaced.
@@ -81,6 +83,7 @@ extension FileCatalogue {
         let (kept, forgotten) = withdrawals.insert(
             RememberedWithdrawal(withdrawal, isEffective: isEffective, audiences: audiences(of: value)))
         guard let kept else { return false }
+        let (posted, start) = (isSignedHere ? nil : posting(here: value.file), turn.actions.count)
         let archiving = forgotten.flatMap { archive($0) }
         turn.actions.append(.persist(archiving + [.withdrawal(kept)], then: []))
         if let entry = files[value.file] {
@@ -93,9 +96,12 @@ extension FileCatalogue {
             withdrawals.setTold(withdrawalTrackers(of: value.file), of: value.file)
         }
         noteEnd(value.keptUntil)
-        let posted = isSignedHere ? nil : posting(here: value.file)
         apply(withdrawal)
-        if let posted, !holds(value.file) { turn.actions.append(.endedSinceBackup(posted.file, name: posted.name)) }
+        if let posted, !holds(value.file) {
+            turn.actions.insert(
+                .endedSinceBackup(posted.file, name: posted.name, isSetAside: value.sequence > posted.sequence),
+                at: start)
+        }
         recallExcluded(value.file)
         return true
     }
