@@ -1,3 +1,5 @@
+internal import Catalogue
+internal import Overlay
 internal import Primitives
 
 /// The beginning and end of faults.
@@ -108,7 +110,11 @@ extension VirtualNetwork {
             stop(isPaused, at: index)
             if isPaused {
                 checkers.audiences.fellSilent(nodes[index].id, at: now)
+                nodes[index].pausedAt = now
             } else {
+                if nodes[index].isUp, now - nodes[index].pausedAt > FileCatalogue.Constants.shortestSuspension {
+                    deliver(.file(.wasSuspended), to: currentRun(of: index))
+                }
                 if nodes[index].isUp { checkers.audiences.speaks(nodes[index].id, at: now) }
                 release(index)
             }

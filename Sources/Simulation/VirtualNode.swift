@@ -62,6 +62,7 @@ final class VirtualNode {
     var troubles = MachineFaults()
     var uplink: RankedUplink
     var datagramQueue = BottleneckQueue()
+    var pausedAt = Instant.zero
     /// Events that arrived while the process was paused.
     var held = PausedProcessEvents()
     var disk = VirtualDisk()

@@ -73,6 +73,25 @@ import Testing
         #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
     }
 
+    @Test(arguments: [false, true])
+    func `a suspended holder serves only what still stands`(keepsLists: Bool) {
+        var network = network(seed: 1, keepsLists: keepsLists)
+        var files = post(41, copies: 4, in: &network)
+        let kept = files.removeLast()
+        _ = network.begin(.pause, on: [4])
+        network.run(for: .seconds(60))
+        for file in files { network.withdraw(file, on: 0) }
+        network.run(for: .seconds(1000))
+        network.heal()
+        network.run(for: .milliseconds(5))
+        #expect(files.allSatisfy { network.nodes[4].process?.overlay.catalogue.route(of: $0) == nil })
+        let asked = (files + [kept]).map { network.ask($0, at: 4, near: nil) }
+        network.run(for: .seconds(60))
+        #expect(asked.filter { network.clients[$0]?.outcome.isServed == true } == asked.suffix(1))
+        #expect(network.heldWhole(4) == 1)
+        #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
+    }
+
     @Test(arguments: [[0], [2], [0, 1, 2, 3, 4]], [1, 120])
     func `unchanged files are neither announced nor confirmed after a restart`(nodes: [Int], seconds: Int) {
         var network = network(seed: 2)

@@ -177,6 +177,11 @@ extension FileCatalogue {
         /// answered for this time, although each was asked `confirmationTries` times, the file is served without
         /// confirmation. The time is long enough for a tracker to restart or recover. The value is a guess.
         public static let confirmationPatience = Duration.seconds(600)
+        /// Like `confirmationPatience`, for a node that has kept running. It was serving the files a moment ago, and it may
+        /// be the others who were away.
+        public static let runningConfirmationPatience = Duration.seconds(15)
+        /// A shorter pause of the process is taken for a busy machine. Members repeat their messages for longer than this.
+        public static let shortestSuspension = Duration.seconds(10)
         public static let confirmationTries = 3
         /// After so many failed questions, which take about a minute, a starting node goes on without the member.
         public static let comparisonTries = 8

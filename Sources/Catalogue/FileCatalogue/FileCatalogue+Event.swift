@@ -79,6 +79,8 @@ extension FileCatalogue {
         /// A client asks this node for a file that is not in the routing table. The catalogue returns `resolved` when
         /// it has looked for the file.
         case wanted(FileID)
+        /// This node has not run for a while, as in a suspended machine, and may have missed withdrawals.
+        case wasSuspended
         /// The result of `readHolderLists`. It is empty at the end, or if the disk fails.
         case holderLists([Verified<HolderList>])
         /// The withdrawals on disk for the `offeredFiles` of the request that comes next. The runtime need not look for them

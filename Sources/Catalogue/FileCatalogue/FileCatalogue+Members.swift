@@ -18,6 +18,7 @@ extension FileCatalogue {
         if facts.isSilent != (before?.isSilent ?? false) { silenceChanged(of: facts.id, isSilent: facts.isSilent) }
         if let before, facts.isAlive, !before.isAlive || facts.since > before.since, clock.isRunning {
             compareAfterAbsence(of: facts.id)
+            if !before.isAlive, members.isOnlyOneAlive(facts.id) { makeSureOfCopies() }
             if !holderLists.areKept { expectAnnouncements(of: facts.id, since: max(before.since, facts.since)) }
         }
         if facts.isAlive != (before?.isAlive ?? false) {

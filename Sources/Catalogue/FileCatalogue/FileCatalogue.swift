@@ -158,6 +158,7 @@ public struct FileCatalogue: Sendable {
         case .allow(let denial): allow(denial)
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
+        case .wasSuspended: makeSureOfCopies()
         case .holderLists(let lists): restore(lists)
         case .archived(let withdrawals): bringBack(withdrawals)
         case .prepared(let file): prepared(file)

@@ -115,6 +115,11 @@ struct KnownMembers: Sendable {
         return before
     }
 
+    /// Whether no member besides this one is alive.
+    func isOnlyOneAlive(_ id: NodeID) -> Bool {
+        !ids.indices.contains { flags[$0].contains(.isAlive) && ids[$0] != id && ids[$0] != own }
+    }
+
     func isAlive(_ id: NodeID) -> Bool {
         id == own || index(of: id).map { flags[$0].contains(.isAlive) } ?? false
     }

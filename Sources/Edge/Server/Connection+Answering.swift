@@ -151,6 +151,11 @@ extension Connection {
         guard let file = file(link, for: signer) else {
             return answerUnknownFile(link, isMember: signer != nil, outcome)
         }
+        if outcome == nil, signer == nil, file.publisher != services.own, file.own == .complete,
+            services.wasJustSuspended()
+        {
+            return wait(for: link)
+        }
         noteProxy()
         guard pathFile == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
         let access = signer == nil ? services.downloads?.access(to: file, name: link.name, account: linkAccount) : nil

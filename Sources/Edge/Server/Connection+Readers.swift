@@ -232,7 +232,7 @@ extension Connection {
 
     /// Delays the answer until a holder can serve the client, or until it is clear that none will. For a file that is
     /// already known, the trackers are not asked.
-    private func wait(for link: RequestedLink) {
+    func wait(for link: RequestedLink) {
         let backend = services.backend
         ask {
             await backend.resolve(link.file)

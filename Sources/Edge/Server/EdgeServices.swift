@@ -144,6 +144,8 @@ public struct EdgeServices: Sendable {
     public var buckets: (any BucketBackend)?
     /// The further names under which a file was posted here.
     public var otherNames: @Sendable (FileID) -> [String] = { _ in [] }
+    /// Whether the node has just run again after a pause. The routing table may then still offer withdrawn files.
+    public var wasJustSuspended: @Sendable () -> Bool = { false }
     /// Whether a web server has opened the connection between these two endpoints of this machine.
     public var isWebServer: @Sendable (_ from: Endpoint, _ to: Endpoint) -> Bool = { _, _ in false }
     public var ownRequestToken = OwnRequestToken()

@@ -75,6 +75,7 @@ extension NodeRunner {
             routing: routing, inbox: inbox, client: client, allowance: allowance, card: card
         ) { [secureAddress] in secureAddress.direct?.port }
         services.otherNames = { [postedFileNames] in postedFileNames.names(of: $0) }
+        services.wasJustSuspended = { [suspensions, clock] in suspensions.look(at: clock.now) }
         services.isWebServer = LocalConnections.isWebServer
         if let path = settings.accessLog {
             let accessLog = AccessLog(at: path, alerts: alerts)

@@ -55,6 +55,7 @@ struct NodeRunner {
     let library: Library
     let routing: Edge.RoutingTable
     let checkTimers = CheckTimers()
+    let suspensions: SuspensionWatch
 
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
@@ -64,6 +65,7 @@ struct NodeRunner {
         self.data = data
         self.goal = goal
         self.replacement = replacement
+        suspensions = SuspensionWatch { [inbox] in inbox.post(.file(.wasSuspended)) }
         var logger = Logger(label: "potluck") { StreamLogHandler(label: $0, stream: LogOutput.standardError) }
         logger.logLevel = settings.log
         self.logger = logger
@@ -221,7 +223,8 @@ struct NodeRunner {
             replacement: replacement, logger: logger)
         let tasks = PeriodicTasks(
             inbox: inbox, folder: folder, allowance: allowance, settings: settings, limits: limits,
-            alerts: alerts, writeQueue: writeQueue, routing: routing, bill: network.bill, clock: clock)
+            alerts: alerts, writeQueue: writeQueue, routing: routing, bill: network.bill, clock: clock,
+            suspensions: suspensions)
         let (opening, opened) = AsyncStream.makeStream(of: Void.self)
         let console = try AdminServer(
             operator: operations, accounts: website, statistics: website, dataDirectory: settings.data, logger: logger

@@ -23,6 +23,7 @@ struct PeriodicTasks: Service {
     let routing: Edge.RoutingTable
     let bill: BillService
     let clock: SystemClock
+    let suspensions: SuspensionWatch
 
     /// The alerts that do not make the periodic checks run more often; all other alerts do. Frequent checks would not
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
@@ -70,6 +71,7 @@ struct PeriodicTasks: Service {
             var usage = allowance.usage
             while (try? await Task.sleep(for: min(Self.reviewInterval, next - .now))) != nil {
                 let moment = ContinuousClock.now
+                suspensions.look(at: clock.now)
                 allowance.review(after: moment - reviewed)
                 let busy = routing.takeBusy(at: clock.now)
                 if !busy.isEmpty { inbox.post(.redirected(busy)) }
@@ -168,7 +170,7 @@ struct PeriodicTasks: Service {
         }
     }
 
-    /// Tells the operator about files without a record in the database, which the node set aside when it started. The
+    /// Tells the operator about the files without a record in the database that the node has set aside. The
     /// alert lasts until the operator has moved or deleted them.
     static func check(_ folder: PieceFolder, _ alerts: ActiveAlerts) {
         guard let isThere = try? folder.hasOrphans() else { return }

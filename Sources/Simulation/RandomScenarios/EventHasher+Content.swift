@@ -287,6 +287,7 @@ extension WireWriter {
         case .allow(let denial): tag(23) { $0.write(told: denial) }
         case .holderLists(let lists): tag(63, UInt64(lists.count))
         case .archived(let withdrawals): tag(64, UInt64(withdrawals.count))
+        case .wasSuspended: tag(65)
         case .wanted(let file): tag(24) { $0.write(file) }
         case .prepared(let file): tag(25) { $0.write(file) }
         case .noRoom(let file): tag(26) { $0.write(file) }

@@ -21,6 +21,8 @@ ALLOWANCE = "10GB/month"
 TIMEOUT = 600
 # Longer than any pause between the steps of a start.
 QUIET_SECONDS = 40
+# A node takes a shorter suspension for a busy machine.
+NOTICED_SECONDS = 12
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
@@ -63,14 +65,18 @@ def withdrawals(program: str, folder: Path, figures: Figures) -> None:
         stopped.stop()
         late.kill()
         os.kill(suspended.pid, signal.SIGSTOP)
+        suspended_at = time.monotonic()
         try:
             wait_until_missed(publisher, 1)
             for first in range(0, count, 2_000):
                 publisher.succeed("unpost", *links[first : first + 2_000])
             check("the running holder", witness)
+            time.sleep(max(0, suspended_at + NOTICED_SECONDS - time.monotonic()))
         finally:
             os.kill(suspended.pid, signal.SIGCONT)
+        served = sum(serves(suspended, *pair, "?direct") for pair in sample)
         check("the suspended holder", suspended)
+        figures.expect(f"  of {len(sample)} withdrawn files, it has served", served, 0)
         for node in publisher, witness, suspended:
             node.stop()
             start(node)

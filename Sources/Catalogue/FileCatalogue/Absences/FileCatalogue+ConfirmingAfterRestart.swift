@@ -19,7 +19,8 @@ extension FileCatalogue {
     mutating func resumeAfterRestart(_ file: FileID) {
         guard let entry = files[file], !resumeIfUnchanged(entry) else { return }
         if entry.revalidation == .notBegun {
-            files[file]?.revalidation = RestartRevalidation(waiting: [], began: now)
+            let patience = resumption?.patience ?? Constants.confirmationPatience
+            files[file]?.revalidation = RestartRevalidation(waiting: [], patientUntil: now + patience)
             confirm(file)
         } else if let holding = entry.holding, holding.isOwn, holding.isComplete {
             if entry.ownVersion == 0 || resumption != nil { announce(file) }
@@ -31,8 +32,8 @@ extension FileCatalogue {
     mutating func confirm(_ file: FileID) {
         let trackers = trackers(of: file).filter { $0 != own }
         guard !trackers.isEmpty else { return endRevalidation(file) }
-        var revalidation = files[file]?.revalidation ?? RestartRevalidation(waiting: [], began: now)
-        let isPatienceOver = now >= revalidation.began + Constants.confirmationPatience
+        guard var revalidation = files[file]?.revalidation else { return }
+        let isPatienceOver = now >= revalidation.patientUntil
         if isPatienceOver, trackers.allSatisfy({ revalidation.asked[$0, default: 0] >= Constants.confirmationTries }) {
             return endRevalidation(file)
         }

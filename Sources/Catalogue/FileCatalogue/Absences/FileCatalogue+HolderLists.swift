@@ -32,6 +32,10 @@ extension FileCatalogue {
         guard resumption?.stage == .reading else { return }
         for list in lists { restore(list) }
         if let last = lists.last { return turn.actions.append(.readHolderLists(after: last.value.file)) }
+        beginComparing()
+    }
+
+    mutating func beginComparing() {
         let awaited = (resumption?.awaited ?? []).filter(members.isAlive)
         resumption?.stage = .comparing
         resumption?.awaited = awaited

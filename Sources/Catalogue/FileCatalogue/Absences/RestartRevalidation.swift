@@ -1,10 +1,10 @@
 internal import OrderedCollections
 internal import Primitives
 
-/// The state of a file that this node held or tracked for another publisher before a restart. This node does not serve
+/// The state of a file that this node held or tracked for another publisher before an absence. This node does not serve
 /// the file until the publisher or a tracker has confirmed that the file is still offered.
 struct RestartRevalidation: Equatable, Sendable {
-    static let notBegun = RestartRevalidation(waiting: [], began: .zero)
+    static let notBegun = RestartRevalidation(waiting: [], patientUntil: .zero)
 
     /// Trackers not asked yet, the next one at the end.
     var waiting: [NodeID]
@@ -19,8 +19,8 @@ struct RestartRevalidation: Equatable, Sendable {
     var withdrawals: [Verified<Withdrawal>] = []
     /// How often this node asked all trackers without a result.
     var failures = 0
-    /// When this node began to ask the trackers.
-    let began: Instant
+    /// From then on, this node may serve the file without an answer.
+    let patientUntil: Instant
     /// How often each of the current trackers was asked.
     var asked: [NodeID: Int] = [:]
     /// Whether a client waits for the result.

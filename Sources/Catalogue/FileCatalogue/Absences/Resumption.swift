@@ -1,7 +1,7 @@
 import Primitives
 
-/// The start of a node that has kept its `HolderLists`. It reads them, compares them with the members, and then confirms
-/// and announces only the files that have changed.
+/// The start of a node that has kept its `HolderLists`, or the return of one that was suspended or cut off. It reads who
+/// has its files, compares them with these members, and then confirms and announces only the files that have changed.
 struct Resumption: Sendable {
     enum Stage: Sendable { case reading, comparing, resuming }
 
@@ -14,6 +14,8 @@ struct Resumption: Sendable {
     }
 
     var stage = Stage.reading
+    /// How long a file is withheld if its trackers do not answer.
+    var patience = FileCatalogue.Constants.confirmationPatience
     /// The members whose comparisons have yet to end.
     var awaited: Set<NodeID> = []
     var outcomes: [NodeID: Outcome] = [:]

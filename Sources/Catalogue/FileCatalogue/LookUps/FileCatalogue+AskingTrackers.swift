@@ -12,6 +12,7 @@ extension FileCatalogue {
             }
             return lookUps.early.append(file)
         }
+        if let sweep = sweeps[.withhold], sweep.last.map({ $0 < file }) ?? true { withhold(file) }
         if files[file]?.revalidation == .notBegun { resumeAfterRestart(file) }
         if files[file]?.revalidation != nil {
             files[file]?.revalidation?.isWanted = true

@@ -5,7 +5,9 @@ internal import Primitives
 enum Sweep: Hashable, Sendable {
     /// Routes the files that were read from the disk.
     case restore
-    /// Announces or confirms them.
+    /// Withholds the copies of a running node that has been away.
+    case withhold
+    /// Announces or confirms the files after either of these.
     case resume
     case readmitted
     case confirmedClock
@@ -32,7 +34,7 @@ enum Sweep: Hashable, Sendable {
     /// Whether readers or the operator wait for it. It then goes before others, and hardly pauses.
     fileprivate var isUrgent: Bool {
         switch self {
-        case .restore, .bans, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
+        case .restore, .withhold, .bans, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
         case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .missed,
             .announcements,
             .recount, .handOff, .substitutes, .room, .idleCopies, .withdrawals:
@@ -44,7 +46,7 @@ enum Sweep: Hashable, Sendable {
     fileprivate var marks: FileMarks {
         switch self {
         case .restore, .resume, .liveness, .restart, .missed, .withdrawals, .bans, .denial, .exclusion, .leave: []
-        case .idleCopies: .copy
+        case .idleCopies, .withhold: .copy
         case .readmitted, .goodbye, .filesLeftAlone: .stored
         case .repeatAnnouncements: .repeating
         case .announcements, .recount, .handOff, .substitutes: .tracked
@@ -109,6 +111,8 @@ extension FileCatalogue {
             capacity.idleCopies = exchange(&capacity.idleCopiesSoFar, with: .zero)
         } else if sweep == .restore, resumption != nil {
             turn.actions.append(.readHolderLists(after: nil))
+        } else if sweep == .withhold {
+            beginComparing()
         } else if sweep == .resume {
             endResumption()
         } else if case .liveness(let member) = sweep, comparisons[member] != nil {
@@ -128,6 +132,7 @@ extension FileCatalogue {
             files.unpack(file)
             for posting in files[file]?.postings ?? [] { noteEnd(posting.value.expires) }
             review(file)
+        case .withhold: withhold(file)
         case .resume:
             files.unpack(file)
             resumeAfterRestart(file)
