@@ -1,5 +1,6 @@
 import Catalogue
 import Foundation
+import Overlay
 import Primitives
 import Testing
 
@@ -88,7 +89,7 @@ import Testing
         let asked = (files + [kept]).map { network.ask($0, at: 4, near: nil) }
         network.run(for: .seconds(60))
         #expect(asked.filter { network.clients[$0]?.outcome.isServed == true } == asked.suffix(1))
-        #expect(network.heldWhole(4) == 1)
+        #expect(network.heldWhole(at: 4) == 1)
         #expect(network.violations.isEmpty, "\(network.violations.prefix(3))")
     }
 

@@ -64,12 +64,11 @@ struct SpeedTests {
         func sentFar(in second: Int, reporting downloads: Int) -> Int {
             let now = Table.now + .seconds(second)
             router.apply(.node(Table.node(2, Table.berlin, line: line(100, downloads: downloads, at: now))))
-            return (0..<20).count { _ in router.decide(reader, at: now).chosen == Table.id(3) }
+            return (0..<20).count { router.decide(reader, at: now + .milliseconds(50 * $0)).chosen == Table.id(3) }
         }
-        router.apply(.node(Table.node(3, Table.frankfurt, line: line(100, downloads: 1, used: 1))))
-        let far = (1...8).map { sentFar(in: $0, reporting: 0) }
-        #expect(far[0] >= 8 && far[1] > 0 && far[7] == 0, "\(far)")
-        #expect(sentFar(in: 9, reporting: 1) > 0)
+        let far = (1...4).map { sentFar(in: $0, reporting: 0) }
+        #expect(far[0] >= 8 && far[1] > 0 && far[3] == 0, "\(far)")
+        #expect(sentFar(in: 5, reporting: 1) > 0)
     }
 
     @Test(arguments: [(10, 6), (500, 3)])
