@@ -21,6 +21,7 @@ public final class Library: Sendable {
     let reconciler: Reconciler
     let contents: Contents
     let changedAtSources = Mutex<Set<FileID>>([])
+    let returnedPostings = Mutex<Set<FileID>>([])
     let memberCopies = Mutex(MemberCopies())
     /// By the ID of the upload.
     let uploadLocks = KeyedLocks<String>()
@@ -46,7 +47,7 @@ public final class Library: Sendable {
         reconciler = Reconciler(own: own, store: store, node: node, now: now)
         uploads = UploadReceiver(folder: folder, store: store, now: now)
         allowances = AccountAllowances(store.current.usage.all)
-        for known in records.deniedLengths.all { contents.note(known.length, of: known.file) }
+        for known in records.deniedContents.all { contents.note(known) }
         try trees.open(database)
     }
 
@@ -83,6 +84,8 @@ public final class Library: Sendable {
     /// Does what has become due, and what a crash or a failure has left undone. Call it every few seconds.
     public func maintain() async {
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
+        await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
+        await background.attempt("record denied files") { try await saveDeniedContents() }
         await endChangedSourceFiles()
         beginKeepingMemberCopies()
         await releaseScheduled()
@@ -95,7 +98,7 @@ public final class Library: Sendable {
         let now = now()
         try await change { records in
             records.removeExpired(at: now)
-            records.deniedLengths.removeAll { !self.isDenied($0.file) }
+            records.deniedContents.removeAll { !self.isDenied($0.file) }
             for lapsed in records.publications.all where !lapsed.isWithdrawn && lapsed.hasEnded(at: now) {
                 records.withdraw(lapsed.id)
             }

@@ -27,7 +27,9 @@ struct ReconcilerTests {
 
         let later = try await Site(after: site)
         #expect(
-            later.library.permit(for: file, of: site.node.identity.nodeID, linkedAs: [], by: nil).access.refusal
+            later.library.permit(
+                for: file, of: site.node.identity.nodeID, linkedAs: [], by: nil, isClaimedByMember: false
+            ).access.refusal
                 == .withdrawn)
         await later.library.maintain()
         #expect(

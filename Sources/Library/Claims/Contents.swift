@@ -11,8 +11,8 @@ final class Contents: Sendable {
         var rules: Set<FileID>
         /// For each ID of a denied content, one of `rules`.
         var denied: [FileID: FileID] = [:]
-        /// The lengths of denied contents, as far as they have been seen.
-        var lengths: [FileID: ByteCount] = [:]
+        /// What has been seen of the contents of `rules`.
+        var known: [FileID: DeniedContent] = [:]
 
         mutating func spreadDenials() {
             denied = [:]
@@ -34,6 +34,7 @@ final class Contents: Sendable {
     }
 
     var privateLinks: [FileID: PrivateLink] { state.withLock { $0.links } }
+    var known: [DeniedContent] { state.withLock { Array($0.known.values) } }
     var denied: Set<FileID> { state.withLock { Set($0.denied.keys) } }
 
     func add(_ link: PrivateLink) {
@@ -53,28 +54,54 @@ final class Contents: Sendable {
     func set(_ file: FileID, isDenied: Bool) {
         state.withLock { state in
             if isDenied { state.rules.insert(file) } else { state.rules.remove(file) }
+            if !isDenied { state.known[file] = nil }
             hasDenials.store(!state.rules.isEmpty, ordering: .releasing)
             state.spreadDenials()
         }
     }
 
-    func note(_ length: ByteCount, of file: FileID) {
-        state.withLock { if let rule = $0.denied[file] { $0.lengths[rule] = length } }
+    /// Does nothing unless the file is denied.
+    func note(_ content: DeniedContent) {
+        state.withLock { state in
+            guard let rule = state.rules.contains(content.file) ? content.file : state.denied[content.file] else {
+                return
+            }
+            state.known[rule] = DeniedContent(
+                file: rule, length: content.length, sha256: content.sha256 ?? state.known[rule]?.sha256)
+        }
+    }
+
+    /// In ascending order.
+    func rules(forContentOf file: FileID) -> [FileID] {
+        state.withLock { state in
+            let content = state.links[file]?.content ?? file
+            let direct = state.rules.filter { state.links[$0]?.content ?? $0 == content }
+            let digests = Set(direct.compactMap { state.known[$0]?.sha256 })
+            return direct.union(state.known.values.filter { $0.sha256.map(digests.contains) == true }.map(\.file))
+                .sorted()
+        }
+    }
+
+    func isDenied(length: ByteCount, sha256: Bytes32) -> Bool {
+        hasDenials.load(ordering: .acquiring)
+            && state.withLock { $0.known.values.contains { $0.length == length && $0.sha256 == sha256.hexadecimal } }
     }
 
     func mayBeDenied(length: ByteCount) -> Bool {
         state.withLock { state in
-            state.rules.contains { state.lengths[$0] ?? length == length }
+            state.rules.contains { state.known[$0]?.length ?? length == length }
         }
     }
 }
 
-/// Lets sources recognise a denied content before it is hashed, also when it is no longer posted.
-struct DeniedLength: StoredRecord {
+/// Lets the node recognise a denied content in a source before it is hashed, and under another node's private link.
+struct DeniedContent: StoredRecord {
     static let kind = "denied-length"
 
     var file: FileID
     var length: ByteCount
+    /// In hexadecimal.
+    var sha256: String?
 
     var key: String { file.description }
 }

@@ -24,16 +24,26 @@ extension Library {
     /// - Parameters:
     ///   - name: the file's name in the link; empty for its page.
     ///   - account: the link's parameter `by`.
-    public func permit(for file: FileID, of publisher: NodeID, linkedAs name: [UInt8], by account: String?) -> Permit {
-        permit(for: file, isOwn: publisher == own) { claims, now in
-            guard claims.count != 1 || claims[0].namesOwner else { return claims[0] }
-            return claims.claim(linkedAs: String(decoding: name, as: UTF8.self), by: account, at: now)
+    ///   - isClaimedByMember: whether a member has posted the file too. The plain link is then also the member's.
+    public func permit(
+        for file: FileID, of publisher: NodeID, linkedAs name: [UInt8], by account: String?, isClaimedByMember: Bool
+    ) -> Permit {
+        var isDraft = false
+        let permit = permit(for: file, isOwn: publisher == own) { claims, now in
+            let claim =
+                claims.count == 1 && !claims[0].namesOwner
+                ? claims[0] : claims.claim(linkedAs: String(decoding: name, as: UTF8.self), by: account, at: now)
+            isDraft = claim?.isUnreleased == true
+            return claim
         }
+        // The member's readers must neither see a draft nor cost its owner anything.
+        return isDraft && isClaimedByMember && account == nil && permit.access.refusal == nil ? Permit() : permit
     }
 
     /// The same for the file's bytes. A plain link that has ended here may be a member's too.
     public func permit(for file: RoutingFile, linkedAs name: [UInt8], by account: String?) -> Permit {
-        let permit = permit(for: file.id, of: file.publisher, linkedAs: name, by: account)
+        let permit = permit(
+            for: file.id, of: file.publisher, linkedAs: name, by: account, isClaimedByMember: file.isClaimedByMember)
         guard let refusal = permit.access.refusal, refusal != .blocked, account == nil, file.isClaimedByMember else {
             return permit
         }
@@ -145,34 +155,6 @@ extension Library {
 
     /// The file whose downloads or budget are counted under this ID.
     public func file(countedAs id: FileID) -> FileID { store.readIndex { $0.filesOfOwnerIDs[id] } ?? id }
-
-    // MARK: Denials for legal reasons
-
-    public var deniedFiles: Set<FileID> { contents.denied }
-
-    public func isDenied(_ file: FileID) -> Bool { contents.denial(of: file) != nil }
-
-    /// The ID by which the operator has denied this file's content.
-    public func denial(of file: FileID) -> FileID? { contents.denial(of: file) }
-
-    /// Whether a file of this length has to be hashed before any of it is sent.
-    public func mayBeDenied(length: ByteCount) -> Bool { contents.mayBeDenied(length: length) }
-
-    /// Call this when the operator has denied or allowed a file.
-    /// - Parameter length: nil if it is unknown.
-    public func set(_ file: FileID, isDenied: Bool, length: ByteCount?) async throws {
-        contents.set(file, isDenied: isDenied)
-        if let length { try await note(length, ofDenied: file) }
-        node.forgetSnapshot()
-        try await store.raiseVersion()
-    }
-
-    /// Does nothing unless the file is denied.
-    public func note(_ length: ByteCount, ofDenied file: FileID) async throws {
-        guard isDenied(file) else { return }
-        contents.note(length, of: file)
-        try await change { $0.deniedLengths.save(DeniedLength(file: file, length: length)) }
-    }
 }
 
 extension GoneReason {

@@ -44,7 +44,7 @@ extension Library {
             adjust(&new)
             var claim = new.claim
             if let old = options.replaces.flatMap({ records.publications[$0] }), old.role == new.role {
-                claim.isUnreleased = old.isUnreleased
+                claim.isUnreleased = claim.isUnreleased || old.isUnreleased
             }
             let hasCopies = try await node.current().posting(here: new.file)?.replicas ?? 0 > 0
             let publication = try await admit([Arrival(file: hashed, link: link, claim: claim)]) { [new] change in

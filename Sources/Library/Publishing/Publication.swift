@@ -63,7 +63,7 @@ public struct Publication: StoredRecord {
     var budget: ByteCount?
     /// The name under which its file came in; nil for `name`.
     var postedName: String?
-    /// True for an image or a replaced file that only drafts have had.
+    /// True for an image that only drafts have had, and for a replaced file of an episode that is or was a draft.
     var isOfDraft: Bool?
     /// True if a file of the account's tree has taken the stable name.
     var hasLostName: Bool?

@@ -39,16 +39,18 @@ extension Records {
         if !new.title.isEmpty { current.title = new.title }
         if !new.summary.isEmpty { current.summary = new.summary }
         if current.role != new.role { (current.role, current.hold) = (new.role, new.hold) }
+        if new.hold != nil { (current.hold, current.date) = (new.hold, new.date ?? current.date) }
         current.terms = new.terms
         save(withEarlierVersions: current)
         return current
     }
 
-    /// The replaced files of an episode follow its expiry and its list.
+    /// The replaced files of an episode follow its expiry and its list, and leave the members when it becomes a draft.
     public mutating func save(withEarlierVersions publication: Publication) {
         publications.save(publication)
         for var old in publications.all.filter({ $0.replacedIn == publication.id && !$0.isWithdrawn }) {
             (old.endsAt, old.list) = (publication.endsAt, publication.list ?? old.list)
+            if publication.hold != nil { old.isOfDraft = true }
             publications.save(old)
         }
     }

@@ -14,7 +14,7 @@ public struct Records: Sendable {
     public var uploads: RecordTable<Upload>
     public var usage: RecordTable<AccountUsage>
     public var traffic: RecordTable<TrafficSample>
-    var deniedLengths: RecordTable<DeniedLength>
+    var deniedContents: RecordTable<DeniedContent>
     private var registrations: RecordTable<Registration>
 
     /// Grows with each change.
@@ -32,7 +32,7 @@ public struct Records: Sendable {
         uploads = RecordTable(stored)
         usage = RecordTable(stored)
         traffic = RecordTable(stored)
-        deniedLengths = RecordTable(stored)
+        deniedContents = RecordTable(stored)
         registrations = RecordTable(stored)
         index = PublicationIndex(publications.all)
     }
@@ -46,7 +46,7 @@ public struct Records: Sendable {
         [
             accounts.hasChanges, accessLinks.hasChanges, sessions.hasChanges, tokens.hasChanges, trees.hasChanges,
             channels.hasChanges, publications.hasChanges, uploads.hasChanges, usage.hasChanges, traffic.hasChanges,
-            deniedLengths.hasChanges, registrations.hasChanges,
+            deniedContents.hasChanges, registrations.hasChanges,
         ].contains(true)
     }
 
@@ -64,7 +64,7 @@ public struct Records: Sendable {
         rows += try usage.takeChanges()
         rows += try traffic.takeChanges()
         rows += try registrations.takeChanges()
-        rows += try deniedLengths.takeChanges()
+        rows += try deniedContents.takeChanges()
         return rows
     }
 }

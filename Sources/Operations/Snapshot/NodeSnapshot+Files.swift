@@ -31,6 +31,9 @@ extension NodeSnapshot {
     /// The posting by which this node knows a file, whichever node has signed it.
     public func posting(of id: FileID) -> Posting? { overlay.catalogue.route(of: id)?.posting }
 
+    /// Whether another node has posted the file.
+    public func isPostedByMember(_ id: FileID) -> Bool { !overlay.catalogue.postingsByOthers(of: id).isEmpty }
+
     var fileCounts: FileCounts {
         var counts = FileCounts()
         overlay.catalogue.entries.summarise { _, summary in

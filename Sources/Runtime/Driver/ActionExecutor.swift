@@ -92,6 +92,11 @@ struct ActionExecutor: Sendable {
         case .route(let change):
             if case .nodeGone(let member) = change { statementVerifier.noteForgotten(member) }
             if case .file(let file) = change, file.isClaimedByMember { library.noteClaimedByMember(file.id) }
+            if case .file(let file) = change, let sha256 = file.sha256,
+                library.deniesToo(file.id, length: file.length, sha256: sha256)
+            {
+                inbox.post(.file(.deny(.file(file.id), reason: .legal)))
+            }
             routing.apply(change)
         case .resolved(let file, let outcome):
             peerRequests.resolved(file, outcome)
@@ -108,6 +113,9 @@ struct ActionExecutor: Sendable {
     }
 
     private func persist(_ records: [StoredChange], _ then: [OverlayNode.Action]) {
+        for case .holding(.posting(let posting, isOwn: true)) in records {
+            library.noteReturnedPosting(of: posting.value.file)
+        }
         guard !then.isEmpty else { return writeQueue.persist(records, then: nil) }
         let isReply = then.allSatisfy { action in
             if case .answer = action { return true }

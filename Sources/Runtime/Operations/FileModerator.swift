@@ -20,19 +20,26 @@ struct FileModerator: ModerationOperations {
     func deny(_ denial: DenyRule, for reason: DenialReason) async throws { try await set(denial, reason) }
 
     func allow(_ denial: DenyRule) async throws {
-        try await set(denial, nil)
-        guard case .file(let file) = denial else { return }
-        // The same content may have been denied by its private links too.
-        while let other = library.denial(of: file) { try await set(.file(other), nil) }
+        // The same content may be denied under its private links too.
+        var others: [DenyRule] = []
+        if case .file(let file) = denial { others = library.denials(ofContentOf: file).map { .file($0) } }
+        for rule in [denial] + others.filter({ $0 != denial }) { try await set(rule, nil) }
     }
 
     private func set(_ denial: DenyRule, _ reason: DenialReason?) async throws {
         guard case .file(let file) = denial else { return try await commands.perform(.deny(denial, reason)) }
         // Without the length, sources would have to hash every new file before they send it.
         if reason == .legal, !isKnown(file) { _ = await peers.resolve(file) }
-        let length = routing.file(file)?.length
+        let posting = await inbox.ask { $0.catalogue.route(of: file)?.posting } ?? nil
         try await commands.perform(.deny(denial, reason))
-        try await library.set(file, isDenied: reason == .legal, length: length)
+        try await library.set(file, isDenied: reason == .legal, length: posting?.length, sha256: posting?.sha256)
+        guard reason == .legal, let posting, let entries = await inbox.ask({ $0.catalogue.entries }) else { return }
+        var alike: [FileID] = []
+        entries.summarise { if $1.state.isComplete, $1.length == posting.length { alike.append($0) } }
+        for other in alike where routing.file(other)?.sha256 == posting.sha256 && !library.isDenied(other) {
+            try await commands.perform(.deny(.file(other), .legal))
+            try await library.set(other, isDenied: true, length: posting.length, sha256: posting.sha256)
+        }
     }
 
     func lookUp(_ file: FileID) async throws {

@@ -90,7 +90,7 @@ extension Visit {
             throw AdminError(.unusable, "This file is empty; choose another.", field: "file")
         }
         var options = PublishingOptions(replacing: old, withFileCalled: file?.options.name ?? old.name)
-        options.date = edited.date
+        (options.date, options.isDraft) = (edited.date, wanted == "draft" ? true : nil)
         if wanted != present, Set([wanted, present]) != ["draft", "everybody"] {
             try options.choose(audience: wanted, by: account, snapshot)
             options.changesAudience = true

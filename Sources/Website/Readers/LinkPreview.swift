@@ -111,7 +111,8 @@ extension Visit {
         if let next = site.library.successor(of: link.target, account: link.account)?.link(in: snapshot) { link = next }
         guard let posting = snapshot.posting(of: link.target) else { throw HTTPError.notFound }
         let permit = site.library.permit(
-            for: link.target, of: posting.publisher, linkedAs: Array(link.name.utf8), by: link.account)
+            for: link.target, of: posting.publisher, linkedAs: Array(link.name.utf8), by: link.account,
+            isClaimedByMember: snapshot.isPostedByMember(link.target))
         guard permit.access.refusal == nil else { throw HTTPError.notFound }
         let publication = permit.publication.flatMap { records.publications[$0] }
         (link.node, link.name) = (snapshot.siteURL, permit.name ?? posting.name)

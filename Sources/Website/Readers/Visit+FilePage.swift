@@ -16,8 +16,11 @@ extension Visit {
     /// The publication whose page is requested.
     var linkedPublication: Publication? {
         request.file.flatMap {
-            site.library.permit(for: $0.id, of: $0.publisher, linkedAs: [], by: request.head.publishingAccount)
-                .publication
+            site.library.permit(
+                for: $0.id, of: $0.publisher, linkedAs: [], by: request.head.publishingAccount,
+                isClaimedByMember: $0.isClaimedByMember
+            )
+            .publication
         }.flatMap { records.publications[$0] }
     }
 
@@ -30,7 +33,8 @@ extension Visit {
         let (text, posting, publication) = (language, snapshot.posting(of: file.id), linkedPublication)
         guard var link = FileLink("\(snapshot.siteURL)/f/\(parameters[0])/") else { throw HTTPError.notFound }
         let permit = site.library.permit(
-            for: file.id, of: file.publisher, linkedAs: [], by: request.head.publishingAccount)
+            for: file.id, of: file.publisher, linkedAs: [], by: request.head.publishingAccount,
+            isClaimedByMember: file.isClaimedByMember)
         (link.name, link.account) = (permit.name ?? file.name, permit.ownerInLinks)
         let (path, type) = (link.path, publication?.shownType ?? file.mediaType)
         let (player, cover) = (PlayerKind(type), records.cover(of: publication, snapshot)?.link(in: snapshot)?.path)

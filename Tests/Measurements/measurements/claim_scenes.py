@@ -254,8 +254,64 @@ def restricted_after_backup(scene: ClaimScene, figures: Figures) -> None:
     figures.expect("  its bytes are kept", set_aside.read_bytes() == audio, True)
 
 
+def replaced_by_draft(scene: ClaimScene, figures: Figures) -> None:
+    bob = scene.accounts["bob"]
+    for title, form in ("Held", {"audience": "draft"}), ("Dated", {"date": "2090-01-01T10:00"}):
+        old = bob.publish(f"{title}.mp3", mp3(5), title=title)["link"]
+        wait_for_copy(scene, old)
+        scene.edit("bob", title, form, ("embargo.mp3", mp3(5)))
+        new = bob.page(scene.page("bob", title)).find(r'(http[^"<]+/f/\w+/[^"<]+\.mp3)')
+        figures.expect(f"a member knows the file that is saved with {form}", known_to_member(scene, new), [False])
+        figures.expect("  its answer to the link", scene.get(scene.members[0].url + target(new)).status, 404)
+        figures.expect("  it has the replaced file", member_files(scene).get(file_id(old)) == "complete", False)
+
+
+def member_posts_draft(scene: ClaimScene, figures: Figures) -> None:
+    audio, [member] = mp3(5), scene.members
+    scene.accounts["bob"].publish("hidden.mp3", audio, title="Not yet told", audience="draft")
+    link = member.succeed("post", str(scene.folder({"teaser.mp3": audio}) / "teaser.mp3"))
+    until(TIMEOUT, lambda: len(scene.node.holders(link)) == 2, "the node knows of the member's posting")
+    page = succeeded(Visitor(scene.node, {"Accept": "text/html"}).request("GET", f"/f/{file_id(link)}/"))
+    figures.expect("the page of a member's file shows a draft's title", "Not yet told" in page.text, False)
+
+
+def denied_at_holder(scene: ClaimScene, figures: Figures) -> None:
+    audio, [member] = mp3(5), scene.members
+    links = [scene.post("banned.mp3", audio), scene.post("banned.mp3", audio, "--private")]
+    until(TIMEOUT, lambda: all(len(scene.node.holders(link)) == 2 for link in links), "the member has both copies")
+    member.succeed("deny", "--legal", links[0])
+
+    def status(link: str) -> int:
+        return Visitor(member).request("GET", target(link) + "?direct").status
+
+    figures.expect("a holder denies a content under both of its links", [status(link) for link in links], [451, 451])
+    renewed = scene.post("banned.mp3", audio, "--private", "--replace")
+    until(TIMEOUT, lambda: status(renewed) == 451, "the holder denies it under a new link")
+    member.succeed("deny", "--undo", links[0])
+    figures.expect("  one undo lifts it for all", status(renewed) == 451, False)
+
+
+def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    audio, node, archive = mp3(5), scene.node, str(scene.root / "earlier.tar")
+    first = scene.accounts["anna"].publish("first.mp3", audio, title="First")["link"]
+    wait_for_copy(scene, first)
+    node.succeed("backup", archive)
+    scene.withdraw("anna", "First")
+    until(TIMEOUT, lambda: member_files(scene).get(file_id(first)) != "complete", "the member gives up its copy")
+    second = scene.accounts["bob"].publish("second.mp3", audio)["link"]
+    wait_for_copy(scene, second)
+    node.stop()
+    shutil.rmtree(node.data)
+    node.succeed("restore", "--used", "1GB", archive)
+    scene.start()
+    until(TIMEOUT, lambda: len(scene.claims(second)) == 2, "the later posting has a claim")
+    node.succeed("unpost", "anna/first.mp3")
+    figures.expect("after a restore, a later owner's file outlasts an earlier", scene.get(second).body == audio, True)
+
+
 SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
-    member_is_away, restricted_after_backup,
+    replaced_by_draft, member_posts_draft, denied_at_holder, member_is_away, other_owner_after_backup,
+    restricted_after_backup,
 ]  # fmt: skip

@@ -1,0 +1,47 @@
+public import Primitives
+
+// Denials for legal reasons. They hold for a content, under whatever ID it comes.
+extension Library {
+    public var deniedFiles: Set<FileID> { contents.denied }
+
+    public func isDenied(_ file: FileID) -> Bool { contents.denial(of: file) != nil }
+
+    /// The IDs by which this file's content is denied.
+    public func denials(ofContentOf file: FileID) -> [FileID] { contents.rules(forContentOf: file) }
+
+    /// Whether a file of this length has to be hashed before any of it is sent.
+    public func mayBeDenied(length: ByteCount) -> Bool { contents.mayBeDenied(length: length) }
+
+    /// Call this when the operator has denied or allowed a file.
+    /// - Parameters:
+    ///   - length: nil if it is unknown.
+    ///   - sha256: lets `deniesToo` recognise the content under the IDs of other nodes' private links.
+    public func set(_ file: FileID, isDenied: Bool, length: ByteCount?, sha256: Bytes32? = nil) async throws {
+        contents.set(file, isDenied: isDenied)
+        if let length { contents.note(DeniedContent(file: file, length: length, sha256: sha256?.hexadecimal)) }
+        try await saveDeniedContents()
+        node.forgetSnapshot()
+        try await store.raiseVersion()
+    }
+
+    /// Does nothing unless the file is denied.
+    public func note(_ length: ByteCount, ofDenied file: FileID) async throws {
+        contents.note(DeniedContent(file: file, length: length))
+        try await saveDeniedContents()
+    }
+
+    /// Denies a file if its content is denied under another ID.
+    /// - Returns: whether the file is newly denied. The caller then has to tell the catalogue.
+    public func deniesToo(_ file: FileID, length: ByteCount, sha256: Bytes32) -> Bool {
+        guard contents.isDenied(length: length, sha256: sha256), !isDenied(file) else { return false }
+        contents.set(file, isDenied: true)
+        contents.note(DeniedContent(file: file, length: length, sha256: sha256.hexadecimal))
+        return true
+    }
+
+    func saveDeniedContents() async throws {
+        let unsaved = contents.known.filter { known in read { $0.deniedContents[known.key] != known } }
+        guard !unsaved.isEmpty else { return }
+        try await change { records in for known in unsaved { records.deniedContents.save(known) } }
+    }
+}

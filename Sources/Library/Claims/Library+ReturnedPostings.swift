@@ -1,0 +1,26 @@
+import Catalogue
+import Claims
+public import Primitives
+import Storage
+import Synchronization
+
+// After a restore, members return this node's later postings of the files that the backup has.
+extension Library {
+    public func noteReturnedPosting(of file: FileID) { returnedPostings.withLock { _ = $0.insert(file) } }
+
+    /// A posting with a name that no claim has belongs to a claim that the backup lacks. It becomes the operator's link, so
+    /// that the file outlasts the claims from the backup.
+    func adoptReturned() async throws {
+        let files = returnedPostings.withLock { $0 }
+        guard !files.isEmpty else { return }
+        let postings = try await files.sorted().compactMap(node.host.catalogue().posting(here:))
+        try await transact { [store] change in
+            for posting in postings where !store.isUnreconciled(posting.file) {
+                let claims = try change.database.claims(on: posting.file)
+                guard !claims.isEmpty, !claims.contains(where: { $0.postedName == posting.name }) else { continue }
+                try change.save(Claim(operatorsLinkTo: posting))
+            }
+        }
+        returnedPostings.withLock { $0.subtract(files) }
+    }
+}
