@@ -15,7 +15,15 @@ from harness.authorities import Authority
 from harness.clients import download
 from harness.figures import Figures, runs, seconds
 from harness.load import ROUNDS, TLS_VARIABLES, Load
-from harness.network import Folder, Network, Node, Plan, allow_descriptors, sha256, until
+from harness.network import (
+    Folder,
+    Network,
+    Node,
+    Plan,
+    allow_descriptors,
+    sha256,
+    until,
+)
 from harness.nginx import Nginx
 from harness.service import PUBLISHER, Service, plans, publisher_kind, show_process
 from harness.tools import require, timed
