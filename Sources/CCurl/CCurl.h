@@ -110,3 +110,10 @@ static inline void curl_send_date_once(CURL *handle, struct curl_slist *fields) 
     curl_easy_setopt(handle, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(handle, CURLOPT_FORBID_REUSE, 1L);
 }
+
+/// The server's last status; 0 if there is none.
+static inline long curl_response_code(CURL *handle) {
+    long code = 0;
+    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &code);
+    return code;
+}

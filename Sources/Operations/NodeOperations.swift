@@ -8,12 +8,14 @@ public struct NodeOperations: Sendable {
     public let limits: any LimitOperations
     public let routes: any RouteOperations
     public let lifecycle: any LifecycleOperations
+    let notifications: (any NotificationOperations)?
 
     public init(
         status: any StatusOperations, publishing: any PublishingOperations, members: any MemberOperations,
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
-        lifecycle: any LifecycleOperations
+        lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil
     ) {
+        self.notifications = notifications
         self.status = status
         self.publishing = publishing
         self.members = members

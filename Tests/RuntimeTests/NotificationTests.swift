@@ -32,11 +32,34 @@ import Transport
     }
 
     @Test func `are text for ntfy, and JSON without mentions for chat programs`() throws {
-        #expect(try Notifier.request(to: "https://ntfy.example/a", "@all")?.body == Array("@all".utf8))
-        let body = try #require(try Notifier.request(to: "https://chat.example/hooks/a", "@all")?.body)
+        #expect(try NotificationTarget.request(to: "https://ntfy.example/hook", "@all").body == Array("@all".utf8))
+        let body = try #require(try NotificationTarget.request(to: "https://chat.example/hooks/a", "@all").body)
         #expect(
             try JSONDecoder().decode([String: String].self, from: Data(body)) == [
                 "text": "@\u{200B}all", "content": "@\u{200B}all",
             ])
+    }
+
+    @Test(arguments: [
+        ("https://api.telegram.org/bot1:A/sendMessage?chat_id=-7", ["chat_id": "-7", "text": "full"]),
+        ("https://push.example/hooks/message?token=A", ["title": "Potluck", "message": "full"]),
+    ])
+    func `have the fields that Telegram and Gotify want`(url: String, object: [String: String]) throws {
+        let request = try NotificationTarget.request(to: url, "full")
+        #expect(try JSONDecoder().decode([String: String].self, from: Data(request.body ?? [])) == object)
+        #expect(request.fields.contains { $0.name == "User-Agent" })
+    }
+
+    @Test func `send a password to another machine only with TLS`() throws {
+        var mail = Mail(server: "smtp://mail.example:587", sender: "me@example.org", recipient: "a+b@example.org")
+        (mail.user, mail.password, mail.needsTLS) = ("me@example.org", "p/w", true)
+        let text = "smtp://me%40example.org:p%2Fw@mail.example:587?to=a+b@example.org"
+        #expect(try NotificationTarget(text) == .mail(mail))
+    }
+
+    @Test(arguments: ["mailto:", "mailto:a@b>\r\nDATA", "smtp://u:secret@mail.example", "smtps://?to=a@b"])
+    func `refuse a mail target that cannot work, without showing its password`(text: String) {
+        let error = #expect(throws: NotificationFailure.self) { try NotificationTarget(text) }
+        #expect(error?.description.contains("secret") == false)
     }
 }

@@ -86,6 +86,10 @@ struct AdminRoutes: Sendable {
             try node.lifecycle.restart()
             return try answer(status)
         }
+        router.post(RouterPath(AdminAPI.Path.testNotifications)) { _, _ in
+            try await node.sendTestNotification()
+            return try await answer(node.reading().status())
+        }
         router.post(RouterPath(AdminAPI.Path.identity)) { _, _ in try await answer(node.lifecycle.renewIdentity()) }
         if let statistics {
             router.get(RouterPath(AdminAPI.Path.exchange)) { request, _ in

@@ -23,7 +23,7 @@ extension NodeRunner {
         try NodeOperations(
             status: status(network), publishing: library, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
-            lifecycle: lifecycle(network))
+            lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client))
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -38,7 +38,8 @@ extension NodeRunner {
             inbox: inbox, client: network.client,
             interval: settings.pulse ?? WebsiteService.usualInterval)
         let notifier = Notifier(
-            status: operations.status, settings: limits, client: network.client, writeQueue: writeQueue, alerts: alerts,
+            status: operations.status, sender: NotificationSender(settings: limits, client: network.client),
+            writeQueue: writeQueue, alerts: alerts,
             interval: settings.pulse.map { min($0, Notifier.usualInterval) } ?? Notifier.usualInterval)
         return [website, notifier] + (metrics.map { [$0] } ?? [])
     }

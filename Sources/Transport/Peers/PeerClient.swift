@@ -1,4 +1,5 @@
 internal import Allowance
+import Dispatch
 public import Membership
 public import Overlay
 public import Primitives
@@ -256,16 +257,35 @@ public struct PeerClient: Sendable {
     /// Like `send`, for a message to the owner. If the machine's other programs have used up the allowance, the owner
     /// needs it most. So only the share and the daily limit can stop it.
     public func sendToOwner(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTPClientResponse {
-        let (usage, size) = (allowance.usage, ByteCount.kibibytes(16))
+        guard allowance.usage.remaining(for: .answers) < Self.ownerMessageSize, payForMessageToOwner() else {
+            return try await send(request, isEssential: true)
+        }
+        var request = request
+        (request.authority, request.answerLimit) = (authority, Self.ownerMessageSize / 4)
+        return try await httpClient.send(request)
+    }
+
+    public func sendToOwner(_ mail: Mail, within limit: Duration) async throws {
+        guard payForMessageToOwner() else { throw HTTPClientError.unaffordable }
+        try await withCheckedThrowingContinuation { [authority] (continuation: CheckedContinuation<Void, any Error>) in
+            DispatchQueue.global().async {
+                continuation.resume(with: Result { try mail.deliver(within: limit, authority: authority) })
+            }
+        }
+    }
+
+    /// More than a message takes with its TLS handshake.
+    private static let ownerMessageSize = ByteCount.kibibytes(16)
+
+    private func payForMessageToOwner() -> Bool {
+        let usage = allowance.usage
         var limits = usage.limits
         limits.bill.caps = nil
-        guard usage.remaining(for: .answers) < size,
-            limits.fits(size, for: .answers, beside: usage.spent + usage.reserved)
-        else { return try await send(request, isEssential: true) }
-        _ = allowance.record(size, likely: .zero, for: .answers, in: usage.periodNumber)
-        var request = request
-        (request.authority, request.answerLimit) = (authority, size / 4)
-        return try await httpClient.send(request)
+        guard limits.fits(Self.ownerMessageSize, for: .answers, beside: usage.spent + usage.reserved) else {
+            return false
+        }
+        _ = allowance.record(Self.ownerMessageSize, likely: .zero, for: .answers, in: usage.periodNumber)
+        return true
     }
 
     // MARK: Joining

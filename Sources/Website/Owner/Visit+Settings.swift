@@ -9,8 +9,8 @@ extension Visit {
     /// - Parameter notes: the node's advice after a change.
     func settingsPage(notes: [String] = []) async throws -> WebResponse {
         let fields = try site.node.operations.limits.fields.map { setting -> Markup in
-            // A value with a comma describes a default, and cannot be typed.
-            let value = setting.value.contains(",") ? "" : setting.value
+            // A value with a clause describes a default, and cannot be typed.
+            let value = setting.value.contains(", ") ? "" : setting.value
             let input = field(
                 setting.label, setting.key, value: value, hint: setting.hint, #"placeholder="\#(setting.value)""#)
             return "\(markup: input)\(markup: .hidden("was-" + setting.key, value))"
@@ -24,7 +24,15 @@ extension Visit {
                 content: """
                     \(each: notes.map { #"<p class="problem">\#($0)</p>"# })
                     \(markup: postForm(to: "/-/settings", "\(each: fields)", button: "Save"))
+                    <h2>Notifications</h2>
+                    <p>The node reports its problems to the address that <code>notify</code> in <code>node.yaml</code> names.</p>
+                    \(markup: postForm(to: "/-/settings/notify", "", button: "Send a test"))
                     """, notice: notes.isEmpty ? nil : Notice.saved.markup))
+    }
+
+    func sendTestNotification() async throws -> WebResponse {
+        try await site.node.operations.sendTestNotification()
+        return .redirect(to: "/-/settings", .notified)
     }
 
     func changeSettings() async throws -> WebResponse {

@@ -125,6 +125,9 @@ struct Route: Sendable {
         Route("POST", "/-/settings", .owner, .form) { visit in
             try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.changeSettings)
         },
+        Route("POST", "/-/settings/notify", .owner, .form) { visit in
+            try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.sendTestNotification)
+        },
 
         Route("GET", "/:account", .anyone) { try await $0.channelPage() },
         Route("GET", "/:account/feed.xml", .anyone) { try await $0.feed() },

@@ -91,7 +91,7 @@ struct Visit {
 
 /// The confirmation on the page that follows a change. The link names it, so that no text from a link is ever shown.
 enum Notice: String {
-    case saved, posted, withdrawn, shared, removed
+    case saved, posted, withdrawn, shared, removed, notified
 
     var markup: Markup {
         switch self {
@@ -100,6 +100,7 @@ enum Notice: String {
         case .withdrawn: "The file is withdrawn. Other nodes delete their copies."
         case .shared: "The file is off your pages. Its copies stay, since the same content is also published here."
         case .removed: "It is removed."
+        case .notified: "The test notification was delivered."
         }
     }
 }

@@ -50,7 +50,9 @@ struct NodeCommand: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "MONITORING",
-                subcommands: [StatusCommand.self, PeersCommand.self, AllowanceCommand.self, WhyCommand.self]),
+                subcommands: [
+                    StatusCommand.self, PeersCommand.self, AllowanceCommand.self, WhyCommand.self, NotifyCommand.self,
+                ]),
             CommandGroup(name: "SIMULATION", subcommands: [SimulateCommand.self]),
         ])
 }

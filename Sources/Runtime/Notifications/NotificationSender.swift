@@ -1,0 +1,72 @@
+import Dispatch
+import Foundation
+import Operations
+import Primitives
+import Storage
+import Transport
+
+/// Delivers one message to the webhook, mail server or command in the setting `notify`.
+struct NotificationSender: NotificationOperations {
+    private static let timeLimitSeconds = 10
+
+    let settings: SendingLimits
+    let client: PeerClient
+
+    func sendTest() async throws {
+        guard let target = settings.current.notify else {
+            throw AdminError(
+                .conflict, "The node sends no notifications; set “notify” in node.yaml, and reload or restart the node."
+            )
+        }
+        do {
+            try await send(
+                "This is a test. Problems will be reported here.", to: target, problem: "test", state: "test")
+        } catch {
+            throw AdminError(.failed, Self.advice(after: error))
+        }
+    }
+
+    static func advice(after error: any Error) -> String {
+        "A notification could not be delivered (\(error)); check “notify” in node.yaml."
+    }
+
+    func send(_ sentence: String, to target: String, problem: String, state: String) async throws {
+        let subject = "Potluck on \(settings.current.name)"
+        let text = "\(subject): \(sentence)"
+        switch try NotificationTarget(target) {
+        case .webhook(let url):
+            var request = try NotificationTarget.request(to: url, text)
+            request.timeLimit = .seconds(Self.timeLimitSeconds)
+            let code = try await client.sendToOwner(request).status
+            guard code / 100 == 2 else { throw NotificationFailure(description: "the webhook answered \(code)") }
+        case .mail(let mail):
+            let filled = NotificationTarget.filled(
+                mail, subject: "\(subject): \(sentence.prefix(60))\(sentence.count > 60 ? "…" : "")", text,
+                at: SystemClock.wallTime)
+            try await client.sendToOwner(filled, within: .seconds(Self.timeLimitSeconds))
+        case .command(let command): try await Self.run(command, text, problem: problem, state: state)
+        }
+    }
+
+    /// The text is never a part of the command line.
+    private static func run(_ command: String, _ text: String, problem: String, state: String) async throws {
+        let variables = [
+            "POTLUCK_MESSAGE": text, "POTLUCK_PROBLEM": problem,
+            "POTLUCK_STATE": state,
+        ]
+        let code = try await DispatchQueue.global().perform {
+            let process = Process()
+            process.executableURL = URL(filePath: "/usr/bin/env")
+            let script = #"printf '%s\n' "$POTLUCK_MESSAGE" | sh -c "$0""#
+            process.arguments = ["timeout", "-s", "KILL", "\(timeLimitSeconds)", "sh", "-c", script, command]
+            process.environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }
+            try process.run()
+            process.waitUntilExit()
+            return process.terminationStatus
+        }
+        guard code != SIGKILL else {
+            throw NotificationFailure(description: "the command took more than \(timeLimitSeconds) seconds")
+        }
+        guard code == 0 else { throw NotificationFailure(description: "the command ended with status \(code)") }
+    }
+}

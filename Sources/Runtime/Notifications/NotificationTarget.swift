@@ -1,0 +1,104 @@
+import Foundation
+import Operations
+import Primitives
+import Transport
+
+struct NotificationFailure: Error, CustomStringConvertible {
+    let description: String
+}
+
+/// What the setting `notify` names, and the form in which that wants a message.
+enum NotificationTarget: Equatable {
+    case webhook(String)
+    /// It still lacks its message.
+    case mail(Mail)
+    case command(String)
+
+    init(_ text: String) throws(NotificationFailure) {
+        let scheme = text.prefix { $0 != ":" }.lowercased()
+        if ["http", "https"].contains(scheme), text.dropFirst(scheme.count).hasPrefix("://") {
+            self = .webhook(text)
+        } else if scheme == "mailto" {
+            self = .mail(try Self.mail(to: String(text.dropFirst("mailto:".count)), through: URLComponents()))
+        } else if ["smtp", "smtps"].contains(scheme) {
+            guard let url = URLComponents(string: text), url.host?.isEmpty == false, let to = url.parameter("to") else {
+                throw NotificationFailure(
+                    description: "the address of the mail server cannot be read; write smtps://user:password@host?to=…")
+            }
+            self = .mail(try Self.mail(to: to, through: url))
+        } else {
+            self = .command(text)
+        }
+    }
+
+    /// Telegram and Gotify are known by their paths, and chat programs by “hook”. ntfy wants the text itself.
+    static func request(to url: String, _ text: String) throws -> HTTPClientRequest {
+        let parts = URLComponents(string: url)
+        let path = parts?.path ?? ""
+        // Names come from other members, and must not become mentions or links.
+        let inert = text.replacing(#/[@<\]]/#.matchingSemantics(.unicodeScalar)) { "\($0.output)\u{200B}" }
+        var object: [String: String]?
+        if path.hasPrefix("/bot"), path.lowercased().hasSuffix("/sendmessage") {
+            guard let chat = parts?.parameter("chat_id") else {
+                throw NotificationFailure(description: "Telegram needs “?chat_id=…” at the end of its URL")
+            }
+            object = ["chat_id": chat, "text": inert]
+        } else if path.hasSuffix("/message"), parts?.parameter("token") != nil {
+            object = ["title": "Potluck", "message": text]
+        } else if url.contains("hook"), parts?.host?.hasPrefix("ntfy.") != true {
+            // Discord refuses more than 2,000 characters.
+            object = ["text": inert, "content": String(String.UnicodeScalarView(inert.unicodeScalars.prefix(1_900)))]
+        }
+        let fields = [
+            HeaderField(name: "Content-Type", value: object == nil ? "text/plain; charset=utf-8" : "application/json"),
+            HeaderField(name: "User-Agent", value: "Potluck/\(PotluckVersion.version)"),
+        ]
+        return HTTPClientRequest(
+            "POST", url, fields: fields,
+            body: try object.map { Array(try JSONEncoder().encode($0)) } ?? Array(text.utf8))
+    }
+
+    /// The mail with its message. Subject and text are encoded, so no character in them has a meaning for a server.
+    static func filled(_ mail: Mail, subject: String, _ text: String, at now: WallTime) -> Mail {
+        let format = DateFormatter()
+        (format.locale, format.timeZone) = (Locale(identifier: "en_US_POSIX"), .gmt)
+        format.dateFormat = "EEE, dd MMM yyyy HH:mm:ss Z"
+        // An encoded word may have 75 characters.
+        let scalars = Array(subject.unicodeScalars)
+        let words = stride(from: 0, to: scalars.count, by: 11).map { start in
+            let part = String(String.UnicodeScalarView(scalars[start...].prefix(11)))
+            return "=?UTF-8?B?\(Data(part.utf8).base64EncodedString())?="
+        }
+        let lines = [
+            "Date: \(format.string(from: Date(now)))", "From: Potluck <\(mail.sender)>", "To: <\(mail.recipient)>",
+            "Message-ID: <\(UUID())@\(mail.sender.split(separator: "@").last ?? "")>",
+            "Subject: \(words.joined(separator: "\r\n "))", "Auto-Submitted: auto-generated", "MIME-Version: 1.0",
+            "Content-Type: text/plain; charset=utf-8", "Content-Transfer-Encoding: base64", "",
+            Data((text + "\r\n").utf8).base64EncodedString(options: .lineLength76Characters), "",
+        ]
+        var mail = mail
+        mail.message = Array(lines.joined(separator: "\r\n").utf8)
+        return mail
+    }
+
+    /// - Parameter url: without a host, it stands for the mail server on this machine.
+    private static func mail(to recipient: String, through url: URLComponents) throws(NotificationFailure) -> Mail {
+        let sender = url.parameter("from") ?? url.user.flatMap { $0.contains("@") ? $0 : nil } ?? recipient
+        for address in [recipient, sender]
+        where address.wholeMatch(of: #/[\w.+'=-]+@[\w.-]+/#.asciiOnlyWordCharacters()) == nil {
+            throw NotificationFailure(description: "“\(address.excerpt)” is not an e-mail address")
+        }
+        let (host, scheme) = (url.encodedHost ?? "localhost", url.scheme?.lowercased() ?? "smtp")
+        var mail = Mail(
+            server: "\(scheme)://\(host)\(url.port.map { ":\($0)" } ?? "")", sender: sender, recipient: recipient)
+        (mail.user, mail.password) = (url.user, url.password)
+        mail.isLocal = host == "localhost" || IPAddress(host.filter { !"[]".contains($0) })?.isLoopback == true
+        // A password never crosses the network in the clear.
+        mail.needsTLS = url.user != nil && !mail.isLocal
+        return mail
+    }
+}
+
+extension URLComponents {
+    fileprivate func parameter(_ name: String) -> String? { queryItems?.first { $0.name == name }?.value }
+}

@@ -1,0 +1,66 @@
+import CCurl
+import Primitives
+
+/// A message for an SMTP server, which libcurl delivers.
+public struct Mail: Equatable, Sendable {
+    public struct Failure: Error, CustomStringConvertible {
+        public let description: String
+    }
+
+    /// `smtp://host:port` or `smtps://host:port`.
+    public var server: String
+    public var user: String?
+    public var password: String?
+    public var sender: String
+    public var recipient: String
+    /// With its header, and with CR LF after each line.
+    public var message: [UInt8] = []
+    /// Whether the connection must be encrypted. Otherwise it is encrypted if the server offers that, unless `isLocal`.
+    public var needsTLS = false
+    /// A mail server on this machine rarely has a certificate for its loopback address.
+    public var isLocal = false
+
+    public init(server: String, sender: String, recipient: String) {
+        (self.server, self.sender, self.recipient) = (server, sender, recipient)
+    }
+
+    /// Blocks the thread. An `HTTPClient` must exist, since that sets libcurl up.
+    /// - Parameter authority: a PEM file with further certificate authorities.
+    func deliver(within limit: Duration, authority: String?) throws(Failure) {
+        guard let handle = curl_easy_init() else { throw Failure(description: "libcurl has no memory") }
+        let recipients = curl_slist_append(nil, "<\(recipient)>")
+        defer {
+            curl_easy_cleanup(handle)
+            curl_slist_free_all(recipients)
+        }
+        let encryption = needsTLS ? CURLUSESSL_ALL : isLocal ? CURLUSESSL_NONE : CURLUSESSL_TRY
+        let texts = [
+            (CURLOPT_URL, server), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"), (CURLOPT_USERNAME, user),
+            (CURLOPT_PASSWORD, password), (CURLOPT_CAINFO, authority),
+        ]
+        let numbers = [
+            (CURLOPT_NOSIGNAL, 1), (CURLOPT_UPLOAD, 1), (CURLOPT_USE_SSL, Int(encryption.rawValue)),
+            (CURLOPT_TIMEOUT_MS, Int(limit.wholeMilliseconds)),
+        ]
+        var results = texts.compactMap { option, text in text.map { curl_set_string(handle, option, $0) } }
+        results +=
+            numbers.map { curl_set_long(handle, $0, $1) } + [curl_set_list(handle, CURLOPT_MAIL_RCPT, recipients)]
+        curl_set_quick_exit(handle)
+        curl_set_transfer_callback(handle, CURLOPT_READFUNCTION) { buffer, size, count, context in
+            guard let rest = context?.assumingMemoryBound(to: ArraySlice<UInt8>.self) else { return 0 }
+            let part = rest.pointee.prefix(size * count)
+            UnsafeMutableRawBufferPointer(start: buffer, count: part.count).copyBytes(from: part)
+            rest.pointee.removeFirst(part.count)
+            return part.count
+        }
+        var rest = message[...]
+        let result = withUnsafeMutablePointer(to: &rest) { rest in
+            curl_set_pointer(handle, CURLOPT_READDATA, rest)
+            return results.first { $0 != CURLE_OK } ?? curl_easy_perform(handle)
+        }
+        guard result != CURLE_OK else { return }
+        let code = curl_response_code(handle)
+        let cause = code >= 400 ? "it answered \(code)" : String(cString: curl_easy_strerror(result))
+        throw Failure(description: "the mail server has not taken it: \(cause)")
+    }
+}
