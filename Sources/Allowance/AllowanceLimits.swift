@@ -70,6 +70,11 @@ public struct AllowanceLimits: Hashable, Sendable {
         roomInBill(for: .serving, beside: used) < whole.room(for: .serving, beside: used)
     }
 
+    /// What readers of other publishers' files must leave of `room`, for the machine's other programs.
+    public func roomForOthers(beside used: ClassTotals) -> ByteCount {
+        bill.lendingCap.map { max(.zero, room(for: .serving, beside: used) - max(.zero, $0 - used.sum)) } ?? .zero
+    }
+
     /// The longest copy that is worth receiving. If that costs allowance, enough has to remain to send it twice, and
     /// copies that nobody reads must not take more than a third of the share.
     public func longestCopy(lendable: ByteCount, beside used: ClassTotals) -> ByteCount {

@@ -7,14 +7,18 @@ internal import Routing
 /// The state from which a node decides what it lends.
 struct Lending: Sendable {
     var demand: OwnDemand
-    var borrowers = Borrowers()
+    var debts: Debts
+    /// The monthly shares of all members together.
+    var pool = ByteCount.zero
+    /// The part of `withheld.kept` that is for this node's files. The rest is for the machine's other programs.
+    var forOwnFiles = ByteCount.zero
     var withheld = WithheldAllowance()
     /// The value of `withheld` that the router has.
     var published = WithheldAllowance()
     /// The last reading of the wall clock.
     var wall: WallTime?
     var agedAt: Instant?
-    var saved: (demand: OwnDemand, at: Instant)?
+    var saved: (demand: OwnDemand, debts: Debts, at: Instant)?
     /// When a reader of each file of this node was last turned away.
     var refusals: [FileID: Instant] = [:]
 
@@ -28,8 +32,10 @@ struct Lending: Sendable {
 
 /// A node keeps allowance for its own files, and lends the rest. See Sources/Decisions/0049-Lending-allowance.md.
 extension OverlayNode {
-    /// The bytes that this node keeps for readers of its own files. They can be more than it has left.
+    /// The bytes that only readers of this node's own files may take. They can be more than it has left.
     public var kept: ByteCount { lending.withheld.kept }
+    /// The part of `kept` that these readers will probably need.
+    public var keptForOwnFiles: ByteCount { lending.forOwnFiles }
 
     /// The names of this node's files whose readers were turned away lately, and that still no holder can afford.
     public var refusedFiles: [String] {
@@ -48,9 +54,12 @@ extension OverlayNode {
     mutating func divideAllowance() -> ByteCount {
         let (limits, state) = (ledger.limits, ledger.state)
         let wall = lending.wall ?? state.period.starts
-        lending.withheld.kept = lending.demand.kept(
+        lending.forOwnFiles = lending.demand.kept(
             limits, state, hasPosted: catalogue.hasPosted, members: membership.memberCount, at: wall)
-        let division = lending.borrowers.divide(lendable)
+        lending.withheld.kept = lending.forOwnFiles + limits.roomForOthers(beside: state.leased)
+        let division = lending.debts.divide(
+            lendable, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
+            partOfPeriodLeft: state.period.partLeft(at: wall))
         lending.withheld.heldBack = division.heldBack
         // A node with almost no allowance is of no use to others. So it reports an allowance of zero early, while it
         // can still afford to send that report. A thousandth of terabytes would still serve many readers.
@@ -72,7 +81,7 @@ extension OverlayNode {
             if posting.publisher != catalogue.own {
                 guard part.size > .zero else { continue }
                 let branch = branch(of: posting.publisher)
-                lending.borrowers.lend(part.size, ofFileWith: posting.length, to: branch)
+                lending.debts.borrowers.lend(part.size, ofFileWith: posting.length, to: branch)
             } else if part.size > .zero {
                 lending.demand.add(served: part.size, in: ledger.state.period)
             } else if lending.refusals.count < Lending.refusalLimit || lending.refusals[part.file] != nil {
@@ -85,7 +94,7 @@ extension OverlayNode {
         for part in traffic {
             let branch = branch(of: part.lender)
             lending.demand.add(borrowed: part.size)
-            lending.borrowers.borrow(part.size, from: branch)
+            lending.debts.borrowers.borrow(part.size, from: branch)
         }
     }
 
@@ -94,26 +103,56 @@ extension OverlayNode {
         lending.wall = wall
         guard let agedAt = lending.agedAt, let saved = lending.saved else {
             lending.agedAt = now
-            lending.saved = (lending.demand, now)
-            return
+            lending.saved = (lending.demand, lending.debts, now)
+            return reviewLenders()
         }
         if now - agedAt >= Lending.agingInterval {
             lending.agedAt = now
-            lending.borrowers.age(by: now - agedAt)
+            lending.debts.borrowers.age(by: now - agedAt)
+            reviewLenders()
             lending.refusals = lending.refusals.filter { now - $0.value < Lending.refusalMemory }
             if catalogue.hasPosted { lending.demand.age(by: now - agedAt, ledger.limits, in: ledger.state.period) }
             if lending.demand.expected(in: ledger.state.period, at: wall) > remaining {
                 catalogue.handle(.runningOut(remaining), at: now, into: &catalogueActions)
             }
         }
-        let hasGrown = lending.demand.taken - saved.demand.taken > ledger.limits.share / 100
-        if hasGrown || now - saved.at >= Lending.savingInterval { saveDemand(at: now, into: &actions) }
+        let growth = max(
+            lending.demand.taken - saved.demand.taken, lending.debts.borrowers.taken - saved.debts.borrowers.taken)
+        if growth > ledger.limits.share / 100 || now - saved.at >= Lending.savingInterval {
+            saveDemand(at: now, into: &actions)
+        }
     }
 
     mutating func saveDemand(at now: Instant, into actions: inout [Action]) {
-        guard let saved = lending.saved, saved.demand != lending.demand else { return }
-        lending.saved = (lending.demand, now)
-        actions.append(.persist([.ownDemand(lending.demand)], then: []))
+        guard let saved = lending.saved else { return }
+        var changes: [StoredChange] = saved.demand == lending.demand ? [] : [.ownDemand(lending.demand)]
+        if saved.debts.wireBytes != lending.debts.wireBytes { changes.append(.debts(lending.debts)) }
+        guard !changes.isEmpty else { return }
+        lending.saved = (lending.demand, lending.debts, now)
+        actions.append(.persist(changes, then: []))
+    }
+
+    /// Notes what a member offers, if this node knows it as a publisher.
+    mutating func noteLender(_ member: Member) {
+        guard catalogue.hasCopies(for: member.id), member.isPresent, !member.hasStopped,
+            let status = member.status?.value
+        else { return }
+        lending.debts.lenders.note(
+            member.id, of: branch(of: member.id), share: member.card.value.monthlyShare,
+            offering: LendingSignal.lent(status.remaining.byteCount))
+    }
+
+    private mutating func reviewLenders() {
+        lending.debts.lenders.keep { [membership, catalogue] in
+            membership[$0]?.isBanned == false && catalogue.hasCopies(for: $0)
+        }
+        guard catalogue.heldForOthers > .zero else { return }
+        lending.pool = min(membership.own.card.value.monthlyShare, AllowanceLimits.largestShare)
+        for member in membership.members where member.isPresent {
+            let share = min(member.card.value.monthlyShare, AllowanceLimits.largestShare)
+            lending.pool = min(lending.pool + share, AllowanceLimits.largestShare)
+            noteLender(member)
+        }
     }
 
     private func branch(of member: NodeID) -> NodeID? {

@@ -58,12 +58,14 @@ public struct OverlayNode: Sendable {
     ///     for audits. If it is nil, this node does neither, like nodes of older versions.
     public init(
         membership: MembershipProtocol, catalogue: FileCatalogue, ledger: Ledger, limits: AllowanceLimits,
-        demand: OwnDemand = OwnDemand(), speeds: StoredSpeeds = StoredSpeeds(), exchange: SeededGenerator? = nil
+        demand: OwnDemand = OwnDemand(), debts: Debts = Debts(), speeds: StoredSpeeds = StoredSpeeds(),
+        exchange: SeededGenerator? = nil
     ) {
         self.membership = membership
         self.catalogue = catalogue
         self.ledger = ledger
-        lending = Lending(demand: demand)
+        let starts = ledger.state.period.starts
+        lending = Lending(demand: demand, debts: debts.periodStarts == starts ? debts : Debts(periodStarts: starts))
         lines = Lines(speeds)
         if var generator = exchange {
             self.exchange = StatementExchange(generator: generator)
@@ -126,7 +128,9 @@ public struct OverlayNode: Sendable {
         case .day(let day, let usage):
             ledger.handle(.day(day, usage), at: now, into: &ledgerActions)
         case .limitsChanged(let limits):
+            let before = ledger.limits.bill.lendingCap
             ledger.handle(.limits(limits), at: now, into: &ledgerActions)
+            if limits.bill.lendingCap != before { reportCapacity(at: now) }
         case .leaseLow(let usage):
             ledger.handle(.usage(usage), at: now, into: &ledgerActions)
         case .remaining(let remaining):
@@ -311,6 +315,7 @@ public struct OverlayNode: Sendable {
         publishRoute(member, into: &actions)
         tellCatalogue(of: member, at: now)
         guard member.id != membership.own.id else { return lines.share = member.card.value.monthlyShare }
+        noteLender(member)
         guard let notice = conditions.notice(of: member, isNew: isNew) else { return }
         if case .memberDied = notice { lines.noteOutage(of: member.id, at: now) }
         actions.append(.notice(notice))
@@ -400,7 +405,7 @@ public struct OverlayNode: Sendable {
         case .extend(let durable):
             actions.append(.extend(durable))
         case .end:
-            lending.borrowers = Borrowers()
+            lending.debts = Debts(periodStarts: ledger.state.period.starts)
             actions.append(.endPeriod)
         case .begin(let limits, let durable):
             actions.append(.beginPeriod(limits, durable))

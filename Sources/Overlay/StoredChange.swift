@@ -9,6 +9,7 @@ public enum StoredChange: Equatable, Sendable {
     case holding(StoredCatalogueChange)
     case ledger(LedgerState)
     case ownDemand(OwnDemand)
+    case debts(Debts)
     case speeds(StoredSpeeds)
 }
 
@@ -27,6 +28,7 @@ public struct RestoredState: Sendable {
     public var misbehaviour: [NodeID: MisbehaviourCounts]
     public var ledger: LedgerState?
     public var ownDemand: OwnDemand
+    public var debts: Debts
     public var speeds: StoredSpeeds
     /// The lists themselves are read after the start.
     public var hasHolderLists: Bool
@@ -35,7 +37,8 @@ public struct RestoredState: Sendable {
         news: [Verified<MemberNews>] = [], statements: [Verified<NetworkStatement>] = [], lastVersion: UInt64 = 0,
         holdings: [Holding] = [], withdrawals: [RememberedWithdrawal] = [], owed: [Withdrawal] = [],
         denials: [DenyRule: DenialReason] = [:], misbehaviour: [NodeID: MisbehaviourCounts] = [:],
-        ledger: LedgerState? = nil, ownDemand: OwnDemand = OwnDemand(), speeds: StoredSpeeds = StoredSpeeds(),
+        ledger: LedgerState? = nil, ownDemand: OwnDemand = OwnDemand(), debts: Debts = Debts(),
+        speeds: StoredSpeeds = StoredSpeeds(),
         hasHolderLists: Bool = false
     ) {
         self.news = news
@@ -48,6 +51,7 @@ public struct RestoredState: Sendable {
         self.misbehaviour = misbehaviour
         self.ledger = ledger
         self.ownDemand = ownDemand
+        self.debts = debts
         self.speeds = speeds
         self.hasHolderLists = hasHolderLists
     }

@@ -74,26 +74,27 @@ extension LocalNode {
     public static func setLimits(
         _ wishes: [String: String], in data: String, environment: [String: String]
     ) throws -> [String] {
-        let spent = try wishes[SpentBefore.key].map(SpentBefore.init)
+        let figures = try OwnersFigures(wishes)
         let wishes = wishes.compactMap { name, value in Settings.Key(rawValue: name).map { ($0, value) } }
         let launchOptions = Settings.LaunchOptions(environment: environment)
         let edit = try SettingsEdit(Dictionary(uniqueKeysWithValues: wishes), in: data, launchOptions)
-        if let spent { try declare(spent, edit.settings) }
+        if let figures { try enter(figures, edit.settings) }
         try edit.write()
         return wishes.map(\.0).compactMap(launchOptions.advice).sorted()
     }
 
-    private static func declare(_ spent: SpentBefore, _ settings: Settings) throws {
+    private static func enter(_ figures: OwnersFigures, _ settings: Settings) throws {
         let directory = try DataDirectory(existing: settings.data)
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
         let (database, now) = (try Database(at: directory.databasePath), SystemClock.wallTime)
         var ledger = Ledger(settings, try database.load().ledger, at: now)
         guard now < ledger.state.period.ends else {
-            throw AdminError(.conflict, "The node has not begun this period yet; start it, and then use --spent again.")
+            throw AdminError(
+                .conflict, "The node has not begun this period yet; start it, and then enter the figure again.")
         }
         var bill = try Bill(in: database, limiting: &ledger, settings, at: now)
-        bill.declared = spent.amount
+        figures.enter(into: &bill, at: now)
         try database.write([.ledger(ledger.state)])
         try bill.save(in: database)
     }

@@ -29,6 +29,7 @@ struct VirtualDisk {
     private(set) var misbehaviour: [NodeID: MisbehaviourCounts] = [:]
     private(set) var ledger: LedgerState?
     private var ownDemand = OwnDemand()
+    private var debts = Debts()
     private var speeds = StoredSpeeds()
     /// The bytes that the disk records as spent in each allowance period. The keys are the starts of the periods. Some
     /// bytes are recorded before they are sent (the lease). A period's entry is kept after the period ends, because the
@@ -164,6 +165,7 @@ struct VirtualDisk {
         case .holding(.denialLifted(let denial)): denials[denial] = nil
         case .holding(.misbehaviour(let member, let counts)): misbehaviour[member] = counts
         case .ownDemand(let demand): ownDemand = demand
+        case .debts(let stored): debts = stored
         case .speeds(let stored): speeds = stored
         case .ledger(let state):
             ledger = state
@@ -231,7 +233,7 @@ struct VirtualDisk {
                 ($0.file, $0.publisher) < ($1.file, $1.publisher)
             },
             owed: owed.values.sorted { $0.file < $1.file }, denials: denials, misbehaviour: misbehaviour,
-            ledger: ledger, ownDemand: ownDemand, speeds: speeds, hasHolderLists: holderLists.count > 0)
+            ledger: ledger, ownDemand: ownDemand, debts: debts, speeds: speeds, hasHolderLists: holderLists.count > 0)
     }
 
     func holderLists(after last: FileID?) -> [Verified<HolderList>] {

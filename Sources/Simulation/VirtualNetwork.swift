@@ -166,7 +166,7 @@ struct VirtualNetwork {
                 policy: HoldingPolicy(),
                 generator: nodes[index].chance.split(), limits: conditions.catalogueLimits),
             ledger: Ledger(limits: limits, period: stored ?? period(of: index), restored: restored.ledger),
-            limits: limits, demand: restored.ownDemand, speeds: restored.speeds,
+            limits: limits, demand: restored.ownDemand, debts: restored.debts, speeds: restored.speeds,
             exchange: nodes[index].exchangesStatements ? nodes[index].chance.split() : nil)
     }
 

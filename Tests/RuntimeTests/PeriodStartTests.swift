@@ -114,7 +114,9 @@ import Testing
         let settings = try Settings(overrides: ["interface": "lo"], environment: [:], data: "/nonexistent")
         let december = try settings.period(containing: time("2026-12-10"))
         var bill = Bill(periodStarts: december.starts)
-        for day in ["2026-12-10", "2027-01-05"] { try bill.update(settings, in: december, own: .zero, at: time(day)) }
-        #expect(try bill.interface?.at == time("2026-12-10"))
+        try bill.update(settings, in: december, own: .zero, at: time("2026-12-10"))
+        let first = bill
+        try bill.update(settings, in: december, own: .zero, at: time("2027-01-05"))
+        #expect(bill.cards == ["lo"] && bill == first)
     }
 }

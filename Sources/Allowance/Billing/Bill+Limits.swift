@@ -10,6 +10,10 @@ public struct BillLimits: Hashable, Sendable {
     /// The bytes of copies and uploads that may still arrive; nil unless they have a limit of their own.
     public var receivable: ByteCount?
 
+    /// The sum of all classes at which the node stops lending, so that the machine's other programs have what they will
+    /// probably need. Readers of the node's own files may take more.
+    public var lendingCap: ByteCount?
+
     public init() {}
 }
 
@@ -18,13 +22,19 @@ extension Bill {
     private static let unreadPart: Int64 = 100
     /// If the larger direction counts, the rest is for requests and acknowledgements.
     private static let receivablePercent: Int64 = 85
-    /// A forecast for other programs reaches this many times as far as they were observed.
-    private static let reach = 1000
+    /// A forecast for other programs reaches this many times as far as they were observed, and once more for each hour of
+    /// that. So a single transfer in a node's first minutes is not taken for the pace of a month.
+    private static let reach = 8
+    /// Readers of the node's own files have to leave what the other programs need in this time.
+    private static let marginTime = Duration.seconds(86_400)
+    /// That margin is at most this part of what the other programs have left.
+    private static let largestMarginPercent: Int64 = 67
 
     public func limits(_ terms: BillingTerms, at now: WallTime) -> BillLimits {
         var limits = BillLimits()
         limits.counts = terms.counts
         limits.caps = caps(terms, at: now)
+        limits.lendingCap = lendingCap(terms, at: now)
         var next = self
         next.turn(to: terms.period.ends)
         limits.nextCaps = next.caps(terms, at: terms.period.starts)
@@ -32,7 +42,7 @@ extension Bill {
         let (share, allowance) = (terms.granted(terms.share, at: now), terms.granted(terms.allowance, at: now))
         let ofMachine =
             allowance.percent(Self.receivablePercent) - counted.received
-            - min(declared ?? estimated.received, allowance)
+            - min(shown?.total ?? declared ?? machine.before.received, allowance)
         limits.receivable = max(.zero, min(share.percent(Self.receivablePercent) - received, ofMachine))
         return limits
     }
@@ -63,14 +73,29 @@ extension Bill {
         (terms.period.ends - terms.period.starts) / 30
     }
 
-    private func caps(_ terms: BillingTerms, at now: WallTime) -> ClassTotals? {
+    /// How much more than the allowance the machine will use if the other programs keep their pace. Zero until they have
+    /// been observed for long enough.
+    public func expectedExcess(_ terms: BillingTerms, at now: WallTime) -> ByteCount {
+        guard isMetering, others.age >= Self.learningTime(terms) else { return .zero }
+        let expected = TrafficForecast(others, shortest: .seconds(1)).bytes(within: terms.period.ends - now)
+        return max(.zero, total(terms.counts) + expected - terms.allowance)
+    }
 
+    /// The sums of the node's spending at which it has to stop altogether, and with files, by what was counted. The
+    /// second is more than the first if the share is what stops it.
+    private func stops(_ terms: BillingTerms, at now: WallTime) -> (all: ByteCount, files: ByteCount) {
         let (share, granted) = (terms.granted(terms.share, at: now), terms.granted(terms.allowance, at: now))
-        let machine = granted - (interface == nil ? .zero : granted / Self.unreadPart) - total(terms.counts) + spent
-        let all = min(share, machine)
+        let machine = granted - (isMetering ? granted / Self.unreadPart : .zero) - total(terms.counts) + spent
         // Without an interface, the node cannot know how much of the rest the owner needs, so that rest stays whole.
-        let files = min(
-            all, interface == nil ? share - earlier(terms.counts) : machine - unsent - keptForOthers(terms, at: now))
+        return (min(share, machine), isMetering ? machine - unsent : share - earlierOfOthers(terms.counts))
+    }
+
+    private func caps(_ terms: BillingTerms, at now: WallTime) -> ClassTotals? {
+        let (all, counted) = stops(terms, at: now)
+        return Self.caps(all: all, files: min(all, counted - margin(terms, at: now)), terms)
+    }
+
+    private static func caps(all: ByteCount, files: ByteCount, _ terms: BillingTerms) -> ClassTotals? {
         guard files < terms.share else { return nil }
         let (small, copies) = (ClassBudgets(all).guarantees, ClassBudgets(files).guarantees.replication / 4)
         let replication = files - small.overlay - small.answers / 2
@@ -79,15 +104,35 @@ extension Bill {
         ).max(.zero)
     }
 
-    /// What the machine's other programs will probably need of the allowance that is granted now.
-    private func keptForOthers(_ terms: BillingTerms, at now: WallTime) -> ByteCount {
-        let (forecast, rest) = (TrafficForecast(others, shortest: .seconds(1)), max(.zero, terms.period.ends - now))
-        let elapsed = max(now - terms.period.starts, Self.learningTime(terms))
+    private func margin(_ terms: BillingTerms, at now: WallTime) -> ByteCount {
+        let left = max(.zero, terms.granted(terms.allowance, at: now) - usedByOthers(terms.counts))
+        return min(neededByOthers(within: Self.marginTime, terms, at: now), left.percent(Self.largestMarginPercent))
+    }
+
+    private func lendingCap(_ terms: BillingTerms, at now: WallTime) -> ByteCount? {
+        guard isMetering else { return nil }
+        let (all, counted) = stops(terms, at: now)
         // A short history may have seen only the night.
-        let before = others.age < Self.learningTime(terms) ? Double(earlier(terms.counts).bytes) : 0
+        let earlier = others.age < Self.learningTime(terms) ? earlierOfOthers(terms.counts) : .zero
+        let needed = neededByOthers(within: terms.period.ends - now, after: earlier, terms, at: now)
+        // Whole steps, so that the value does not change with every reading.
+        let step = max(1, terms.share.bytes / 1024)
+        return Self.caps(all: all, files: min(all, counted - needed), terms).map { $0.serving / step * step }
+    }
+
+    /// What the machine's other programs will probably need of the allowance that is granted now.
+    /// - Parameter earlier: what they have used in the period, if that is to tell their least pace.
+    private func neededByOthers(
+        within horizon: Duration, after earlier: ByteCount = .zero, _ terms: BillingTerms, at now: WallTime
+    ) -> ByteCount {
+        guard isMetering else { return .zero }
+        let forecast = TrafficForecast(others, shortest: .seconds(1))
+        let rest = max(.zero, min(horizon, terms.period.ends - now))
+        let elapsed = max(now - terms.period.starts, Self.learningTime(terms))
+        let reach = others.age * (Self.reach + Int(others.age / .seconds(3600)))
         return [min(rest, .seconds(3600)), min(rest, .seconds(86_400)), rest].reduce(.zero) { kept, time in
             let expected = max(
-                forecast.cautiousBytes(within: min(time, others.age * Self.reach)), before * (time / elapsed))
+                forecast.cautiousBytes(within: min(time, reach)), Double(earlier.bytes) * (time / elapsed))
             let coming =
                 terms.granted(terms.allowance, at: now + (time - .seconds(3600)))
                 - terms.granted(terms.allowance, at: now)

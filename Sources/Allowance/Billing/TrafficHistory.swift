@@ -39,6 +39,11 @@ public struct TrafficHistory: Equatable, Sendable {
     /// The bytes between two times, in milliseconds before the last sample.
     func bytes(from older: Int64, to newer: Int64 = 0) -> Double { total(ago: newer) - total(ago: older) }
 
+    func bytes(from older: WallTime, to newer: WallTime) -> Double {
+        let last = samples.last?.at ?? 0
+        return bytes(from: max(0, last - older.milliseconds), to: max(0, last - newer.milliseconds))
+    }
+
     private func total(ago: Int64) -> Double {
         guard let first = samples.first, let last = samples.last else { return 0 }
         let time = last.at - ago

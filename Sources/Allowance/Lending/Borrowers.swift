@@ -2,9 +2,10 @@ public import Primitives
 
 /// Divides what a node lends among the branches whose files it serves, if they want more than there is. A branch has to
 /// leave enough for each one that has taken less to catch up, as far as that one's readers will probably come. This
-/// approaches max-min fairness, and holds nothing back for a branch without readers.
-public struct Borrowers: Sendable {
-    private struct Borrower {
+/// approaches max-min fairness, and holds nothing back for a branch without readers. A branch that has borrowed more
+/// than it has lent also has to leave what repays the `Lenders`.
+public struct Borrowers: Equatable, Sendable {
+    fileprivate struct Borrower: Equatable {
         /// Nil for all publishers that belong to no branch.
         let branch: NodeID?
         /// What its readers took from this node in this period, and what it gave to this node's readers.
@@ -14,6 +15,8 @@ public struct Borrowers: Sendable {
         var wanted = 0.0
         /// The length of its file that was read last.
         var length = ByteCount.zero
+
+        var isActive: Bool { wanted > Double(length.bytes) }
 
         /// The lowest comes first. Giving counts little, so it decides between those that have taken about as much.
         var rank: Double { taken - min(given, taken) / 16 }
@@ -59,29 +62,46 @@ public struct Borrowers: Sendable {
         for index in borrowers.indices { borrowers[index].wanted *= fading }
     }
 
+    /// What all branches have taken in this period.
+    public var taken: ByteCount { ByteCount(clamping: borrowers.reduce(0) { $0 + $1.taken }) }
+
     /// Takes time quadratic in the number of branches with readers, but only while they want more than is lent.
-    public func divide(_ lendable: ByteCount) -> Division {
+    /// - Parameter most: the most that is held back to repay the loans.
+    public func divide(_ lendable: ByteCount, repaying loans: [Lenders.Loan] = [], atMost most: ByteCount = .zero)
+        -> Division
+    {
         var division = Division(forAll: lendable)
-        guard lendable > .zero, borrowers.reduce(0, { $0 + $1.wanted }) > Double(lendable.bytes) else {
-            return division
+        guard lendable > .zero else { return division }
+        let isShort = borrowers.reduce(0) { $0 + $1.wanted } > Double(lendable.bytes)
+        // A crowd empties small members first, so they cannot wait until a large one has lent.
+        let open = loans.map {
+            (branch: $0.branch, size: (isShort ? $0.offered : $0.lent) - (self[$0.branch]?.taken ?? 0))
         }
-        let active = borrowers.filter { $0.wanted > Double($0.length.bytes) }
-        for borrower in active {
-            let size = active.reduce(0) { sum, other in
+        .filter { $0.size > 0 }
+        // A member's status also falls for its own reasons. What this node has lent itself shows that there is a crowd.
+        let reserve = min(open.map(\.size).max() ?? 0, Double(min(most, taken).bytes))
+        guard isShort || reserve > 0 else { return division }
+        let active = borrowers.filter(\.isActive)
+        for borrower in borrowers {
+            let forOthers = (isShort && borrower.isActive ? active : []).reduce(0) { sum, other in
                 // Less than a download is of no use to the other branch.
                 let claim = min(other.wanted, borrower.rank - other.rank)
                 return claim > Double(other.length.bytes) && other.length <= lendable ? sum + claim : sum
             }
+            let isDebtor = borrower.taken > 0 && !open.contains { $0.branch == borrower.branch }
+            let size = max(forOthers, isDebtor ? reserve : 0)
             guard size > 0 else { continue }
             let heldBack = min(lendable, ByteCount(clamping: size))
             division.heldBack[borrower.branch] = heldBack
-            division.forAll = min(division.forAll, lendable - heldBack)
+            if borrower.isActive { division.forAll = min(division.forAll, lendable - heldBack) }
         }
         division.favoursSome = active.contains {
             division.forAll < $0.length && $0.length <= lendable - (division.heldBack[$0.branch] ?? .zero)
         }
         return division
     }
+
+    private subscript(branch: NodeID?) -> Borrower? { borrowers.first { $0.branch == branch } }
 
     private mutating func index(of branch: NodeID?) -> Int {
         if let index = borrowers.firstIndex(where: { $0.branch == branch }) { return index }
@@ -92,5 +112,26 @@ public struct Borrowers: Sendable {
         }
         borrowers.append(Borrower(branch: branch))
         return borrowers.count - 1
+    }
+}
+
+extension Borrowers: WireCodable {
+    public func encode(into writer: inout WireWriter) { writer.write(shortList: borrowers) }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        borrowers = try reader.shortList(limit: Self.limit, what: "borrowers")
+    }
+}
+
+/// After a start, no readers are expected until they come.
+extension Borrowers.Borrower: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(branch: branch)
+        for size in [taken, given] { writer.write(ByteCount(clamping: size)) }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        branch = try reader.branch()
+        (taken, given) = try (Double(reader.boundedCount().bytes), Double(reader.boundedCount().bytes))
     }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "CLinuxCards.h"
 #include "CLinuxCrash.h"
 #include "CLinuxFiles.h"
 #include "CLinuxMemory.h"

@@ -12,6 +12,9 @@ extension FileCatalogue {
     /// How many files on this disk were posted here.
     public var postedCount: Int { files.ownCount }
 
+    /// Whether this node holds a file of this publisher.
+    public func hasCopies(for publisher: NodeID) -> Bool { files.occupied[publisher] != nil }
+
     /// Which of these members have a complete copy of an offered file.
     public func holders(among members: some Sequence<NodeID>) -> Set<NodeID> {
         Set(members.filter { routedCopies[$0] != nil })

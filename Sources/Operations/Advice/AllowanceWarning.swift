@@ -108,7 +108,10 @@ struct AllowanceWarning {
     private var remedy: String {
         let command = "`\(program) allowance\(option)"
         switch outlook.limitedBy {
-        case .machine: return "if your provider grants more, raise the allowance with \(command) --set …`"
+        case .machine:
+            return
+                "if your provider shows less, enter that with \(command) --provider-shows …`, and if it grants more, "
+                + "raise the allowance with --set"
         case .accrual:
             return "more is granted every hour, or after \(command) --set … --share …` if your provider lets you"
         case .spentBefore:

@@ -52,8 +52,10 @@ public struct NodeSnapshot: Sendable {
         var view = AllowanceView(
             usage, allowance: facts.allowance, period: facts.period, dayEnds: facts.dayEnds,
             lengths: storedLengths, rate: facts.rate, billing: facts.billing, at: facts.wallClock)
-        let kept = min(overlay.kept, usage.remaining)
-        (view.kept, view.lendable, view.keep) = (kept, usage.remaining - kept, overlay.ledger.limits.keep)
+        let (kept, lendable) = (
+            min(overlay.keptForOwnFiles, usage.remaining), max(.zero, usage.remaining - overlay.kept)
+        )
+        (view.kept, view.lendable, view.keep) = (kept, lendable, overlay.ledger.limits.keep)
         if kept > .zero, kept < usage.remaining, overlay.catalogue.hasPosted { view.outlook?.kept = kept }
         return view
     }

@@ -26,6 +26,13 @@ public struct AllowanceOutlook: Codable, Equatable, Sendable {
     /// Whether that leaves nothing even for redirects.
     public var isSilent: Bool?
     public var parts: AllowanceParts?
+    /// The part of what is left that the machine's other programs will probably need. Only readers of the files posted
+    /// here can take it.
+    public var notLent: ByteCount?
+    /// Whether a part of the machine's total is guessed or missing.
+    public var isEstimate: Bool?
+    /// When the owner has entered the provider's figure in this period.
+    public var providerShowedAt: WallTime?
     /// `month`, `week`, `day` or `hour`.
     public var period: String?
     /// The offset of the period's time zone when the period ends.

@@ -23,7 +23,12 @@ extension AllowanceView {
     mutating func add(_ billing: BillingFacts, _ usage: AllowanceSnapshot) {
         guard var outlook else { return }
         let (bill, terms, used) = (billing.bill, billing.terms, usage.spent + usage.reserved)
-        (counts, accrues, interface) = (terms.counts.rawValue, terms.accrues, bill.interface?.name)
+        (counts, accrues) = (terms.counts.rawValue, terms.accrues)
+        if !bill.cards.isEmpty { interface = bill.cards.joined(separator: ",") }
+        if bill.isEstimate { outlook.isEstimate = true }
+        outlook.providerShowedAt = bill.shown?.at
+        let notLent = min(usage.limits.roomForOthers(beside: used), usage.remaining)
+        if notLent > .zero { outlook.notLent = notLent }
         (outlook.period, outlook.utcOffsetSeconds) = (billing.period, billing.utcOffsetSeconds)
         outlook.usedUpAt = bill.usedUpAt(usage, terms, at: now)
         outlook.isTooEarly = bill.isTooEarly(terms)
@@ -31,7 +36,7 @@ extension AllowanceView {
         if allowance < BillingTerms.unlimited { outlook.parts = parts(billing, usage) }
         if usage.limits.isBoundByBill(beside: used) {
             let isAccruing = terms.granted(terms.share, at: now) < terms.share
-            outlook.limitedBy = isAccruing ? .accrual : bill.interface == nil ? .spentBefore : .machine
+            outlook.limitedBy = isAccruing ? .accrual : bill.isMetering ? .machine : .spentBefore
             outlook.isSilent = usage.limits.roomInPeriod(for: .answers, beside: used) < Ledger.finalLease
         }
         self.outlook = outlook

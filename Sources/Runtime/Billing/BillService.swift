@@ -17,6 +17,8 @@ final class BillService: Service {
         var bill: Bill
         /// The last reading of the clock that the node believed. A clock that jumps ahead must not grant hours.
         var trusted: (time: WallTime, at: ContinuousClock.Instant)
+
+        var now: WallTime { trusted.time + (.now - trusted.at) }
     }
 
     private let state: Mutex<State>
@@ -60,8 +62,9 @@ final class BillService: Service {
         try? await save()
     }
 
-    func declare(_ spent: SpentBefore) async throws {
-        state.withLock { $0.bill.declared = spent.amount }
+    func enter(_ figures: OwnersFigures) async throws {
+        state.withLock { figures.enter(into: &$0.bill, at: $0.now) }
+        await update(isForced: true)
         try await save()
     }
 
@@ -70,7 +73,7 @@ final class BillService: Service {
         guard let ledger = await inbox.ask({ $0.ledger }) else { return }
         state.withLock { state in
             let (settings, usage, period) = (limits.current, allowance.usage, ledger.state.period)
-            let now = state.trusted.time + (.now - state.trusted.at)
+            let now = state.now
             if let ends = settings.movedEnd(of: period, at: now) { inbox.post(.periodMoved(ends: ends)) }
             // The meter follows the ledger once the new period or day is on the disk.
             let isTurning =
@@ -79,8 +82,7 @@ final class BillService: Service {
                 state.bill.update(
                     settings, in: period, own: usage.spent, received: allowance.takeReceived(),
                     connections: connections(), at: now)
-                alerts.update(
-                    .bill, state.bill.interface == nil ? settings.interface.map(NetworkInterfaces().advice) : nil)
+                alerts.update(.bill, state.bill.advice(settings, settings.terms(for: period, at: now), at: now))
             }
             let new = state.bill.limits(settings, in: period, at: now)
             if isForced || !isTurning && new.bill != ledger.limits.bill { inbox.post(.limitsChanged(new)) }
@@ -89,7 +91,7 @@ final class BillService: Service {
 
     private func isWorthSaving(after saved: Bill) -> Bool {
         let bill = bill
-        return bill.periodStarts != saved.periodStarts || bill.interface?.name != saved.interface?.name
+        return bill.periodStarts != saved.periodStarts || bill.cards != saved.cards
             || bill.total(.both) - saved.total(.both) > limits.current.allowance.limit / Self.unsavedPart
     }
 

@@ -1,42 +1,60 @@
 import Allowance
+import CLinux
 import Foundation
 import Primitives
 
 /// What the kernel knows about the network interfaces of this process.
 struct NetworkInterfaces {
-    var proc = "/proc"
+    /// These kinds of virtual cards have no packets of their own. All others count as tunnels.
+    private static let localKinds: Set = [
+        "bridge", "bond", "team", "openvswitch", "vlan", "macvlan", "ipvlan", "veth", "dummy",
+    ]
+    private static let hardwareKinds: Set = ["", "ipoib", "wwan"]
 
-    /// - Parameter name: an interface, or `auto` for that of the default route.
-    func read(_ name: String, at now: WallTime) -> InterfaceReading? {
-        guard let name = name == "auto" ? ofDefaultRoute : name, let row = counters.first(where: { $0[0] == name }),
-            let received = Int64(row[1]), let sent = Int64(row[9]),
+    /// Nil if the kernel does not tell.
+    func read(at now: WallTime) -> MachineReading? {
+        guard var cards = (0..<3).lazy.compactMap({ _ in Self.cards() }).first(where: { _ in true }),
             let boot = rows("sys/kernel/random/boot_id").first?.first,
             let uptime = rows("uptime").first?.first.flatMap({ Double($0) })
         else { return nil }
-        return InterfaceReading(
-            name: name, boot: boot, bootedAt: now + .seconds(-uptime),
-            counters: TwoWayTraffic(sent: ByteCount(sent), received: ByteCount(received)), at: now)
+        let routed = ofDefaultRoutes
+        for index in cards.indices { cards[index].hasDefaultRoute = routed.contains(cards[index].name) }
+        return MachineReading(boot: boot, bootedAt: now + .seconds(-uptime), cards: cards, at: now)
     }
 
-    /// What to tell the operator if `read` fails.
-    func advice(on name: String) -> String {
-        let names = counters.map { $0[0] }.filter { $0 != "lo" }.prefix(5) + ["none"]
-        let cause = name == "auto" ? "This machine has no default route" : "The interface “\(name)” cannot be read"
-        return
-            "\(cause), so only Potluck's own traffic counts; use `\(program) allowance --interface …` with "
-            + "\(names.joined(separator: " or "))."
+    private static func cards() -> [NetworkCard]? {
+        var cards: [NetworkCard] = []
+        let isComplete = withUnsafeMutablePointer(to: &cards) { list in
+            clinux_list_cards(list) { list, card in
+                guard let card = card?.pointee else { return }
+                list?.assumingMemoryBound(to: [NetworkCard].self).pointee.append(NetworkInterfaces.card(card))
+            }
+        }
+        return isComplete ? cards : nil
     }
 
-    private var counters: [[String]] { rows("net/dev").dropFirst(2).filter { $0.count > 9 } }
+    private static func card(_ raw: clinux_card) -> NetworkCard {
+        let word = String(cString: raw.kind)
+        let kind: NetworkCard.Kind =
+            if raw.is_loopback { .loopback } else if raw.is_linked_outside { .outward } else {
+                hardwareKinds.contains(word) ? .hardware : localKinds.contains(word) ? .local : .tunnel
+            }
+        var card = NetworkCard(
+            name: String(cString: raw.name), index: Int(raw.index), kind: kind,
+            counters: TwoWayTraffic(
+                sent: ByteCount(Int64(clamping: raw.sent)), received: ByteCount(Int64(clamping: raw.received))))
+        if raw.master != 0 { card.master = Int(raw.master) }
+        if kind == .local, word != "veth", raw.link != 0 { card.lower = Int(raw.link) }
+        return card
+    }
 
-    /// The kernel lists the routes to one destination in the order of their metrics.
-    private var ofDefaultRoute: String? {
-        rows("net/route").first { $0.count > 7 && $0[7] == "00000000" && $0[0] != "*" }?[0]
-            ?? rows("net/ipv6_route").first { $0.count > 9 && $0[1] == "00" && $0[9] != "lo" }?[9]
+    private var ofDefaultRoutes: Set<String> {
+        Set(rows("net/route").filter { $0.count > 7 && $0[7] == "00000000" }.map { $0[0] })
+            .union(rows("net/ipv6_route").filter { $0.count > 9 && $0[1] == "00" }.map { $0[9] })
     }
 
     private func rows(_ file: String) -> [[String]] {
-        guard let stream = fopen("\(proc)/\(file)", "re") else { return [] }
+        guard let stream = fopen("/proc/\(file)", "re") else { return [] }
         defer { fclose(stream) }
         var (rows, line) = ([[String]](), [CChar](repeating: 0, count: 512))
         while rows.count < Self.rowLimit, fgets(&line, Int32(line.count), stream) != nil {

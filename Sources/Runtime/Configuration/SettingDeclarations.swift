@@ -220,12 +220,13 @@ public struct SettingDeclarations: Sendable {
         "interface", example: "auto",
         .optional(
             "name", SettingValueParser.interface, unless: "none",
-            or: "is not a network interface; write for example eth0, auto, or none"),
-        change: .byCommand("Interface", "auto or a name such as eth0, to count the whole machine; or none.") {
+            or: "is not a network interface; write for example eth0, up to 16 names with commas, auto, or none"),
+        change: .byCommand("Interface", "auto or names such as eth0,eth1, to count the whole machine; or none.") {
             $0.interface ?? "none"
         },
-        "The network interface that the provider meters, or 'auto' for that of the default route. The node then counts "
-            + "the whole machine, and sends less if other programs need more. Default: none.")
+        "The network interfaces that the provider meters, such as 'eth0' or '[eth0, eth1]', or 'auto' for all that lead "
+            + "outside. The node then counts the whole machine, and lends less if other programs need more. Default: none."
+    )
 
     public let notify: Setting<String?> = Setting(
         "notify", example: "https://ntfy.example.org/potluck",
@@ -233,7 +234,8 @@ public struct SettingDeclarations: Sendable {
             { SettingValueParser.readerText($0).map { .some($0) } },
             or: "is neither a URL nor a command; write one line of up to \(Settings.readerTextLimit) bytes"),
         change: .byReloading,
-        "Where to report each new problem of '\(program) status', and its end: the URL of a webhook, or a shell command "
+        "Where to report each new problem of '\(program) status', and its end: the URL of a webhook or a mail server, "
+            + "'mailto:' with an address, or a shell command "
             + "that reads the message from its input. Default: none.")
 
     public let disk: Setting<ByteCount?> = Setting(

@@ -76,7 +76,12 @@ enum SettingValueParser {
 
     /// `auto`, or a name that Linux accepts.
     static func interface(_ text: String) -> String? {
-        text.lowercased() == "auto" ? "auto" : text.wholeMatch(of: #/[A-Za-z0-9_.+-]{1,15}/#).map { _ in text }
+        guard text.lowercased() != "auto" else { return "auto" }
+        let names = text.split { $0 == "," || $0.isWhitespace }
+        let areValid = names.allSatisfy {
+            $0.wholeMatch(of: #/[A-Za-z0-9_.+-]{1,15}/#) != nil && !["auto", "none"].contains($0.lowercased())
+        }
+        return areValid && (1...16).contains(names.count) ? names.joined(separator: ",") : nil
     }
 
     /// An amount above zero.

@@ -19,9 +19,13 @@ extension Settings {
         if let daily = self.daily { clauses.append("at most \(daily.asLimit) a day") }
         if let rate = self.rate { clauses.append("at up to \(rate)") }
         let ends = HumanReadable.time(period(containing: SystemClock.wallTime).ends, in: periodZone)
-        let machine = self.interface.map { name in
-            NetworkInterfaces().read(name, at: SystemClock.wallTime).map { " All traffic on \($0.name) counts." }
-                ?? " " + NetworkInterfaces().advice(on: name)
+        let machine = self.interface.map { setting in
+            let now = SystemClock.wallTime
+            var bill = Bill(periodStarts: now)
+            bill.update(
+                own: .zero, reading: NetworkInterfaces().read(at: now), metering: MeteredCards(setting), at: now)
+            let sentence = bill.doubt?.sentence(isMetering: !bill.cards.isEmpty)
+            return " " + (sentence ?? "All traffic on \(bill.cards.inSentence) counts.")
         }
         return "\(clauses.joined(separator: ", ")). This \(kind) ends on \(ends).\(machine ?? "")"
     }

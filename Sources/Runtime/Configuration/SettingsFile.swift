@@ -106,13 +106,13 @@ struct SettingsFile {
             throw SettingsError(place, "a value is missing; write for example “\(key.line(key.example))”")
         case .scalar(let scalar):
             return [scalar.string]
-        case .sequence(let items) where key.isList:
+        case .sequence(let items) where key.isList || key == Settings.Key.interface:
             let texts = items.compactMap(\.scalar?.string)
             guard texts.count == items.count else {
                 throw SettingsError(
                     place, "every item of the list must be a single value; write “\(key.line(key.example))”")
             }
-            return texts
+            return key.isList ? texts : [texts.joined(separator: ",")]
         case .sequence, .mapping, .alias:
             throw SettingsError(place, "this takes one value; write for example “\(key.line(key.example))”")
         }

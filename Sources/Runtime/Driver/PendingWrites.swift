@@ -64,6 +64,7 @@ struct PendingWrites {
     private enum Key: Hashable {
         case ledger
         case ownDemand
+        case debts
         case speeds
         case ownVersion
         /// Forgetting a member deletes all news about it. News from before the deletion and news from after it have
@@ -87,6 +88,7 @@ struct PendingWrites {
             switch record {
             case .ledger: self = .ledger
             case .ownDemand: self = .ownDemand
+            case .debts: self = .debts
             case .speeds: self = .speeds
             case .member(.ownVersion): self = .ownVersion
             case .member(.statement(let statement)): self = .statement(statement.value.key)

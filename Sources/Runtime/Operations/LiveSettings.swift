@@ -46,7 +46,7 @@ final class LiveSettings: LimitOperations {
     func check() throws(AdminError) {
         let options = launchOptions.withLock(\.self)
         do {
-            _ = try Settings(overrides: options.overrides, environment: options.environment, data: data)
+            try Settings(overrides: options.overrides, environment: options.environment, data: data).refuseEmptyFile()
         } catch {
             throw AdminError(.conflict, "The node goes on running, since it could not start again: \(error)")
         }
@@ -59,6 +59,7 @@ final class LiveSettings: LimitOperations {
         let new: Settings
         do {
             new = try Settings(overrides: options.overrides, environment: options.environment, data: data)
+            try new.refuseEmptyFile()
         } catch {
             return alerts.warn(["The settings were not read again, and stay as they were: \(error)"])
         }
@@ -79,16 +80,22 @@ final class LiveSettings: LimitOperations {
     var fields: [(key: String, label: String, hint: String, value: String)] {
         let hint = "What this machine had used in this period before Potluck counted, such as 3.2GB; or auto."
         let spent = (
-            key: SpentBefore.key, label: "Spent before", hint: hint, value: bill.bill.declared?.asLimit ?? "auto"
+            key: OwnersFigures.spentKey, label: "Spent before", hint: hint, value: bill.bill.declared?.asLimit ?? "auto"
+        )
+        let shown = (
+            key: OwnersFigures.shownKey, label: "My provider shows now",
+            hint:
+                "The traffic of this period on your provider's page, such as 3.2GB. It replaces the count of the machine.",
+            value: ""
         )
         return Settings.Key.allCases.compactMap { key in
             guard case .byCommand(let label, let hint, _, let shown) = key.change else { return nil }
             return (key.rawValue, label, hint, shown(current))
-        } + [spent]
+        } + [spent, shown]
     }
 
     func change(_ values: [String: String]) async throws(AdminError) -> [String] {
-        let spent = try values[SpentBefore.key].map(SpentBefore.init)
+        let figures = try OwnersFigures(values)
         var given = unsavedValues
         for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] ?? given[key] }
         let before = launchOptions.withLock(\.self)
@@ -108,10 +115,21 @@ final class LiveSettings: LimitOperations {
             notes.append("The change lasts only until the node stops: \(error)")
         }
         launchOptions.withLock { $0.forget(given.keys) }
-        if let spent, (try? await bill.declare(spent)) == nil {
-            notes.append("What was spent before cannot be saved yet; check the disk.")
-        }
-        return await notes + apply(edit.settings)
+        // A figure belongs to the new settings.
+        notes += await apply(edit.settings)
+        guard let figures else { return notes }
+        if (try? await bill.enter(figures)) == nil { notes.append("The figure cannot be saved yet; check the disk.") }
+        await tellRemaining()
+        return notes
+    }
+
+    /// Returns false if the node is stopping.
+    @discardableResult
+    private func tellRemaining() async -> Bool {
+        // The driver passes new limits to the meter before it answers.
+        guard await inbox.ask({ _ in true }) != nil else { return false }
+        inbox.post(.remaining(allowance.remaining))
+        return true
     }
 
     private var unsavedValues: [Settings.Key: String] {
@@ -129,9 +147,7 @@ final class LiveSettings: LimitOperations {
         server.setRate(new.rate)
         inbox.post(.line(.bound(new.speedBound)))
         await bill.update(isForced: true)
-        // The driver passes them to the meter before it answers.
-        guard await inbox.ask({ _ in true }) != nil else { return [] }
-        inbox.post(.remaining(allowance.remaining))
+        guard await tellRemaining() else { return [] }
         if !old.isAlike(current) { _ = await cardUpdater.renew() }
         return new.exceeded(by: allowance.usage, since: old)
     }

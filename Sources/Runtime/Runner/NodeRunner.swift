@@ -60,6 +60,7 @@ struct NodeRunner {
     init(
         _ settings: Settings, in data: DataDirectory, joining goal: JoinAtStart?, _ replacement: ProcessReplacement
     ) throws {
+        try settings.refuseEmptyFile()
         clinux_allocate_sparingly()
         self.settings = settings
         self.data = data
@@ -140,7 +141,8 @@ struct NodeRunner {
                 own: identity.nodeID, restored: files, withdrawals: restored.withdrawals,
                 owed: restored.owed, denials: restored.denials, misbehaviour: restored.misbehaviour,
                 hasHolderLists: restored.hasHolderLists, policy: settings.policy, generator: generator.split()),
-            ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, speeds: restored.speeds,
+            ledger: ledger, limits: ledger.limits, demand: restored.ownDemand, debts: restored.debts,
+            speeds: restored.speeds,
             exchange: generator.split())
         overlay = ParkedOverlay(initial)
         let inbox = inbox

@@ -138,7 +138,7 @@ extension VirtualNetwork {
                 judge(.recordsMatchDisk, at: run.node, "counts pieces as verified that are not on its disk")
             }
             if !pieces.isFull { checkGivingUp(file, at: run) }
-        case .holding, .member, .ledger, .ownDemand, .speeds: break
+        case .holding, .member, .ledger, .ownDemand, .debts, .speeds: break
         }
     }
 

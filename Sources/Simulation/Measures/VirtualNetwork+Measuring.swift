@@ -52,7 +52,7 @@ extension VirtualNetwork {
             case .holding(.holding(let holding)): observe(holding.file, at: node)
             case .holding(.posting(let posting, _)): observe(posting.value.file, at: node)
             case .holding(.removed(let file)): measures.copying.removed(file, at: node, when: now)
-            case .member, .holding, .ledger, .ownDemand, .speeds: break
+            case .member, .holding, .ledger, .ownDemand, .debts, .speeds: break
             }
         }
     }

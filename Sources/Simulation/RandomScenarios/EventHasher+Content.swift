@@ -97,6 +97,7 @@ extension WireWriter {
         case .member(.statementForgotten(let key)): tag(16, key.issuer.short.word) { $0.write(key.subject) }
         case .member(.ownVersion(let version)): tag(3, version)
         case .holding(let record): write(record)
+        case .debts(let debts): tag(66) { $0.write(debts) }
         case .speeds(let speeds): tag(61) { $0.write(speeds) }
         case .ownDemand(let demand): tag(18) { $0.write(demand.taken) }
         case .ledger(let state):

@@ -17,6 +17,7 @@ extension Database {
                 case .member(let record): try database.write(record)
                 case .holding(let record): try database.write(record)
                 case .ownDemand(let demand): try database.write(demand)
+                case .debts(let debts): try database.write(debts)
                 case .speeds(let speeds): try database.write(speeds)
                 case .ledger(let state):
                     let entry = ledgerBackup.entry(for: state)
@@ -50,7 +51,7 @@ extension Database {
                 owed: try database.values("SELECT statement FROM owed_withdrawals ORDER BY file"),
                 denials: try database.denials(), misbehaviour: try database.misbehaviour(),
                 ledger: (entry?.number ?? -1) < (aside?.number ?? -1) ? aside?.state : entry?.state,
-                ownDemand: try database.ownDemand(), speeds: try database.speeds(),
+                ownDemand: try database.ownDemand(), debts: try database.debts(), speeds: try database.speeds(),
                 hasHolderLists: try database.hasRows(in: .holderLists))
         }
     }

@@ -11,18 +11,23 @@ public struct VnstatDatabase: Sendable {
 
     public init(path: String = "/var/lib/vnstat/vnstat.db") { self.path = path }
 
-    /// An interface's traffic from the beginning of the hour or day of `start`; nil if vnstat does not know it.
-    public func traffic(of interface: String, since start: WallTime, at now: WallTime) -> TwoWayTraffic? {
+    /// An interface's traffic from the beginning of the hour or day of `start`; nil if vnstat does not know the interface.
+    public func record(of interface: String, since start: WallTime, at now: WallTime) -> RecordedTraffic? {
         var configuration = Configuration()
         (configuration.readonly, configuration.busyMode) = (true, .timeout(1))
         let (table, format) = now - start < Self.hoursKept ? ("hour", "%Y-%m-%d %H") : ("day", "%Y-%m-%d")
         let sql = """
-            SELECT total(tx), total(rx) FROM \(table) AS times JOIN interface ON interface.id = times.interface
+            SELECT total(tx), total(rx), total(strftime('%s', created, 'utc')) / count(*),
+                total(strftime('%s', updated, 'utc')) / count(*)
+            FROM \(table) AS times JOIN interface ON interface.id = times.interface
             WHERE name = ? AND date >= strftime(?, ?, 'unixepoch', 'localtime') GROUP BY name
             """
         return try? DatabaseQueue(path: path, configuration: configuration).read { database in
-            try Row.fetchOne(database, sql: sql, arguments: [interface, format, start.milliseconds / 1000]).map {
-                TwoWayTraffic(sent: $0.byteTotal(at: 0), received: $0.byteTotal(at: 1))
+            try Row.fetchOne(database, sql: sql, arguments: [interface, format, start.milliseconds / 1000]).map { row in
+                RecordedTraffic(
+                    TwoWayTraffic(sent: row.byteTotal(at: 0), received: row.byteTotal(at: 1)),
+                    since: WallTime(milliseconds: Int64((row[2] as Double) * 1000)),
+                    until: WallTime(milliseconds: Int64((row[3] as Double) * 1000)))
             }
         }
     }

@@ -49,8 +49,15 @@ extension AllowanceCommand {
         guard let parts = view.outlook?.parts else { return }
         if view.interface != nil || parts.usedByOthers > .zero {
             let source = view.interface.map { "on \($0)" } ?? "earlier"
+            let more = view.outlook?.notLent.map { "; \($0) more is not lent, since they will probably need it" }
             sheet.append(
-                "Machine", "\(parts.usedByOthers) used by other programs \(source), \(parts.forOthers) left for them")
+                "Machine",
+                "\(parts.usedByOthers) used by other programs \(source), \(parts.forOthers) left for them\(more ?? "")")
+        }
+        if view.outlook?.isEstimate == true {
+            sheet.append("Estimate", "a part of that is guessed; --provider-shows enters your provider's figure")
+        } else if let moment = view.outlook?.providerShowedAt {
+            sheet.append("Provider", "its figure was entered on \(HumanReadable.time(moment))")
         }
         if view.accrues == true { sheet.append("Granted", "hour by hour; \(parts.notGranted) more can be used later") }
     }

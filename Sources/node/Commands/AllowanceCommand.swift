@@ -54,13 +54,18 @@ struct AllowanceCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Count the whole machine on this interface, such as eth0 or auto; or none.", valueName: "name"))
+            "Count the whole machine on these interfaces, such as eth0,eth1 or auto; or none.", valueName: "name"))
     var interface: String?
 
     @Option(
         help: ArgumentHelp(
             "What the machine had used in this period before Potluck counted, or auto.", valueName: "bytes"))
     var spent: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "What your provider shows for this period now. It replaces the count of the machine.", valueName: "bytes"))
+    var providerShows: String?
 
     @Option(help: ArgumentHelp("Show what this node gave and received in this period.", valueName: "member|file|day"))
     var by: String?
@@ -73,6 +78,7 @@ struct AllowanceCommand: AsyncParsableCommand {
             "allowance": allowance, "share": share, "keep": keep, "daily": daily, "rate": rate,
             "periodStarts": periodStarts, "timeZone": timeZone,
             "counts": counts, "accrues": accrues, "interface": interface, "spent": spent,
+            "providerShows": providerShows,
         ].compactMapValues(\.self)
     }
 
@@ -107,13 +113,15 @@ struct AllowanceCommand: AsyncParsableCommand {
         guard LocalNode.exists(in: data), !LocalNode.isRunning(in: data) else {
             let daemon = try commonOptions.data.daemon()
             let before: AllowanceView = try await daemon.ask(AdminAPI.Path.allowance)
+            let tooOld = CommandError(
+                "The running node is too old for this change; use `\(program) restart\(option)` first.")
             if before.counts == nil,
                 [periodStarts, timeZone, counts, accrues, interface, spent].contains(where: { $0 != nil })
             {
-                throw CommandError(
-                    "The running node is too old for this change; use `\(program) restart\(option)` first.")
+                throw tooOld
             }
             var view: AllowanceView = try await daemon.tell(AdminAPI.Path.allowance, changes)
+            if providerShows != nil, view.outlook?.providerShowedAt == nil { throw tooOld }
             view.notes = (view.notes ?? []) + [remark(before.limits, view.limits, option)].compactMap(\.self)
             return try show(view)
         }

@@ -13,6 +13,7 @@ from zoneinfo import ZoneInfo
 
 from harness.figures import Figures
 from harness.geography import CountryTable
+from harness.mail import mailbox
 from harness.network import Asker, Folder, Network, Node, Plan, until
 from harness.visitors import Visitor, account
 
@@ -30,6 +31,9 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         directions(network, owner, folder, figures)
         periods(node, owner, figures)
         notifications(network, folder, figures)
+        providers_figure(node, owner, figures)
+        test_mail(node, owner, figures)
+        empty_settings(node, figures)
 
 
 def publish(network: Network, owner: Visitor) -> str:
@@ -189,3 +193,42 @@ def notifications(network: Network, folder: Folder, figures: Figures) -> None:
             [1] * 4,
         )
         server.shutdown()
+
+
+def providers_figure(node: Node, owner: Visitor, figures: Figures) -> None:
+    def total() -> int:
+        parts = node.ask("allowance")["outlook"]["parts"]
+        return round((parts["usedByNode"] + parts["usedByOthers"]) / 1e7) * 10
+
+    node.succeed("allowance", "--provider-shows", "700MB")
+    totals = [total()]
+    owner.submit("/-/settings", providerShows="100MB")
+    figures.expect("the provider's figure, by command and on the website, in MB", [*totals, total()], [700, 100])
+    node.succeed("allowance", "--spent", "auto")
+
+
+def test_mail(node: Node, owner: Visitor, figures: Figures) -> None:
+    settings = node.data / "node.yaml"
+    others = [line for line in settings.read_text().splitlines() if not line.startswith("notify:")]
+    with mailbox() as server:
+
+        def notify(user: str) -> None:
+            target = f"smtp://127.0.0.1:{server.server_address[1]}?from=node@example.org&to={user}@example.org"
+            settings.write_text("\n".join([*others, f"notify: {target}\n"]))
+            node.process.send_signal(SIGHUP)
+
+        notify("anna")
+        until(30, lambda: node.command("notify").returncode == 0 and bool(server.messages), "a test is mailed")
+        owner.submit("/-/settings/notify")
+        tests = [mail for mail in server.messages if "Potluck on attic: This is a test" in mail.get_content()]
+        found = [(mail["To"], mail["Subject"][:17]) for mail in tests]
+        figures.expect("mails of the command and the button", found, [("anna@example.org", "Potluck on attic:")] * 2)
+        notify("nobody")
+        until(30, lambda: "550" in node.command("notify").stderr, "the command says that the mail is refused")
+
+
+def empty_settings(node: Node, figures: Figures) -> None:
+    node.stop()
+    (node.data / "node.yaml").write_text("")
+    outcome = node.command("run")
+    figures.expect("an empty node.yaml is named", (outcome.returncode, "is empty" in outcome.stderr), (1, True))

@@ -1,0 +1,18 @@
+import Foundation
+
+extension Settings {
+    /// A full disk or a crash can leave `node.yaml` empty. The default allowance may be more than the owner has.
+    /// - Throws: if that has happened at an existing node whose allowance comes from nowhere else.
+    func refuseEmptyFile() throws(SettingsError) {
+        let (path, key) = (data + "/" + SettingsFile.name, Key.allowance)
+        guard launchOptions.overrides[key.rawValue] == nil,
+            launchOptions.environment[key.environmentVariable]?.isEmpty ?? true,
+            FileManager.default.fileExists(atPath: data + "/identity.key"),
+            let bytes = FileManager.default.contents(atPath: path), bytes.allSatisfy({ $0 <= UInt8(ascii: " ") })
+        else { return }
+        throw SettingsError(
+            path,
+            "the file is empty, so this node does not know its allowance; restore the file, or write your settings into "
+                + "it, such as “allowance: 10GB/month”")
+    }
+}
