@@ -15,7 +15,7 @@ import Testing
     }
 
     @Test(arguments: [("auto", "publisher"), ("auto", "anybody"), ("0", "publisher")])
-    func `a crowd costs a quiet publisher its readers only if that keeps nothing`(keep: String, entry: String) throws {
+    func `a crowd costs a quiet publisher no readers, since that can borrow back`(keep: String, entry: String) throws {
         var world = try world(
             """
             nodes: [{name: quiet, count: 3, share: 1GB, keep: \(keep)}, {name: studio, share: 1GB}]
@@ -29,8 +29,9 @@ import Testing
             """, hours: 6)
         let service = world.report().service
         #expect(service.publishers.map(\.servedAlone) == [20, 86])
-        #expect(keep == "0" ? service.publishers[0].lost >= 16 : service.lostByJoining == 0)
-        #expect(service.publishers[1].served >= 300)
+        #expect(service.lostByJoining == 0)
+        // The shares pay for 344. Most of the rest is held back for the one lender with a file.
+        #expect((260..<300).contains(service.publishers[1].served))
         #expect(world.network.nodes[3].process?.overlay.refusedFiles.count == 1)
     }
 

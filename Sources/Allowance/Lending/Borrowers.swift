@@ -95,8 +95,10 @@ public struct Borrowers: Equatable, Sendable {
             division.heldBack[borrower.branch] = heldBack
             if borrower.isActive { division.forAll = min(division.forAll, lendable - heldBack) }
         }
-        division.favoursSome = active.contains {
-            division.forAll < $0.length && $0.length <= lendable - (division.heldBack[$0.branch] ?? .zero)
+        division.favoursSome = active.contains { borrower in
+            // A lender's readers may come at any time, and have to find what a debtor must leave.
+            let left = reserve > 0 ? lendable : lendable - (division.heldBack[borrower.branch] ?? .zero)
+            return division.forAll < borrower.length && borrower.length <= left
         }
         return division
     }
