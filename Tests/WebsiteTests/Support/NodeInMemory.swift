@@ -12,7 +12,7 @@ import Testing
 import Transport
 
 /// A node without members or sockets. Its overlay is the real one.
-final class NodeInMemory: StatusOperations, PostingHost, LimitOperations {
+final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, NotificationOperations {
     static let now = WallTime(milliseconds: 1_777_636_800_000)
     private static let period = Period(starts: now + .seconds(-86_400), ends: now + .seconds(864_000))
     private static let limits = AllowanceLimits(share: .gigabytes(8))
@@ -47,8 +47,10 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations {
     func operations(with library: Library) -> NodeOperations {
         NodeOperations(
             status: self, publishing: library, members: NoNetwork(), moderation: NoNetwork(), limits: self,
-            routes: NoNetwork(), lifecycle: NoNetwork())
+            routes: NoNetwork(), lifecycle: NoNetwork(), notifications: self)
     }
+
+    func sendTest() {}
 
     func reading() -> NodeSnapshot {
         let facts = NodeFacts(
