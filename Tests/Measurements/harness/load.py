@@ -25,8 +25,10 @@ CONNECTIONS = 32
 LENGTH = 70_000
 # Far more than a node remembers: it sends a reader who returns to another holder, or serves the file itself.
 READERS = 40_000
-# The holder is so much nearer than the publisher that delays on a busy machine do not change the choice.
+# The holder is so much nearer than the publisher that delays on a busy machine do not change the choice. For files as
+# small as these, a redirect pays only if it halves the round trip.
 MARGIN_KILOMETRES = 5_000
+MARGIN_FACTOR = 4
 # Clients agree on keys as browsers do, whatever this machine's OpenSSL prefers, and use one cipher with all servers.
 TLS_VARIABLES = {"OPENSSL_CONF": str(Path(__file__).with_name("openssl.cnf"))}
 
@@ -61,7 +63,8 @@ def redirected_readers(network: Network, links: list[str]) -> list[tuple[str, st
 
         def is_redirected(link: str, country: str) -> bool:
             holder, home = asker.choice(link, addresses[country][0]) or publisher, homes[country]
-            return distance(home, places[publisher]) - distance(home, places[holder]) > MARGIN_KILOMETRES
+            far, near = distance(home, places[publisher]), distance(home, places[holder])
+            return far > max(near + MARGIN_KILOMETRES, near * MARGIN_FACTOR)
 
         countries: dict[str, list[str]] = {link: [] for link in links}
 

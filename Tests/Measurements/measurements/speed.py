@@ -88,7 +88,7 @@ def redirects(network: Network, nginx: dict[str, Nginx], authority: Authority, f
     figures.figure("files; readers' addresses", f"{len(files):,}; {len({address for _, address in readers}):,}")
     links = Load(folder.path / "links", readers)
     # wrk follows no redirect. Until the holders' reports have shown that, the node takes their lines for full.
-    settled = until(60, lambda: links.run(node).not_redirected == 0, "the node redirects all requests")
+    settled = until(30, lambda: links.run(node).not_redirected == 0, "the node redirects all requests")
     figures.figure("all requests are redirected after", seconds(settled))
     for scheme, other in nginx.items():
         if scheme in PARTS:
