@@ -57,10 +57,15 @@ extension OverlayNode {
         lending.forOwnFiles = lending.demand.kept(
             limits, state, hasPosted: catalogue.hasPosted, members: membership.memberCount, at: wall)
         lending.withheld.kept = lending.forOwnFiles + limits.roomForOthers(beside: state.leased)
+        let needed = lending.demand.kept(
+            limits, state, hasPosted: catalogue.hasPosted, members: membership.memberCount, isLeast: true, at: wall)
+        let spare = max(.zero, min(kept, remaining) - (kept - lending.forOwnFiles + needed))
         let division = lending.debts.divide(
-            lendable, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
+            lendable, spare: spare, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
             partOfPeriodLeft: state.period.partLeft(at: wall))
         lending.withheld.heldBack = division.heldBack
+        lending.withheld.kept -= division.released
+        lending.forOwnFiles -= division.released
         // A node with almost no allowance is of no use to others. So it reports an allowance of zero early, while it
         // can still afford to send that report. A thousandth of terabytes would still serve many readers.
         let least = min(limits.most / 1000, .megabytes(10))

@@ -44,6 +44,17 @@ import Testing
         #expect(heldBack(from: star) == 0)
     }
 
+    @Test mutating func `includes what the node keeps for surprises`() {
+        offer(3_000)
+        lend(4_000, to: star)
+        let division = debts.divide(
+            .gigabytes(5), spare: .gigabytes(1), AllowanceLimits(share: .gigabytes(10)), share: .gigabytes(10),
+            in: .gigabytes(50), partOfPeriodLeft: 0.9)
+        #expect(
+            division.released == .gigabytes(1) && division.forAll + (division.heldBack[star] ?? .zero) == .gigabytes(6))
+        #expect(division.heldBack.mapValues { $0.bytes / 1_000_000 } == [star: 3_300])
+    }
+
     @Test mutating func `is at most half, and falls as the period ends`() {
         offer(0)
         lend(5_000, to: star)

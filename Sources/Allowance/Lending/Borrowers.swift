@@ -30,6 +30,8 @@ public struct Borrowers: Equatable, Sendable {
         public var forAll: ByteCount
         /// Whether a branch may still borrow enough for a download that `forAll` does not cover.
         public var favoursSome = false
+        /// The part of what the node keeps that lenders may take. The other values include it.
+        public var released = ByteCount.zero
     }
 
     private var borrowers: [Borrower] = []
@@ -66,12 +68,13 @@ public struct Borrowers: Equatable, Sendable {
     public var taken: ByteCount { ByteCount(clamping: borrowers.reduce(0) { $0 + $1.taken }) }
 
     /// Takes time quadratic in the number of branches with readers, but only while they want more than is lent.
-    /// - Parameter most: the most that is held back to repay the loans.
-    public func divide(_ lendable: ByteCount, repaying loans: [Lenders.Loan] = [], atMost most: ByteCount = .zero)
-        -> Division
-    {
-        var division = Division(forAll: lendable)
-        guard lendable > .zero else { return division }
+    /// - Parameters:
+    ///   - most: the most that is held back to repay the loans.
+    ///   - spare: what the node keeps for surprises. It counts towards that.
+    public func divide(
+        _ lendable: ByteCount, repaying loans: [Lenders.Loan] = [], atMost most: ByteCount = .zero,
+        spare: ByteCount = .zero
+    ) -> Division {
         let isShort = borrowers.reduce(0) { $0 + $1.wanted } > Double(lendable.bytes)
         // A crowd empties small members first, so they cannot wait until a large one has lent.
         let open = loans.map {
@@ -80,7 +83,10 @@ public struct Borrowers: Equatable, Sendable {
         .filter { $0.size > 0 }
         // A member's status also falls for its own reasons. What this node has lent itself shows that there is a crowd.
         let reserve = min(open.map(\.size).max() ?? 0, Double(min(most, taken).bytes))
-        guard isShort || reserve > 0 else { return division }
+        let released = min(spare, ByteCount(clamping: reserve))
+        let lendable = lendable + released
+        var division = Division(forAll: lendable, released: released)
+        guard lendable > .zero, isShort || reserve > 0 else { return division }
         let active = borrowers.filter(\.isActive)
         for borrower in borrowers {
             let forOthers = (isShort && borrower.isActive ? active : []).reduce(0) { sum, other in

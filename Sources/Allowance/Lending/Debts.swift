@@ -15,15 +15,17 @@ public struct Debts: Equatable, Sendable {
     public init(periodStarts: WallTime = WallTime(milliseconds: 0)) { self.periodStarts = periodStarts }
 
     /// - Parameters:
+    ///   - spare: what the node has left of that which it keeps for surprises.
     ///   - share: this node's share for a month.
     ///   - pool: the same for all members together.
     public func divide(
-        _ lendable: ByteCount, _ limits: AllowanceLimits, share: ByteCount, in pool: ByteCount, partOfPeriodLeft: Double
+        _ lendable: ByteCount, spare: ByteCount = .zero, _ limits: AllowanceLimits, share: ByteCount,
+        in pool: ByteCount, partOfPeriodLeft: Double
     ) -> Borrowers.Division {
         let part = Self.largestReserve * min(1, partOfPeriodLeft / Self.fadingPart)
         // Whole steps, so that the value does not change with every reading of the clock.
         let most = min(limits.ceiling(.serving), limits.most) / 256 * Int64(part * 256)
-        return borrowers.divide(lendable, repaying: lenders.loans(seenBy: share, in: pool), atMost: most)
+        return borrowers.divide(lendable, repaying: lenders.loans(seenBy: share, in: pool), atMost: most, spare: spare)
     }
 }
 

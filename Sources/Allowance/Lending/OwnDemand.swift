@@ -18,6 +18,8 @@ public struct OwnDemand: Hashable, Sendable {
     private static let shortestObservation = Duration.seconds(86_400)
     /// A node keeps at least this many times the expected demand.
     private static let margin = 1.5
+    /// The same against members that borrow back what they have lent.
+    private static let leastMargin = 1.4
     /// For surprises, a node keeps a part of what it may send to readers. The part falls in this range as time runs out.
     private static let floor = 1.0 / 16...1.0 / 4
     /// A node without files keeps one in this many bytes, in case it posts one after a crowd has taken what is lent.
@@ -64,31 +66,37 @@ public struct OwnDemand: Hashable, Sendable {
     /// - Parameters:
     ///   - hasPosted: whether the node offers any file of its own.
     ///   - members: the number of other members.
-    public func kept(_ limits: AllowanceLimits, _ state: LedgerState, hasPosted: Bool, members: Int, at now: WallTime)
-        -> ByteCount
-    {
+    ///   - isLeast: whether to give what is kept even from members that have lent, which has less for surprises.
+    public func kept(
+        _ limits: AllowanceLimits, _ state: LedgerState, hasPosted: Bool, members: Int, isLeast: Bool = false,
+        at now: WallTime
+    ) -> ByteCount {
         guard hasPosted || limits.keep != nil else {
             return min(limits.ceiling(.serving), limits.most) / Self.partForFirstFile
         }
         // A short history misleads, and a few members cannot make up for that from their own margins.
-        let margin = Self.margin + (Self.shortestObservation / window).squareRoot() / Double(max(2, members))
+        let margin =
+            (isLeast ? Self.leastMargin : Self.margin) + (Self.shortestObservation / window).squareRoot()
+            / Double(max(2, members))
         let ofPeriod =
             limits.keep.map { max(.zero, min($0, limits.share) - served(in: state.period)) }
-            ?? automatic(of: limits.ceiling(.serving), margin, in: state.period, at: now)
+            ?? automatic(of: limits.ceiling(.serving), margin, isLeast, in: state.period, at: now)
         guard let day = limits.day?.period, let ceiling = limits.ofDay?.ceiling(.serving),
             let today = limits.roomToday(for: .serving, beside: state.leased)
         else { return ofPeriod }
         let partOfRest = min(1, max(.zero, day.ends - now) / state.period.retryAdvice(at: now))
         let ofDay =
             limits.keep == nil
-            ? automatic(of: min(ceiling, limits.ceiling(.serving)), margin, in: day, at: now)
+            ? automatic(of: min(ceiling, limits.ceiling(.serving)), margin, isLeast, in: day, at: now)
             : ByteCount(clamping: Double(ofPeriod.bytes) * partOfRest)
         let inPeriod = limits.roomInPeriod(for: .serving, beside: state.leased)
         return min(inPeriod, today) - min(inPeriod - ofPeriod, today - ofDay)
     }
 
-    private func automatic(of ceiling: ByteCount, _ margin: Double, in period: Period, at now: WallTime) -> ByteCount {
-        let floor = max(Self.floor.lowerBound, Self.floor.upperBound * period.partLeft(at: now))
+    private func automatic(
+        of ceiling: ByteCount, _ margin: Double, _ isLeast: Bool, in period: Period, at now: WallTime
+    ) -> ByteCount {
+        let floor = max(Self.floor.lowerBound, isLeast ? 0 : Self.floor.upperBound * period.partLeft(at: now))
         let forReaders = margin * Double(expected(in: period, at: now).bytes)
         let size = ByteCount(clamping: max(forReaders, floor * Double(ceiling.bytes)))
         // Whole steps, so that the value does not change with every reading of the clock.
