@@ -74,6 +74,29 @@ struct ReconcilerTests {
         #expect(posting(of: file)?.audience == .named([]))
     }
 
+    @Test func `shows the title of a draft only to its owner`() async throws {
+        let file = try await anna.publish("b.txt", "text", ["audience": "draft", "title": "Not yet"]).id
+        let permit = site.library.permit(
+            for: file, of: site.node.identity.nodeID, linkedAs: [], by: nil, isClaimedByMember: false)
+        #expect([nil, "bob", "anna"].map { permit.publication(for: $0) != nil } == [false, false, true])
+    }
+
+    @Test(arguments: [true, false])
+    func `a denial spreads by content, not by the digest that a posting states`(isSame: Bool) async throws {
+        let (denied, held) = try await (site.post(isSame ? "good" : "evil"), site.post("good"))
+        let (real, key) = (try #require(posting(of: held)), Bytes32(1, 2, 3, 4))
+        let stated = Posting(
+            file: FileID(of: denied, withKey: key), publisher: real.publisher, length: real.length, name: "a",
+            mediaType: "a/b", sha256: real.sha256, audience: .network, keyHash: key, replicas: 0,
+            postedAt: real.postedAt, expires: nil, sequence: 1)
+        try await site.library.set(FileID(of: denied, withKey: key), isDenied: true, posting: stated)
+        var hasher = FileHasher()
+        Array("good".utf8).withUnsafeBytes { hasher.update($0) }
+        let manifest = Manifest(posting: real, pieces: hasher.finish().pieces)
+        #expect(site.library.deniesToo(held, length: real.length, sha256: real.sha256) { manifest } == isSame)
+        #expect(site.library.isDenied(held) == isSame)
+    }
+
     @Test func `keeps the files of a removed account, and does not show its drafts`() async throws {
         let (open, draft) = try await (
             anna.publish("a.txt", "open").id, anna.publish("b.txt", "draft", ["audience": "draft"]).id

@@ -23,7 +23,7 @@ public struct Manifest: Hashable, Sendable {
 
     /// The ID computed from the piece hashes alone, without a key. Links contain this ID. `pieces` must contain one
     /// hash for each piece of the file.
-    private var content: FileID { FileID(geometry: geometry, pieces: pieces) }
+    public var content: FileID { FileID(geometry: geometry, pieces: pieces) }
 }
 
 extension Manifest {

@@ -66,25 +66,27 @@ final class Contents: Sendable {
             guard let rule = state.rules.contains(content.file) ? content.file : state.denied[content.file] else {
                 return
             }
-            state.known[rule] = DeniedContent(
-                file: rule, length: content.length, sha256: content.sha256 ?? state.known[rule]?.sha256)
+            var known = state.known[rule] ?? DeniedContent(file: rule, length: content.length)
+            if rule == content.file, content.sha256 != nil {
+                (known.length, known.sha256, known.keyHash) = (content.length, content.sha256, content.keyHash)
+            }
+            known.content = content.content ?? known.content
+            state.known[rule] = known
         }
     }
 
     /// In ascending order.
     func rules(forContentOf file: FileID) -> [FileID] {
         state.withLock { state in
-            let content = state.links[file]?.content ?? file
-            let direct = state.rules.filter { state.links[$0]?.content ?? $0 == content }
-            let digests = Set(direct.compactMap { state.known[$0]?.sha256 })
-            return direct.union(state.known.values.filter { $0.sha256.map(digests.contains) == true }.map(\.file))
-                .sorted()
+            func content(of file: FileID) -> FileID { state.links[file]?.content ?? state.known[file]?.content ?? file }
+            return state.rules.filter { content(of: $0) == content(of: file) }.sorted()
         }
     }
 
-    func isDenied(length: ByteCount, sha256: Bytes32) -> Bool {
-        hasDenials.load(ordering: .acquiring)
-            && state.withLock { $0.known.values.contains { $0.length == length && $0.sha256 == sha256.hexadecimal } }
+    /// The denied contents whose postings state this length and digest.
+    func resembling(length: ByteCount, sha256: Bytes32) -> [DeniedContent] {
+        guard hasDenials.load(ordering: .acquiring) else { return [] }
+        return state.withLock { $0.known.values.filter { $0.length == length && $0.sha256 == sha256.hexadecimal } }
     }
 
     func mayBeDenied(length: ByteCount) -> Bool {
@@ -100,8 +102,16 @@ struct DeniedContent: StoredRecord {
 
     var file: FileID
     var length: ByteCount
-    /// In hexadecimal.
+    /// In hexadecimal. A posting may lie about it, so it only says which files are worth comparing.
     var sha256: String?
+    /// That of a private file's posting. It is no ID, but is stored like one.
+    var keyHash: FileID?
+    /// The ID without a key, once a file that is here has proved it.
+    var content: FileID?
 
     var key: String { file.description }
+
+    func has(_ content: FileID) -> Bool {
+        self.content == content || file == keyHash.map { FileID(of: content, withKey: $0.bytes) } ?? content
+    }
 }

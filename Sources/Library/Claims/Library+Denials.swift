@@ -1,3 +1,4 @@
+public import Catalogue
 public import Primitives
 
 // Denials for legal reasons. They hold for a content, under whatever ID it comes.
@@ -13,12 +14,15 @@ extension Library {
     public func mayBeDenied(length: ByteCount) -> Bool { contents.mayBeDenied(length: length) }
 
     /// Call this when the operator has denied or allowed a file.
-    /// - Parameters:
-    ///   - length: nil if it is unknown.
-    ///   - sha256: lets `deniesToo` recognise the content under the IDs of other nodes' private links.
-    public func set(_ file: FileID, isDenied: Bool, length: ByteCount?, sha256: Bytes32? = nil) async throws {
+    /// - Parameter posting: lets `deniesToo` recognise the content under the IDs of other nodes' private links.
+    public func set(_ file: FileID, isDenied: Bool, posting: Posting?) async throws {
         contents.set(file, isDenied: isDenied)
-        if let length { contents.note(DeniedContent(file: file, length: length, sha256: sha256?.hexadecimal)) }
+        if let posting {
+            contents.note(
+                DeniedContent(
+                    file: file, length: posting.length, sha256: posting.sha256.hexadecimal,
+                    keyHash: posting.keyHash.map(FileID.init)))
+        }
         try await saveDeniedContents()
         node.forgetSnapshot()
         try await store.raiseVersion()
@@ -31,11 +35,16 @@ extension Library {
     }
 
     /// Denies a file if its content is denied under another ID.
+    /// - Parameter manifest: is called only if the length and the digest are those of a denied file.
     /// - Returns: whether the file is newly denied. The caller then has to tell the catalogue.
-    public func deniesToo(_ file: FileID, length: ByteCount, sha256: Bytes32) -> Bool {
-        guard contents.isDenied(length: length, sha256: sha256), !isDenied(file) else { return false }
+    public func deniesToo(_ file: FileID, length: ByteCount, sha256: Bytes32, manifest: () -> Manifest?) -> Bool {
+        let candidates = contents.resembling(length: length, sha256: sha256)
+        guard !candidates.isEmpty, !isDenied(file), let content = manifest()?.content,
+            let denied = candidates.first(where: { $0.has(content) })
+        else { return false }
         contents.set(file, isDenied: true)
-        contents.note(DeniedContent(file: file, length: length, sha256: sha256.hexadecimal))
+        contents.note(DeniedContent(file: denied.file, length: length, content: content))
+        contents.note(DeniedContent(file: file, length: length, sha256: sha256.hexadecimal, content: content))
         return true
     }
 

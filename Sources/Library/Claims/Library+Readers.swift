@@ -15,8 +15,15 @@ public struct Permit: Sendable {
     public fileprivate(set) var ownerInLinks: String?
     /// The name that its owner has given the file; nil for that of the posting.
     public fileprivate(set) var name: String?
-    /// The ID of the publication whose title and image belong to the link.
-    public fileprivate(set) var publication: String?
+    fileprivate var publication: String?
+    fileprivate var isUnreleased = false
+
+    /// The ID of the publication whose title and image belong to the link. Whoever has the same bytes from elsewhere can
+    /// work out the link, so those of a draft are for its owner alone.
+    /// - Parameter reader: the account that has signed in.
+    public func publication(for reader: String?) -> String? {
+        isUnreleased && (reader == nil || reader != payer) ? nil : publication
+    }
 }
 
 // The way out. Nothing here waits, except for finding a path.
@@ -28,16 +35,13 @@ extension Library {
     public func permit(
         for file: FileID, of publisher: NodeID, linkedAs name: [UInt8], by account: String?, isClaimedByMember: Bool
     ) -> Permit {
-        var isDraft = false
         let permit = permit(for: file, isOwn: publisher == own) { claims, now in
-            let claim =
-                claims.count == 1 && !claims[0].namesOwner
+            claims.count == 1 && !claims[0].namesOwner
                 ? claims[0] : claims.claim(linkedAs: String(decoding: name, as: UTF8.self), by: account, at: now)
-            isDraft = claim?.isUnreleased == true
-            return claim
         }
         // The member's readers must neither see a draft nor cost its owner anything.
-        return isDraft && isClaimedByMember && account == nil && permit.access.refusal == nil ? Permit() : permit
+        let isMembers = permit.isUnreleased && isClaimedByMember && account == nil && permit.access.refusal == nil
+        return isMembers ? Permit() : permit
     }
 
     /// The same for the file's bytes. A plain link that has ended here may be a member's too.
@@ -78,9 +82,10 @@ extension Library {
             permit.access.budgetID = file.id(for: claims.budgetOwner(of: claim, at: now))
         }
         (permit.payer, permit.ownerInLinks) = (claim.owner.account, claim.ownerInLinks)
+        (permit.publication, permit.isUnreleased) = (claim.kind == .publication ? claim.key : nil, claim.isUnreleased)
         // The readers of another claim can work out the link to a draft of the same bytes.
         if claim.isUnreleased, claims.contains(where: { !$0.isUnreleased && $0.isLive(at: now) }) { return permit }
-        (permit.name, permit.publication) = (claim.name, claim.kind == .publication ? claim.key : nil)
+        permit.name = claim.name
         return permit
     }
 

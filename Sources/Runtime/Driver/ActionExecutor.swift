@@ -93,7 +93,8 @@ struct ActionExecutor: Sendable {
             if case .nodeGone(let member) = change { statementVerifier.noteForgotten(member) }
             if case .file(let file) = change, file.isClaimedByMember { library.noteClaimedByMember(file.id) }
             if case .file(let file) = change, let sha256 = file.sha256,
-                library.deniesToo(file.id, length: file.length, sha256: sha256)
+                library.deniesToo(
+                    file.id, length: file.length, sha256: sha256, manifest: { fileStore.manifest(of: file.id) })
             {
                 inbox.post(.file(.deny(.file(file.id), reason: .legal)))
             }
@@ -108,7 +109,7 @@ struct ActionExecutor: Sendable {
             logger.log(notice)
             guard case .endedSinceBackup(let file, let name, let isSetAside) = notice else { break }
             alerts.raiseEndedSinceBackup(name)
-            if isSetAside { fileStore.setAside(file) }
+            if isSetAside { fileStore.setAside(file, called: name) }
         }
     }
 

@@ -16,6 +16,7 @@ struct FileModerator: ModerationOperations {
     let routing: Edge.RoutingTable
     let peers: PeerRequestService
     let client: PeerClient
+    let fileStore: FileStore
 
     func deny(_ denial: DenyRule, for reason: DenialReason) async throws { try await set(denial, reason) }
 
@@ -32,13 +33,16 @@ struct FileModerator: ModerationOperations {
         if reason == .legal, !isKnown(file) { _ = await peers.resolve(file) }
         let posting = await inbox.ask { $0.catalogue.route(of: file)?.posting } ?? nil
         try await commands.perform(.deny(denial, reason))
-        try await library.set(file, isDenied: reason == .legal, length: posting?.length, sha256: posting?.sha256)
+        try await library.set(file, isDenied: reason == .legal, posting: posting)
         guard reason == .legal, let posting, let entries = await inbox.ask({ $0.catalogue.entries }) else { return }
         var alike: [FileID] = []
         entries.summarise { if $1.state.isComplete, $1.length == posting.length { alike.append($0) } }
-        for other in alike where routing.file(other)?.sha256 == posting.sha256 && !library.isDenied(other) {
+        for other in alike where routing.file(other)?.sha256 == posting.sha256 {
+            let manifest = await fileStore.readingManifests { [fileStore] in fileStore.manifest(of: other) }
+            guard library.deniesToo(other, length: posting.length, sha256: posting.sha256, manifest: { manifest })
+            else { continue }
             try await commands.perform(.deny(.file(other), .legal))
-            try await library.set(other, isDenied: true, length: posting.length, sha256: posting.sha256)
+            try await library.set(other, isDenied: true, posting: manifest?.posting)
         }
     }
 

@@ -77,7 +77,7 @@ extension NodeRunner {
     private func moderation(_ network: Network) -> FileModerator {
         FileModerator(
             inbox: inbox, commands: commands, library: library, routing: routing, peers: network.peerRequests,
-            client: network.client)
+            client: network.client, fileStore: fileStore)
     }
 
     private func routes(_ network: Network) -> RouteExplainer {

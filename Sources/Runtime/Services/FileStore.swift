@@ -242,8 +242,15 @@ final class FileStore: Sendable {
         }
     }
 
-    /// Moves a file's bytes to where the operator finds them, if they are on this node's own disk.
-    func setAside(_ file: FileID) {
+    /// Moves a file's bytes to where the operator finds them. Those in the store stay there, and a note leads to them.
+    func setAside(_ file: FileID, called name: String) {
+        if let url = remote[file]?.store {
+            // The note keeps the object from being deleted, so it cannot wait for the queue.
+            let note =
+                "“\(FileNameCheck.printable(name))” is in the bucket \(url), as the object \(file) in a folder whose "
+                + "name begins with .potluck-. The node no longer needs it, and does not delete it.\n"
+            attempt(nil, when: .damage) { () throws(StorageError) in try self.folder.setAside(file, leaving: note) }
+        }
         queue.async {
             self.attempt(nil, when: .damage) { () throws(StorageError) in
                 guard self.folder.target(of: file) == nil, try self.folder.length(of: file) != nil else { return }

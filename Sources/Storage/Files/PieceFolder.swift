@@ -74,6 +74,16 @@ public struct PieceFolder: LocalFileOpener {
         guard rename(path(of: file), target) == 0 else { throw StorageError(code: errno, path: target) }
     }
 
+    /// For a file whose bytes are elsewhere, writes a note to `orphansPath` instead.
+    public func setAside(_ file: FileID, leaving note: String) throws(StorageError) {
+        try makeDirectory(orphansPath)
+        try makeFile(notePath(of: file), Array(note.utf8), mode: 0o600)
+    }
+
+    public func hasNote(about file: FileID) -> Bool { access(notePath(of: file), F_OK) == 0 }
+
+    private func notePath(of file: FileID) -> String { "\(orphansPath)/\(file).txt" }
+
     /// The folder to which `setAside` moves files.
     public var orphansPath: String { path + "/orphans" }
 

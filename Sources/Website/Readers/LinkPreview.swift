@@ -114,7 +114,7 @@ extension Visit {
             for: link.target, of: posting.publisher, linkedAs: Array(link.name.utf8), by: link.account,
             isClaimedByMember: snapshot.isPostedByMember(link.target))
         guard permit.access.refusal == nil else { throw HTTPError.notFound }
-        let publication = permit.publication.flatMap { records.publications[$0] }
+        let publication = permit.publication(for: nil).flatMap { records.publications[$0] }
         (link.node, link.name) = (snapshot.siteURL, permit.name ?? posting.name)
         return preview(
             of: publication?.link(in: snapshot) ?? link, type: publication?.shownType ?? posting.mediaType,

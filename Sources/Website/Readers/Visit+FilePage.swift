@@ -20,7 +20,7 @@ extension Visit {
                 for: $0.id, of: $0.publisher, linkedAs: [], by: request.head.publishingAccount,
                 isClaimedByMember: $0.isClaimedByMember
             )
-            .publication
+            .publication(for: user?.account.name)
         }.flatMap { records.publications[$0] }
     }
 

@@ -196,7 +196,8 @@ class Comparison:
             meant = [claim for claim in meant if not claim.is_draft or claim.is_replaced]
         # The node does not say which `by` a path has.
         meant += [c for c in self.model.live(file) if c.has_path and owner_in(page) in (None, c.owner)]
-        return allowed | {claim.title or claim.file_name for claim in meant}
+        allowed |= {claim.file_name for claim in meant if claim.is_draft or not claim.title}
+        return allowed | {claim.title for claim in meant if claim.title and not claim.is_draft}
 
     def is_denied(self, file: File) -> bool:
         return file.content in self.model.denied

@@ -268,7 +268,10 @@ def replaced_by_draft(scene: ClaimScene, figures: Figures) -> None:
 
 def member_posts_draft(scene: ClaimScene, figures: Figures) -> None:
     audio, [member] = mp3(5), scene.members
-    scene.accounts["bob"].publish("hidden.mp3", audio, title="Not yet told", audience="draft")
+    draft = scene.accounts["bob"].publish("hidden.mp3", audio, title="Not yet told", audience="draft")["link"]
+    path = f"/f/{file_id(draft)}/"
+    seen = ["Not yet told" in reader.page(path).text for reader in (Visitor(scene.node), scene.accounts["bob"])]
+    figures.expect("a stranger and its owner see a draft's title", seen, [False, True])
     link = member.succeed("post", str(scene.folder({"teaser.mp3": audio}) / "teaser.mp3"))
     until(TIMEOUT, lambda: len(scene.node.holders(link)) == 2, "the node knows of the member's posting")
     page = succeeded(Visitor(scene.node, {"Accept": "text/html"}).request("GET", f"/f/{file_id(link)}/"))
