@@ -197,7 +197,8 @@ final class BucketService: Service, BucketBackend {
         }
         guard case let records = found, !records.isEmpty, !context.isReplaced() else { return }
         try await context.writeQueue.perform { try $0.write(remoteFiles: records) }
-        try await records.forEach(atOnce: OwnStore.filesAtOnce) { [stores = store.stores] in
+        let unneeded = records.filter { !context.folder.hasNote(about: $0.file) }
+        try await unneeded.forEach(atOnce: OwnStore.filesAtOnce) { [stores = store.stores] in
             try await stores[$0.store]?.remove($0.file)
         }
         // Nothing else looks at a former store.

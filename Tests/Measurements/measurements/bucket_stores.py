@@ -124,6 +124,34 @@ def copies(scene: Scene) -> None:
     scene.expect_soon("  all links work", lambda: not scene.failures(copied | cached))
 
 
+def restricted_after_backup(scene: Scene) -> None:
+    (node, _), expect, backup = scene.network(2), scene.figures.expect, str(scene.folder / "backup.tar")
+    node.configure(lists={"alone": [node.ask("status")["id"]]})
+    node.restart()
+    scene.set_store(node)
+    path = scene.file(SMALL)
+    link = node.succeed("post", "--replicas=1", str(path))
+    [ended] = scene.post(node, SMALL, options=("--replicas=1",))
+    scene.expect_soon("a member copies stored files", lambda: all(len(node.holders(each)) == 2 for each in (link, ended)))
+    node.succeed("backup", backup)
+    node.succeed("post", "--replace", "--to", "alone", str(path))
+    scene.expect_soon("  and gives up a restricted one", lambda: len(node.holders(link)) == 1)
+    node.stop()
+    shutil.rmtree(node.data)
+    node.succeed("restore", "--used", "100MB", backup)
+    node.restart()
+    note = node.data / "files" / "orphans" / f"{scene.file_id(link)}.txt"
+    scene.expect_soon("after `restore`, a note leads to its object", note.exists)
+    node.restart()
+    node.succeed("unpost", ended)
+    scene.expect_soon("  a withdrawn file's object is deleted", lambda: scene.file_id(ended) not in scene.stored())
+    expect("  the restricted file is lost", scene.not_stored({link: path.read_bytes()}), [])
+    expect("  it is served", scene.get(link).status == 200, False)
+    expect("  `status` leads to the note", len(node.troubles("strayFiles")), 1)
+    note.unlink()
+    node.restart()
+
+
 def traffic(scene: Scene) -> None:
     length = 2 * MB
     # A post writes and reads back. A reader of a source makes the node receive and send.

@@ -29,6 +29,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "kills": bucket_faults.kills,
     "moves": bucket_stores.moves,
     "store": bucket_stores.store,
+    "restricted": bucket_stores.restricted_after_backup,
     "index": bucket_sources.index,
     "traffic": bucket_stores.traffic,
     "clock": bucket_faults.clock,
