@@ -96,6 +96,35 @@ extension NetworkTests {
             }
         }
 
+        @Test func `holders keep a budget among themselves while its publisher is away`() async throws {
+            try await TestNetwork.with([.quick("home"), .quick("left"), .quick("right")]) { network in
+                let (home, holders) = (network.nodes[0], Array(network.nodes.dropFirst()))
+                let file = try network.makeFile("film.bin", Self.length)
+                _ = try await home.succeed(["post", "--budget", "1MB", file.path()])
+                let link = try await home.post(file, replicas: 2)
+                let readers = try Readers()
+                defer { readers.leave() }
+                #expect(try await readers.open(link + "?direct").isRight(file))
+                for (budget, isSpent) in [("1MB", true), ("10MB", false)] {
+                    _ = try await home.succeed(["post", "--budget", budget, "--replicas", "2", file.path()])
+                    try await holders.waitUntilEach("knows the budget", within: .seconds(60)) {
+                        let url = $0.link(like: link) + "?direct"
+                        let answer = try await Outcome.of("/usr/bin/curl", ["-s", "-r", "0-0", url])
+                        return answer.output.contains("used up the budget") == isSpent
+                    }
+                }
+                await home.stop()
+                var (served, refused) = (0, 0)
+                try await eventually("the budget is spent", within: .seconds(120), every: .seconds(2)) {
+                    let holder = holders[(served + refused) % 2]
+                    let isServed = try await readers.open(holder.link(like: link) + "?direct").status == 200
+                    (served, refused) = isServed ? (served + 1, 0) : (served, refused + 1)
+                    return refused == 2
+                }
+                #expect((4...7).contains(served))
+            }
+        }
+
         @Test func `the owner sets what is kept, and what readers took of it survives a restart`() async throws {
             try await TestNetwork.with([.quick("home")]) { network in
                 let node = network.founder

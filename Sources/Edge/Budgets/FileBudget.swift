@@ -8,6 +8,8 @@ struct FileBudget: Sendable {
     /// Counts fall when readers give up. That is passed on slowly, so that one reader cannot cause many messages.
     private static let pauseBeforeDecrease = Duration.seconds(60)
     private static let longestRetryPause = Duration.seconds(6 * 3600)
+    /// A publisher that takes longer to answer is treated as if it were away.
+    private static let patience = Duration.seconds(1)
 
     private struct Exchange {
         var told: (count: BudgetCount, wasSpent: Bool, at: Instant)?
@@ -18,7 +20,8 @@ struct FileBudget: Sendable {
     var publisher: NodeID
     /// What this node has counted. Responses in progress count in full.
     var own: BudgetCount
-    /// At the publisher, the count of each holder that keeps the budget. At a holder, the publisher's sum of all others.
+    /// At the publisher, the count of each holder that keeps the budget. At a holder, the publisher's sum of all others,
+    /// and what other holders could not tell the publisher.
     var others: [NodeID: ByteCount] = [:]
     private var exchanges: [NodeID: Exchange] = [:]
 
@@ -37,16 +40,35 @@ struct FileBudget: Sendable {
 
     mutating func add(_ bytes: Int64) { own.sent = min(max(.zero, own.sent + ByteCount(bytes)), BudgetCount.unlimited) }
 
-    /// The count to send to a node now, if any. The publisher hears of each hundredth of the budget, and holders of each
-    /// tenth. The caller must report the outcome to `delivered`.
-    mutating func takeDue(for node: NodeID, at now: Instant) -> BudgetCount? {
+    /// Whether this holder cannot pass its count on to the publisher.
+    func isPublisherSilent(at now: Instant) -> Bool {
+        guard let exchange = exchanges[publisher] else { return false }
+        return exchange.retry != nil
+            || exchange.isUnderWay && exchange.told.map { now - $0.at >= Self.patience } == true
+    }
+
+    private func count(for node: NodeID, from sender: NodeID) -> BudgetCount {
+        if node == publisher { return own.plain }
+        var count = own
+        if sender == publisher {
+            count.sent = total.sent - (others[node] ?? .zero)
+            count.terms = BudgetTerms(of: own, by: publisher)
+        } else {
+            count.sent += others[publisher] ?? .zero
+            count.reported += others[publisher] ?? .zero
+        }
+        return count
+    }
+
+    /// The count to send to a node now, if any. Holders tell of each hundredth of the budget, and the publisher of each
+    /// fiftieth. The caller must report the outcome to `delivered`.
+    mutating func takeDue(for node: NodeID, from sender: NodeID, at now: Instant) -> BudgetCount? {
         let exchange = exchanges[node] ?? Exchange()
         guard !exchange.isUnderWay, exchange.retry?.at ?? now <= now else { return nil }
-        var count = total
-        count.sent -= others[node] ?? .zero
+        let count = count(for: node, from: sender)
         if let told = exchange.told, told.count.limit == count.limit {
             let change = (count.sent - told.count.sent).bytes
-            let step = own.limit.bytes / (node == publisher ? 100 : 10)
+            let step = own.limit.bytes / (sender == publisher ? 50 : 100)
             guard abs(change) > (isSpent == told.wasSpent ? step : 0),
                 change > 0 || now - told.at >= Self.pauseBeforeDecrease
             else { return nil }
@@ -55,11 +77,28 @@ struct FileBudget: Sendable {
         return count
     }
 
-    mutating func delivered(to node: NodeID, isAccepted: Bool, at now: Instant) {
+    mutating func delivered(_ count: BudgetCount, to node: NodeID, isAccepted: Bool, at now: Instant) {
         guard let exchange = exchanges[node] else { return }
         let pause = min((exchange.retry?.pause ?? .seconds(1)) * 2, Self.longestRetryPause)
         exchanges[node] = isAccepted ? Exchange(told: exchange.told) : Exchange(retry: (now + pause, pause))
-        if isAccepted, others[node] == nil, others.count < Self.holderLimit { others[node] = .zero }
+        guard isAccepted else { return }
+        if node == publisher { own.reported = count.sent }
+        if others[node] == nil { note(.zero, of: node) }
+    }
+
+    mutating func note(_ sent: ByteCount, of node: NodeID) {
+        if others[node] != nil || others.count < Self.holderLimit { others[node] = sent }
+    }
+
+    /// The publisher's sum replaces what holders have told each other, and it is told at once what it has missed.
+    mutating func take(fromPublisher count: BudgetCount) {
+        (own.period, own.limit, own.terms, others) = (count.period, count.limit, count.terms, [publisher: count.sent])
+        exchanges = exchanges.filter { $0.key == publisher && $0.value.retry == nil }
+    }
+
+    mutating func take(_ count: BudgetCount, fromOtherHolder holder: NodeID) {
+        others[publisher] = max(others[publisher] ?? .zero, count.reported - own.reported)
+        note(max(.zero, count.sent - count.reported), of: holder)
     }
 }
 

@@ -4,6 +4,7 @@ internal import Synchronization
 
 /// Limits what all nodes together send to the readers of a file in its publisher's period. Each holder counts what it
 /// sends, and exchanges counts with the publisher. So no reader waits for another node, and the limit is approximate.
+/// While the publisher is away, the holders exchange counts with each other.
 public final class FileBudgets: Sendable {
     /// The most files with a budget that one publisher can have at a node.
     public static let limitOfPublisher = 256
@@ -70,15 +71,26 @@ public final class FileBudgets: Sendable {
         budgets.withLock { files.union($0.filter { $1.publisher == own }.keys).count <= Self.limitOfPublisher }
     }
 
-    /// Begins this node's budgets anew if its period has changed, and forgets those that have ended.
-    public func review(in period: Period, at now: WallTime, isPosted: (FileID) -> Bool) {
+    /// The other members whose budgets are kept here.
+    public var publishers: Set<NodeID> { budgets.withLock { Set($0.values.map(\.publisher)).subtracting([own]) } }
+
+    /// The files of other members whose period is over.
+    public func ended(at now: WallTime) -> [FileID] {
+        budgets.withLock { $0.filter { $1.publisher != own && now >= $1.own.period.ends }.map(\.key) }
+    }
+
+    /// Begins budgets anew whose period has changed, and forgets them if they were lifted or their file is gone.
+    /// - Parameter period: this node's.
+    public func review(in period: Period, at now: WallTime, isPosted: (FileID, _ by: NodeID) -> Bool) {
         budgets.withLock { budgets in
             budgets = budgets.compactMapValues { budget in
                 let count = budget.own
-                guard budget.publisher == own else { return now < count.period.ends ? budget : nil }
-                guard count.period != period else { return budget }
-                guard count.limit < BudgetCount.unlimited, isPosted(count.file) else { return nil }
-                return FileBudget(count.file, of: own, limit: count.limit, in: period)
+                let current = budget.publisher == own ? period : count.period.repeated(until: now)
+                guard count.period != current else { return budget }
+                guard count.limit < BudgetCount.unlimited, isPosted(count.file, budget.publisher) else { return nil }
+                var next = FileBudget(count.file, of: budget.publisher, limit: count.limit, in: current)
+                next.own.terms = count.terms
+                return next
             }
         }
     }
@@ -107,44 +119,77 @@ public final class FileBudgets: Sendable {
 
     // MARK: Other nodes
 
-    /// The counts to send now. The caller must report each outcome to `delivered`.
-    public func takeDue(at now: Instant, holders: (FileID) -> [NodeID]) -> [(count: BudgetCount, to: NodeID)] {
+    /// The counts to send now. The caller must sign the terms of this node, and report each outcome to `delivered`.
+    /// - Parameter absent: the publishers that are known to be away.
+    public func takeDue(at now: Instant, absent: Set<NodeID>, holders: (FileID) -> [NodeID])
+        -> [(count: BudgetCount, to: NodeID)]
+    {
         var due: [(count: BudgetCount, to: NodeID)] = []
-        let publishers = budgets.withLock { $0.mapValues(\.publisher) }
-        for (file, publisher) in publishers {
-            for node in publisher == own ? holders(file) : [publisher] where due.count < Self.messagesAtOnce {
-                if let count = budgets.withLock({ $0[file]?.takeDue(for: node, at: now) }) { due.append((count, node)) }
+        let states = budgets.withLock { $0.mapValues { ($0.publisher, $0.isPublisherSilent(at: now)) } }
+        for (file, (publisher, isSilent)) in states {
+            let tellsAll = publisher == own || isSilent || absent.contains(publisher)
+            let nodes = (tellsAll ? holders(file).filter { $0 != publisher } : []) + [publisher]
+            for node in nodes where node != own && due.count < Self.messagesAtOnce {
+                guard let count = budgets.withLock({ $0[file]?.takeDue(for: node, from: own, at: now) }) else {
+                    continue
+                }
+                due.append((count, node))
             }
         }
         return due
     }
 
-    public func delivered(_ count: BudgetCount, to node: NodeID, isAccepted: Bool, at now: Instant) {
+    public enum Delivery: Sendable {
+        case accepted, failed
+        /// The receiver keeps no such budget.
+        case unknown
+    }
+
+    public func delivered(_ count: BudgetCount, to node: NodeID, _ outcome: Delivery, at now: Instant) {
         budgets.withLock { budgets in
-            guard budgets[count.file]?.own.period == count.period else { return }
-            budgets[count.file]?.delivered(to: node, isAccepted: isAccepted, at: now)
+            guard let budget = budgets[count.file], budget.own.period.isAbout(count.period) else { return }
+            // It was lifted while this node could not be told.
+            if outcome == .unknown, node == budget.publisher { return budgets[count.file] = nil }
+            budgets[count.file]?.delivered(count, to: node, isAccepted: outcome == .accepted, at: now)
         }
     }
 
-    /// Takes a count from the file's publisher, or from a holder that this node has told of the budget.
-    func accept(_ count: BudgetCount, from member: NodeID, isPublisher: Bool) -> Bool {
+    /// Takes a count from the file's publisher or from one of its holders. The caller has checked the terms' signature.
+    /// - Parameter publisher: nil if the file is unknown here.
+    func accept(_ count: BudgetCount, from member: NodeID, isHolder: Bool, publisher: NodeID?, at now: WallTime) -> Bool
+    {
         budgets.withLock { budgets in
             let known = budgets[count.file]
-            let isCurrent = known?.own.period == count.period && known?.others[member] != nil
-            if isPublisher, known?.publisher != own {
-                let isFull =
-                    budgets.count >= Self.limit
-                    || budgets.values.count { $0.publisher == member } >= Self.limitOfPublisher
-                guard known != nil || !isFull else { return false }
-                if !isCurrent {
+            let isCurrent = known?.own.period.isAbout(count.period) == true
+            if known?.publisher == own {
+                guard isCurrent, isHolder || known?.others[member] != nil else { return false }
+                budgets[count.file]?.note(count.sent, of: member)
+                return true
+            }
+            guard let publisher, publisher != own, isHolder || member == publisher,
+                count.terms.map({ $0.file == count.file && $0.publisher == publisher }) != false,
+                known != nil || hasRoom(for: publisher, beside: budgets)
+            else { return false }
+            if member == publisher {
+                if !isCurrent || known?.publisher != publisher {
                     budgets[count.file] = FileBudget(count.file, of: member, limit: count.limit, in: count.period)
                 }
-                budgets[count.file]?.own.limit = count.limit
-            } else if !isCurrent {
-                return false
+                budgets[count.file]?.take(fromPublisher: count)
+                return true
             }
-            budgets[count.file]?.others[member] = count.sent
+            if known == nil, let terms = count.terms {
+                budgets[count.file] = FileBudget(
+                    count.file, of: publisher, limit: min(terms.limit, BudgetCount.unlimited),
+                    in: terms.period.repeated(until: now))
+                budgets[count.file]?.own.terms = terms
+            }
+            guard budgets[count.file]?.own.period.isAbout(count.period) == true else { return false }
+            budgets[count.file]?.take(count, fromOtherHolder: member)
             return true
         }
+    }
+
+    private func hasRoom(for publisher: NodeID, beside budgets: [FileID: FileBudget]) -> Bool {
+        budgets.count < Self.limit && budgets.values.count { $0.publisher == publisher } < Self.limitOfPublisher
     }
 }

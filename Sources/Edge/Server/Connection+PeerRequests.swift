@@ -283,8 +283,12 @@ extension Connection {
         guard let count = try? BudgetCount(wireBytes: bytes) else {
             throw HTTPError(.badRequest, "The budget cannot be read; update the older of the two nodes.")
         }
-        let isPublisher = services.routing.file(count.file)?.publisher == signer
-        guard services.budgets?.accept(count, from: signer, isPublisher: isPublisher) == true else {
+        let file = services.routing.file(count.file)
+        guard (try? services.statementVerifier.verify(count)) != nil,
+            services.budgets?.accept(
+                count, from: signer, isHolder: file?.holders.contains { $0.id == signer } == true,
+                publisher: file?.publisher, at: services.wallTime()) == true
+        else {
             throw HTTPError(.conflict, "This node keeps no such budget with your node.")
         }
         return PeerResponse(status: .ok, body: [])

@@ -64,7 +64,7 @@ extension NodeRunner {
             datagrams: datagrams,
             networkName: settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) },
             budgets: FileBudgetService(
-                budgets: budgets, library: library, inbox: inbox, routing: routing, client: client,
+                budgets: budgets, identity: identity, library: library, inbox: inbox, routing: routing, client: client,
                 writeQueue: writeQueue,
                 alerts: alerts, clock: clock),
             bill: bill,

@@ -18,6 +18,7 @@ struct FileBudgetService: Service {
     private static let turnsBetweenSaves = 10
 
     let budgets: FileBudgets
+    let identity: Identity
     let library: Library
     let inbox: Inbox
     let routing: Edge.RoutingTable
@@ -63,7 +64,9 @@ struct FileBudgetService: Service {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     guard !budgets.isEmpty else { continue }
                     await review()
-                    let due = budgets.takeDue(at: clock.now) { routing.file($0)?.holders.map(\.id) ?? [] }
+                    let due = budgets.takeDue(at: clock.now, absent: await absentPublishers()) {
+                        routing.file($0)?.holders.map(\.id) ?? []
+                    }
                     for (count, node) in due { deliveries.addTask { await deliver(count, to: node) } }
                     turn += 1
                     let current = turn.isMultiple(of: Self.turnsBetweenSaves) ? budgets.stored : saved
@@ -75,16 +78,19 @@ struct FileBudgetService: Service {
     }
 
     private func review() async {
-        let posted = budgets.posted
+        let now = SystemClock.wallTime
+        let (posted, ended) = (budgets.posted, budgets.ended(at: now))
         let answer = await inbox.ask { overlay in
             var names: [FileID: String] = [:]
             for count in posted {
                 names[count.file] = overlay.catalogue.posting(here: library.file(countedAs: count.file))?.name
             }
-            return (overlay.ledger.state.period, names)
+            var publishers: [FileID: NodeID] = [:]
+            for file in ended { publishers[file] = overlay.catalogue.entries.posting(of: file)?.publisher }
+            return (overlay.ledger.state.period, names, publishers)
         }
-        guard let (period, names) = answer else { return }
-        budgets.review(in: period, at: SystemClock.wallTime) { names[$0] != nil }
+        guard let (period, names, publishers) = answer else { return }
+        budgets.review(in: period, at: now) { $1 == identity.nodeID ? names[$0] != nil : publishers[$0] == $1 }
         let spent = budgets.posted.filter { $0.sent >= $0.limit }.compactMap { names[$0.file] }
         guard let first = spent.min() else { return alerts.clear(.budget) }
         let others = spent.count > 1 ? " and \(spent.count - 1) more" : ""
@@ -94,12 +100,25 @@ struct FileBudgetService: Service {
                 + "spent; post the file again in the same way with a larger --budget, or with --budget none.")
     }
 
+    private func absentPublishers() async -> Set<NodeID> {
+        let publishers = budgets.publishers
+        return await inbox.ask { overlay in publishers.filter { overlay.membership[$0]?.condition != .alive } } ?? []
+    }
+
     private func deliver(_ count: BudgetCount, to node: NodeID) async {
-        var isAccepted = false
+        var (count, outcome) = (count, FileBudgets.Delivery.failed)
+        let isOwn = count.terms?.publisher == identity.nodeID
+        if isOwn { count.terms = count.terms.map { identity.sign($0).value } }
         if let card = await inbox.ask({ $0.membership[node]?.card.value }) ?? nil {
-            isAccepted = (try? await client.deliver(budget: count, to: card).get()) != nil
+            var result = await client.deliver(budget: count, to: card)
+            // Version 0.3.0 cannot read the terms.
+            if isOwn, case .failure(.refused(status: 400)) = result {
+                result = await client.deliver(budget: count.plain, to: card)
+            }
+            if case .success = result { outcome = .accepted }
+            if case .failure(.refused(status: 409)) = result { outcome = .unknown }
         }
-        budgets.delivered(count, to: node, isAccepted: isAccepted, at: clock.now)
+        budgets.delivered(count, to: node, outcome, at: clock.now)
     }
 
     private func save() async throws {
