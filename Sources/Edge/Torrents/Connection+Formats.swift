@@ -79,6 +79,12 @@ extension Connection {
         guard roomForEssentials >= ByteCount(response.body.count) else {
             return askToRetry(after: max(.seconds(1), services.untilPeriodEnds()), "This node has spent its allowance.")
         }
+        let isLong = (format == .torrent || format == .meta4) && head.method != .head && !response.body.isEmpty
+        guard !isLong || admitDocument(ByteCount(opening + cost.of(Int64(response.body.count) + 512))) else {
+            return askToRetry(
+                .tooManyRequests, after: .seconds(3600),
+                "This node has sent as many torrent files and Metalinks as it can afford; use the file's own link.")
+        }
         respond(response, traffic: .answers) { _ in }
     }
 
