@@ -154,6 +154,7 @@ extension Connection {
         from start: Int, bodyLength: Int, _ status: HTTPStatus, _ traffic: TrafficClass, isStranger: Bool = false
     ) {
         let length = outgoing.writerIndex - start
+        guard !isUnpaid else { return endPaid(status, traffic, .zero, sent: length, bodyLength: bodyLength) }
         let size = ByteCount(opening + cost.of(Int64(length)))
         let allowance = services.allowance
         let isAdmitted =
@@ -163,7 +164,8 @@ extension Connection {
         guard isAdmitted else {
             outgoing.moveWriterIndex(to: start)
             record(status, traffic, sent: .zero, isComplete: false)
-            return leaveUnanswered()
+            if !refuseThroughSite() { leaveUnanswered() }
+            return
         }
         if allowance.spend(size, for: traffic) {
             return endPaid(status, traffic, size, sent: length, bodyLength: bodyLength)
@@ -173,7 +175,8 @@ extension Connection {
             if allowance.cannotLease, status != .unavailable { return refuseWithoutLease() }
             flush()
             record(status, traffic, sent: .zero, isComplete: false)
-            return linger()
+            if !refuseThroughSite() { linger() }
+            return
         }
         outgoing.moveWriterIndex(to: start)
         flush()

@@ -69,6 +69,8 @@ final class Connection: ChannelDuplexHandler {
     /// Whether the connection can close without waiting for the client. It can if the client sends no further request
     /// and the response is small.
     var skipsLingering = false
+    /// Whether the last response of this connection costs nothing.
+    var isUnpaid = false
 
     var reader = RequestReader()
     /// How often the current request for a web seed has been made to wait.

@@ -35,7 +35,7 @@ extension Connection {
             prefix: client.sitePrefix, body: body(of: exchange), announceUpload: announcer(for: exchange))
         let isInDoubt =
             request.protection == .loopback
-            && (segments.first == "-" || head.has("cookie") || head.has("authorization"))
+            && (segments.first ?? "-" == "-" || head.has("cookie") || head.has("authorization"))
         let ends = (isInDoubt ? [channel.remoteAddress, channel.localAddress] : []).compactMap { end in
             end?.ipAddress.flatMap { IPAddress($0) }.map {
                 Endpoint(address: $0, port: UInt16(clamping: end?.port ?? 0))
@@ -55,7 +55,8 @@ extension Connection {
             } catch {
                 result = .failure(error)
             }
-            loop.execute { bound.value.connection.finish(bound.value.exchange, with: result) }
+            let isLocal = ends.count == 2 && request.protection == .loopback
+            loop.execute { bound.value.connection.finish(bound.value.exchange, with: result, isLocal: isLocal) }
         }
     }
 
@@ -67,13 +68,18 @@ extension Connection {
         return isSecure ? .encrypted : .none
     }
 
-    private func finish(_ exchange: WebExchange, with result: Result<WebResponse, HTTPError>) {
+    /// - Parameter isLocal: whether the system has confirmed that the browser is on this machine.
+    private func finish(_ exchange: WebExchange, with result: Result<WebResponse, HTTPError>, isLocal: Bool) {
         guard case .handling(let current) = phase, current === exchange else { return }
         exchange.end()
         phase = .idle
         // An unread body must not be taken for the next request.
         if exchange.unread > 0 { head.keepsAlive = false }
         if head.contentLength > 0 { _ = settleUsage() }
+        let response = try? result.get()
+        if isLocal, cannotPay(forPage: response?.body.count ?? 0) || response.map({ traffic(for: $0) == nil }) == true {
+            waivePageCost()
+        }
         switch result {
         case .success(let response): send(response)
         case .failure(let error): refuse(error)
@@ -92,7 +98,7 @@ extension Connection {
     /// Pages are paid for like files. When that allowance is used up, they may take a part of the allowance for
     /// redirects. Nil if the response cannot be paid for.
     private func traffic(for response: WebResponse) -> TrafficClass? {
-        guard response.contentType != nil else { return .answers }
+        guard response.contentType != nil, !isUnpaid else { return .answers }
         let usage = services.allowance.usage
         // The head takes less than 2048 bytes.
         let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))

@@ -1,5 +1,6 @@
 """Old links of sites that hand their large files to a node."""
 
+import http.client
 import subprocess
 import time
 from collections import Counter
@@ -8,9 +9,10 @@ from pathlib import Path
 from urllib.parse import quote
 
 from harness.existing_sites import ApacheSite, CaddySite, NginxSite, Site
-from harness.network import ROOT, until
+from harness.network import ROOT, Plan, until
 from harness.origins import Origin, Resource
 from harness.source_scene import COUNTRIES, SMALL, TIMEOUT, Scene, write
+from harness.visitors import Visitor
 from measurements.proxies import NAMES
 
 READERS = 200
@@ -34,6 +36,35 @@ def servers(scene: Scene) -> None:
             scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
         with Origin() as node, kind(root, node.port) as site:
             with_mock_node(scene, site, node, root, files)
+
+
+def spent(scene: Scene) -> None:
+    subprocess.run([ROOT / "deploy/packages", "nginx", "apache2", "caddy"], check=True)
+    root, expect = scene.folder.folder("spent"), scene.figures.expect
+    files = {"film.mp4": write(root / "files/film.mp4")}
+    for folder in root.parent, root, root / "files":
+        folder.chmod(0o755)
+    with scene.new_network("alone", [Plan("alone", "DE", "100MB")]) as network:
+        [node] = network.nodes
+        node.succeed("source", "add", "downloads", str(root / "files"))
+        welcome = node.succeed("account", "add", "olga", "--owner")
+        node.succeed("allowance", "--provider-shows", "100MB")
+        until(TIMEOUT, lambda: not answers(Visitor(node, {"X-Forwarded-For": "192.0.2.1"})), "readers get no answer")
+        for kind in NginxSite, ApacheSite, CaddySite:
+            for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
+                with kind(root, node.port, is_unlimited) as site:
+                    expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
+        owner = Visitor(node).enter(welcome)
+        expect("the owner's pages on the machine", {owner.page(path).status for path in ("/", "/-/settings")}, {200})
+        expect("  through a web server", answers(Visitor(node, owner.fields | {"X-Forwarded-For": "192.0.2.1"})), False)
+
+
+def answers(visitor: Visitor) -> bool:
+    try:
+        visitor.page("/")
+    except (OSError, http.client.HTTPException):
+        return False
+    return True
 
 
 def senders(scene: Scene, site: Site, files: dict[str, bytes], **fields: str) -> dict:
@@ -65,7 +96,7 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
         node.files["downloads/film.mp4"] = Resource(b"No.", status=status)
         if scene.get(link).outcome(film) != "right":
             passed.append(status)
-    expect("  the node's errors that reach readers", passed, [451])
+    expect("  the node's errors that reach readers", passed, [429, 451, 503])
     node.files["downloads/film.mp4"] = Resource(film, is_cut_off=True)
     expect("  the node breaks off", scene.get(link).outcome(film), "broken off")
     node.stop()

@@ -161,6 +161,7 @@ STEPS = {
     "faults": source_urls.faults,
     "limits": source_urls.limits,
     "servers": source_sites.servers,
+    "spent": source_sites.spent,
     "crowds": source_sites.crowds,
     "freshness": source_urls.freshness,
     "restarts": source_folders.restarts,

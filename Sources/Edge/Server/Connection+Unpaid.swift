@@ -1,0 +1,34 @@
+import Allowance
+import NIOCore
+import Primitives
+import Transport
+
+// The two kinds of responses that a node still gives when it cannot pay for any. Both stay on this machine.
+extension Connection {
+    /// Whether the allowance cannot pay for a page with a body of this length.
+    func cannotPay(forPage length: Int) -> Bool {
+        let usage = services.allowance.usage
+        return usage.cannotLease || roomForEssentials < ByteCount(opening + cost.ahead(Int64(length) + 2048))
+    }
+
+    /// Makes this connection free, and its next response the last. Only for a browser on this machine.
+    func waivePageCost() {
+        usage?.waive()
+        (head.keepsAlive, isUnpaid) = (false, true)
+    }
+
+    /// Tells a web server that stands in for this node while it is down that the node is running. Without an answer, it
+    /// would send the file itself. Its reader gets fewer bytes this way than with the server's own error page.
+    /// - Returns: false if the request is not from such a server.
+    func refuseThroughSite() -> Bool {
+        guard head.list("potluck-site") != nil, isFromProxy, isOnThisMachine else { return false }
+        flush()
+        usage?.resetUnanswered(services.allowance)
+        endUsage(isReset: false)
+        outgoing.beginHead(.unavailable, date: date.text(at: services.wallTime()))
+        outgoing.write(field: "Retry-After: ", "3600")
+        outgoing.endHead(contentLength: 0, keepsAlive: false)
+        linger()
+        return true
+    }
+}
