@@ -42,12 +42,20 @@ import Transport
 
     @Test(arguments: [
         ("https://api.telegram.org/bot1:A/sendMessage?chat_id=-7", ["chat_id": "-7", "text": "full"]),
-        ("https://push.example/hooks/message?token=A", ["title": "Potluck", "message": "full"]),
+        ("https://push.example/hooks/message?token=A", ["title": "Potluck", "message": "full", "priority": "5"]),
     ])
     func `have the fields that Telegram and Gotify want`(url: String, object: [String: String]) throws {
         let request = try NotificationTarget.request(to: url, "full")
-        #expect(try JSONDecoder().decode([String: String].self, from: Data(request.body ?? [])) == object)
+        let found = try JSONSerialization.jsonObject(with: Data(request.body ?? [])) as? [String: Any]
+        #expect(found?.mapValues { "\($0)" } == object)
         #expect(request.fields.contains { $0.name == "User-Agent" })
+    }
+
+    @Test func `are escaped for Slack, and short enough for ntfy`() throws {
+        let body = try NotificationTarget.request(to: "https://hooks.slack.com/services/a", "<!here> & b").body ?? []
+        #expect(try JSONDecoder().decode([String: String].self, from: Data(body))["text"] == "&lt;!here&gt; &amp; b")
+        let long = try NotificationTarget.request(to: "https://ntfy.sh/a", String(repeating: "€", count: 9000))
+        #expect((1_000...4_096).contains(long.body?.count ?? 0))
     }
 
     @Test func `send a password to another machine only with TLS`() throws {

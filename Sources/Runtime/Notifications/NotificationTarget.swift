@@ -14,6 +14,8 @@ enum NotificationTarget: Equatable {
     case mail(Mail)
     case command(String)
 
+    private static let lengthLimit = 2_000
+
     init(_ text: String) throws(NotificationFailure) {
         let scheme = text.prefix { $0 != ":" }.lowercased()
         if ["http", "https"].contains(scheme), text.dropFirst(scheme.count).hasPrefix("://") {
@@ -35,19 +37,26 @@ enum NotificationTarget: Equatable {
     static func request(to url: String, _ text: String) throws -> HTTPClientRequest {
         let parts = URLComponents(string: url)
         let path = parts?.path ?? ""
+        // Telegram and ntfy take 4,096 bytes, and `inert` may be twice as long.
+        let text = String(decoding: text.utf8.prefix(Self.lengthLimit), as: UTF8.self)
         // Names come from other members, and must not become mentions or links.
         let inert = text.replacing(#/[@<\]]/#.matchingSemantics(.unicodeScalar)) { "\($0.output)\u{200B}" }
-        var object: [String: String]?
+        var object: [String: Any]?
         if path.hasPrefix("/bot"), path.lowercased().hasSuffix("/sendmessage") {
             guard let chat = parts?.parameter("chat_id") else {
                 throw NotificationFailure(description: "Telegram needs “?chat_id=…” at the end of its URL")
             }
             object = ["chat_id": chat, "text": inert]
         } else if path.hasSuffix("/message"), parts?.parameter("token") != nil {
-            object = ["title": "Potluck", "message": text]
+            // Below priority 4, its app makes no sound.
+            object = ["title": "Potluck", "message": text, "priority": 5]
         } else if url.contains("hook"), parts?.host?.hasPrefix("ntfy.") != true {
-            // Discord refuses more than 2,000 characters.
-            object = ["text": inert, "content": String(String.UnicodeScalarView(inert.unicodeScalars.prefix(1_900)))]
+            // Slack wants three characters escaped, and Discord refuses more than 2,000.
+            let escaped = text.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
+            object = [
+                "text": parts?.host == "hooks.slack.com" ? escaped : inert,
+                "content": String(String.UnicodeScalarView(inert.unicodeScalars.prefix(1_900))),
+            ]
         }
         let fields = [
             HeaderField(name: "Content-Type", value: object == nil ? "text/plain; charset=utf-8" : "application/json"),
@@ -55,7 +64,7 @@ enum NotificationTarget: Equatable {
         ]
         return HTTPClientRequest(
             "POST", url, fields: fields,
-            body: try object.map { Array(try JSONEncoder().encode($0)) } ?? Array(text.utf8))
+            body: try object.map { Array(try JSONSerialization.data(withJSONObject: $0)) } ?? Array(text.utf8))
     }
 
     /// The mail with its message. Subject and text are encoded, so no character in them has a meaning for a server.
