@@ -44,6 +44,15 @@ import Testing
         #expect(heldBack(from: star) == 0)
     }
 
+    @Test mutating func `is not for a member that has only offered`() {
+        debts.borrowers.lend(.gigabytes(4), ofFileWith: .megabytes(10), to: star)
+        lend(100, to: lender)
+        debts.borrowers.lend(.gigabytes(2), ofFileWith: .megabytes(10), to: star)
+        #expect(heldBack(from: lender) == 4_300)
+        offer(3_000)
+        #expect(heldBack(from: lender) == 0)
+    }
+
     @Test mutating func `includes what the node keeps for surprises`() {
         offer(3_000)
         lend(4_000, to: star)

@@ -77,12 +77,9 @@ public struct Borrowers: Equatable, Sendable {
     ) -> Division {
         let isShort = borrowers.reduce(0) { $0 + $1.wanted } > Double(lendable.bytes)
         // A crowd empties small members first, so they cannot wait until a large one has lent.
-        let open = loans.map {
-            (branch: $0.branch, size: (isShort ? $0.offered : $0.lent) - (self[$0.branch]?.taken ?? 0))
-        }
-        .filter { $0.size > 0 }
+        let largest = loans.reduce(0) { max($0, (isShort ? $1.offered : $1.lent) - (self[$1.branch]?.taken ?? 0)) }
         // A member's status also falls for its own reasons. What this node has lent itself shows that there is a crowd.
-        let reserve = min(open.map(\.size).max() ?? 0, Double(min(most, taken).bytes))
+        let reserve = min(largest, Double(min(most, taken).bytes))
         let released = min(spare, ByteCount(clamping: reserve))
         let lendable = lendable + released
         var division = Division(forAll: lendable, released: released)
@@ -94,7 +91,8 @@ public struct Borrowers: Equatable, Sendable {
                 let claim = min(other.wanted, borrower.rank - other.rank)
                 return claim > Double(other.length.bytes) && other.length <= lendable ? sum + claim : sum
             }
-            let isDebtor = borrower.taken > 0 && !open.contains { $0.branch == borrower.branch }
+            let isDebtor =
+                borrower.taken > 0 && !loans.contains { $0.branch == borrower.branch && $0.lent > borrower.taken }
             let size = max(forOthers, isDebtor ? reserve : 0)
             guard size > 0 else { continue }
             let heldBack = min(lendable, ByteCount(clamping: size))
