@@ -23,7 +23,8 @@ import Testing
     ) -> Int {
         ids.indices.filter { !away.contains($0) }.reduce(0) { sum, sender in
             let due = nodes[sender].takeDue(at: now, absent: isKnown ? [ids[0]] : []) { _ in ids }
-            for (count, id) in due {
+            for (var count, id) in due {
+                if sender == 0 { count.terms?.signedAt = WallTime(milliseconds: time) }
                 var outcome = FileBudgets.Delivery.failed
                 if let receiver = ids.firstIndex(of: id), !away.contains(receiver),
                     let count = try? BudgetCount(wireBytes: count.wireBytes)
@@ -117,6 +118,23 @@ import Testing
         for _ in 0..<3 { exchange(time: 2600) }
         #expect(nodes[0].posted.map(\.sent) == [ByteCount(6000)])
         #expect((4000...4500).contains(read(2000, at: [1, 2, 3], away: [0], time: 2600)))
+    }
+
+    @Test(arguments: [2000, 15_000])
+    func `a holder that has missed a change learns of it from the others`(limit: Int) {
+        #expect(nodes[0].set(ByteCount(limit), for: file, in: period))
+        exchange(away: [3], time: 1)
+        exchange(away: [0, 3], isKnown: true)
+        for _ in 0..<2 { exchange(away: [0], isKnown: true) }
+        #expect((limit...limit + 10).contains(read(2000, at: [3], away: [0])))
+    }
+
+    @Test mutating func `a restored publisher learns what the holders have sent`() {
+        let backup = nodes[0].stored
+        let sent = read(2000, at: [1, 2])
+        nodes[0] = FileBudgets(own: ids[0], stored: backup)
+        for _ in 0..<3 { exchange() }
+        #expect(refusing == 4 && nodes[0].posted.map(\.sent) == [ByteCount(sent)])
     }
 
     @Test func `a holder that has missed the end of a budget forgets it`() {

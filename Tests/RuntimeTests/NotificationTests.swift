@@ -58,6 +58,18 @@ import Transport
         #expect((1_000...4_096).contains(long.body?.count ?? 0))
     }
 
+    @Test(arguments: [
+        "smpt://u:p@mail.example?to=a@b&from=c@d", "127.0.0.1:9/message?token=a&b=c", "ntfy.sh/topic", "me@example.org",
+        "true",
+        "none",
+    ])
+    func `do not run a mistyped address as a command`(text: String) throws {
+        #expect(throws: NotificationFailure.self) { try NotificationTarget(text) }
+        for command in ["./tell.sh", "/usr/bin/logger", "curl -d @- https://ntfy.sh/a", "bin/tell me@example.org"] {
+            #expect(try NotificationTarget(command) == .command(command))
+        }
+    }
+
     @Test func `send a password to another machine only with TLS`() throws {
         var mail = Mail(server: "smtp://mail.example:587", sender: "me@example.org", recipient: "a+b@example.org")
         (mail.user, mail.password, mail.needsTLS) = ("me@example.org", "p/w", true)

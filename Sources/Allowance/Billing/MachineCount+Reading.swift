@@ -25,11 +25,16 @@ extension MachineCount {
     ) -> Progress {
         let (wasRead, isNewSetting) = (isRead, setting != metered)
         if !wasRead { countUnread(sent: own.sent, received: own.received, at: reading.at) }
+        let wereMetered = cards.indices.filter { isMetered(cards[$0]) }
         metered = setting
         for index in cards.indices where isNewSetting {
             cards[index].isNamed = setting.names.contains(cards[index].name)
         }
         let progress = follow(reading, isNewSetting: isNewSetting, records: records)
+        // A card that the owner no longer names because it is gone has been billed all the same.
+        for place in wereMetered.reversed() where !cards[place].isPresent && !isMetered(cards[place]) {
+            carry(cards.remove(at: place))
+        }
         last = LastReading(boot: reading.boot, at: reading.at, highestIndex: reading.cards.map(\.index).max() ?? 0)
         isRead = meteredCards.contains(where: \.isPresent)
         if progress.gap > Self.shortestGap { gaps += progress.gap }

@@ -10,6 +10,8 @@ public struct BudgetTerms: Statement {
     public let publisher: NodeID
     public let limit: ByteCount
     public let period: Period
+    /// Later terms replace earlier ones.
+    public var signedAt = WallTime(milliseconds: 0)
     public var signature = Signature.none
 
     public var signer: SignerID { .node(publisher) }
@@ -24,11 +26,12 @@ public struct BudgetTerms: Statement {
         writer.write(limit)
         writer.write(period.starts)
         writer.write(period.ends)
+        writer.write(signedAt)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         (file, publisher, limit) = (try reader.fileID(), try reader.nodeID(), try reader.byteCount())
-        (period, signature) = (try reader.period(), try reader.signature())
+        (period, signedAt, signature) = (try reader.period(), try reader.wallTime(), try reader.signature())
     }
 }
 

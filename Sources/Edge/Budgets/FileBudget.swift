@@ -92,11 +92,17 @@ struct FileBudget: Sendable {
 
     /// The publisher's sum replaces what holders have told each other, and it is told at once what it has missed.
     mutating func take(fromPublisher count: BudgetCount) {
+        // A publisher repeats itself after a start, perhaps from a backup.
+        if count.sent <= others[publisher] ?? .zero, own.sent > .zero { exchanges[publisher] = nil }
         (own.period, own.limit, own.terms, others) = (count.period, count.limit, count.terms, [publisher: count.sent])
         exchanges = exchanges.filter { $0.key == publisher && $0.value.retry == nil }
     }
 
     mutating func take(_ count: BudgetCount, fromOtherHolder holder: NodeID) {
+        if let terms = count.terms, let known = own.terms, terms.signedAt > known.signedAt {
+            (own.terms, own.limit) = (terms, min(terms.limit, BudgetCount.unlimited))
+        }
+        if exchanges[holder]?.retry != nil { exchanges[holder] = nil }
         others[publisher] = max(others[publisher] ?? .zero, count.reported - own.reported)
         note(max(.zero, count.sent - count.reported), of: holder)
     }

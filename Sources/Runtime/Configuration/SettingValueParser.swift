@@ -77,7 +77,7 @@ enum SettingValueParser {
     /// `auto`, or a name that Linux accepts.
     static func interface(_ text: String) -> String? {
         guard text.lowercased() != "auto" else { return "auto" }
-        let names = text.split { $0 == "," || $0.isWhitespace }
+        let names = text.split { ",[]".contains($0) || $0.isWhitespace }
         let areValid = names.allSatisfy {
             $0.wholeMatch(of: #/[A-Za-z0-9_.+-]{1,15}/#) != nil && !["auto", "none"].contains($0.lowercased())
         }

@@ -6,13 +6,18 @@ extension Settings {
     func refuseEmptyFile() throws(SettingsError) {
         let (path, key) = (data + "/" + SettingsFile.name, Key.allowance)
         guard launchOptions.overrides[key.rawValue] == nil,
-            launchOptions.environment[key.environmentVariable]?.isEmpty ?? true,
-            FileManager.default.fileExists(atPath: data + "/identity.key"),
-            let bytes = FileManager.default.contents(atPath: path), bytes.allSatisfy({ $0 <= UInt8(ascii: " ") })
+            launchOptions.environment[key.environmentVariable]?.isEmpty ?? true, Self.hasEmptyFile(in: data)
         else { return }
         throw SettingsError(
             path,
             "the file is empty, so this node does not know its allowance; restore the file, or write your settings into "
                 + "it, such as “allowance: 10GB/month”")
+    }
+
+    static func hasEmptyFile(in data: String) -> Bool {
+        FileManager.default.fileExists(atPath: data + "/identity.key")
+            && FileManager.default.contents(atPath: data + "/" + SettingsFile.name)?.allSatisfy {
+                $0 <= UInt8(ascii: " ")
+            } == true
     }
 }

@@ -8,7 +8,9 @@ extension Settings {
     public static func save(_ overrides: [String: String], in data: String) -> Bool {
         let (manager, path) = (FileManager.default, data + "/" + SettingsFile.name)
         guard !manager.fileExists(atPath: path) || manager.isWritableFile(atPath: path) else { return false }
+        // One new line would make a file that has lost its allowance look complete.
         guard let text = SettingsFile.text(atPath: path),
+            overrides[Key.allowance.rawValue] != nil || !hasEmptyFile(in: data),
             let changed = SettingsFile.text(text, saying: inFile(overrides))
         else { return false }
         return changed == text || (try? SettingsFile.replace(in: data, with: changed)) != nil

@@ -37,8 +37,14 @@ struct NotificationSender: NotificationOperations {
         case .webhook(let url):
             var request = try NotificationTarget.request(to: url, text)
             request.timeLimit = .seconds(Self.timeLimitSeconds)
-            let code = try await client.sendToOwner(request).status
-            guard code / 100 == 2 else { throw NotificationFailure(description: "the webhook answered \(code)") }
+            let answer = try await client.sendToOwner(request)
+            guard answer.status / 100 != 2 else { return }
+            // Services explain a refusal in a short text, and web servers in a page.
+            let said = String(decoding: answer.body.prefix(200), as: UTF8.self).trimmingCharacters(in: .newlines)
+                .printable
+            throw NotificationFailure(
+                description:
+                    "the webhook answered \(answer.status)\(said.isEmpty || said.hasPrefix("<") ? "" : ": " + said)")
         case .mail(let mail):
             let filled = NotificationTarget.filled(
                 mail, subject: "\(subject): \(sentence.prefix(60))\(sentence.count > 60 ? "…" : "")", text,

@@ -29,6 +29,13 @@ enum NotificationTarget: Equatable {
             }
             self = .mail(try Self.mail(to: to, through: url))
         } else {
+            // A shell would run the part after an `&` of a mistyped URL, and succeed.
+            let isAddress = text.prefixMatch(of: #/\w+:\/|[\w-]+(\.[\w-]+)+(:\d+)?\/|\w+:\d+\/|[\w.+-]+@\w/#) != nil
+            guard !isAddress, SettingValueParser.flag(text) == nil, text.lowercased() != "none" else {
+                throw NotificationFailure(
+                    description:
+                        "it is no command, and does not begin with https://, http://, smtps://, smtp:// or mailto:")
+            }
             self = .command(text)
         }
     }

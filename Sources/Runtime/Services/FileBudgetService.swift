@@ -108,7 +108,10 @@ struct FileBudgetService: Service {
     private func deliver(_ count: BudgetCount, to node: NodeID) async {
         var (count, outcome) = (count, FileBudgets.Delivery.failed)
         let isOwn = count.terms?.publisher == identity.nodeID
-        if isOwn { count.terms = count.terms.map { identity.sign($0).value } }
+        if isOwn {
+            count.terms?.signedAt = SystemClock.wallTime
+            count.terms = count.terms.map { identity.sign($0).value }
+        }
         if let card = await inbox.ask({ $0.membership[node]?.card.value }) ?? nil {
             var result = await client.deliver(budget: count, to: card)
             // Version 0.3.0 cannot read the terms.
