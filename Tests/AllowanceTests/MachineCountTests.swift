@@ -32,14 +32,12 @@ private struct Machine {
         read()
     }
 
-    var truth: Int64 {
-        cards.filter { card in
-            if case .named(let names) = setting {
-                names.contains(card.shown.name)
-            } else {
-                card.shown.kind == .hardware
-            }
-        }.reduce(0) { $0 + $1.truth }
+    /// What has passed through cards that were gone when the setting ceased to name them.
+    var replaced: Int64 = 0
+    var truth: Int64 { cards.filter(isMetered).reduce(replaced) { $0 + $1.truth } }
+
+    func isMetered(_ card: Card) -> Bool {
+        if case .named(let names) = setting { names.contains(card.shown.name) } else { card.shown.kind == .hardware }
     }
 
     mutating func step() throws {
@@ -54,7 +52,9 @@ private struct Machine {
         case 7: setting = .billable
         case 8:
             let others = cards.dropFirst().filter { $0.shown.kind == .hardware && Bool.random(using: &chance) }
+            let gone = cards.indices.filter { !cards[$0].exists && isMetered(cards[$0]) }
             setting = .named(([cards[0]] + others).map(\.shown.name))
+            for index in gone where !isMetered(cards[index]) { replaced += exchange(&cards[index].truth, with: 0) }
         case 9:
             bill = try Bill(wireBytes: bill.wireBytes)
             pass(minutes: 90, isNodeSending: false)

@@ -100,17 +100,18 @@ extension NetworkTests {
             try await TestNetwork.with([.quick("home"), .quick("left"), .quick("right")]) { network in
                 let (home, holders) = (network.nodes[0], Array(network.nodes.dropFirst()))
                 let file = try network.makeFile("film.bin", Self.length)
-                _ = try await home.succeed(["post", "--budget", "1MB", file.path()])
+                _ = try await home.succeed(["post", "--budget", "2MB", file.path()])
                 let link = try await home.post(file, replicas: 2)
                 let readers = try Readers()
                 defer { readers.leave() }
                 #expect(try await readers.open(link + "?direct").isRight(file))
-                for (budget, isSpent) in [("1MB", true), ("10MB", false)] {
+                for (budget, isSpent) in [("2MB", true), ("10MB", false)] {
                     _ = try await home.succeed(["post", "--budget", budget, "--replicas", "2", file.path()])
                     try await holders.waitUntilEach("knows the budget", within: .seconds(60)) {
                         let url = $0.link(like: link) + "?direct"
-                        let answer = try await Outcome.of("/usr/bin/curl", ["-s", "-r", "0-0", url])
-                        return answer.output.contains("used up the budget") == isSpent
+                        let answer = try await Outcome.of(
+                            "/usr/bin/curl", ["-s", "-r", "0-0", "-o", "/dev/null", "-w", "%{http_code}", url])
+                        return answer.output == (isSpent ? "503" : "206")
                     }
                 }
                 await home.stop()
