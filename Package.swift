@@ -134,7 +134,7 @@ let package = Package(
             ["Overlay", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         module("Operations", ["Overlay"]),
         module("Buckets", ["Operations", "Storage", "Transport", "XMLTree", crypto]),
-        module("Library", ["Claims", "Edge", "Operations", "Storage", crypto]),
+        module("Library", ["Buckets", "Claims", "Edge", "Operations", "Storage", crypto]),
         module(
             "Console",
             [
@@ -146,7 +146,7 @@ let package = Package(
         .target(
             name: "Website",
             dependencies: [
-                "Library", "Drawing", "Buckets", "XMLTree", "CZlib", crypto,
+                "Library", "Drawing", "XMLTree", "CZlib", crypto,
                 .product(name: "CryptoExtras", package: "swift-crypto"),
             ],
             resources: ["site.css", "site.js", "download.js", "download-worker.js", "player.js", "icon.svg"].map {
@@ -165,7 +165,7 @@ let package = Package(
         .executableTarget(
             name: "node",
             dependencies: [
-                "Runtime", "Operations", "Catalogue", "Primitives", "Transport", "Simulation",
+                "Runtime", "Operations", "Catalogue", "Claims", "Primitives", "Transport", "Simulation",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
             swiftSettings: settings),
@@ -200,6 +200,7 @@ let package = Package(
         tests("Certificates", ["Certificates", "Transport", "IOTestSupport", crypto] + certificates),
         tests("Edge", ["Edge", "Storage", "CLinux", "IOTestSupport"] + nio),
         tests("Operations", ["Console", lifecycle, logging]),
+        tests("Library", ["Library"]),
         tests("Website", ["Website"]),
         tests("Buckets", ["Buckets"]),
         tests("Runtime", ["Runtime"]),

@@ -1,36 +1,20 @@
 import Catalogue
-import Crypto
 import Foundation
 import Operations
-public import Primitives
+import Primitives
 public import Storage
-import Transport
+public import Transport
 import XMLTree
-
-/// One version of an object.
-public struct BucketObject: Codable, Equatable, Sendable {
-    /// Below the folder.
-    public let key: String
-    let tag: String
-    public let length: ByteCount
-    /// In seconds since 1970.
-    public let modified: Int64
-    public let mediaType: String?
-    /// With some kinds of encryption, the tag only looks like an MD5 sum.
-    let isEncrypted: Bool
-
-    /// The same at all nodes.
-    public var version: FileID {
-        FileID(Bytes32(Array(SHA256.hash(data: Array("\(length.bytes) \(tag) \(key)".utf8)))) ?? .zero)
-    }
-}
 
 // Reading and listing.
 extension Bucket {
     private static let keyLimit = 1024
 
     /// Nil if there is none.
-    public func object(_ key: String) async throws -> BucketObject? {
+    public func object(_ key: String) async throws -> OriginFile? { try await describe(key)?.object }
+
+    /// The same, with the head of its response.
+    public func describe(_ key: String) async throws -> (object: OriginFile, head: AnswerHead)? {
         guard (settings.folder + key).utf8.count <= Self.keyLimit else { return nil }
         let head: AnswerHead
         do {
@@ -44,15 +28,15 @@ extension Bucket {
         }
         guard let tag = head.tag, tag.utf8.count <= 200, let length = head.length else { throw failure(Self.notS3) }
         guard length <= PieceGeometry.lengthLimit.bytes else { return nil }
-        return BucketObject(
+        var object = OriginFile(
             key: key, tag: tag, length: ByteCount(length),
-            modified: Int64(min(head.date("last-modified") ?? .now, .now).timeIntervalSince1970),
-            mediaType: head.fields.value(of: "content-type").flatMap { MediaType.isWellFormed($0) ? $0 : nil },
-            isEncrypted: head.fields.value(of: "x-amz-server-side-encryption")?.hasPrefix("aws:") == true)
+            modified: Int64(min(head.date("last-modified") ?? .now, .now).timeIntervalSince1970))
+        object.isEncrypted = head.fields.value(of: "x-amz-server-side-encryption")?.hasPrefix("aws:") == true
+        return (object, head)
     }
 
     /// Fails as `missing` if the object has changed.
-    public func reader(of object: BucketObject) -> ByteReader {
+    public func reader(of object: OriginFile) -> ByteReader {
         { try await self.perform(Request(key: object.key, fields: ["If-Match": object.tag], download: ($0, $1))) }
     }
 

@@ -38,6 +38,8 @@ public final class Bucket: Sendable {
 
     private static let attemptLimits = (usual: 6, long: 10)
     private static let firstPause = Duration.milliseconds(100)
+    /// A server that asks for a longer pause is tried again after this one.
+    private static let longestPause = Duration.seconds(30)
     private static let keysLifetime = Duration.seconds(2)
     /// Amazon refuses requests whose time is 15 minutes off.
     private static let skewLimit = 300.0
@@ -106,7 +108,8 @@ public final class Bucket: Sendable {
                         ? named(error) : failure(error, of: request.isWrite ? .write : request.operation)
                 }
                 // The pauses are random, so that many requests do not come back together.
-                try await Task.sleep(for: Self.firstPause * (Double(1 << attempts) * .random(in: 0.25...0.5)))
+                let pause = Self.firstPause * (Double(1 << attempts) * .random(in: 0.25...0.5))
+                try await Task.sleep(for: pause + min(error.pause ?? .zero, Self.longestPause))
                 attempts += 1
             }
         }
@@ -209,6 +212,10 @@ public final class Bucket: Sendable {
         fields["x-amz-content-sha256"] = Bytes32(Array(SHA256.hash(data: request.body ?? [])))?.hexadecimal
         fields["x-amz-security-token"] = keys?.token
         if request.body != nil { fields["Content-Type"] = "application/octet-stream" }
+        // A bucket with Object Lock takes nothing without it.
+        if request.method == "PUT" {
+            fields["Content-MD5"] = Data(Insecure.MD5.hash(data: request.body ?? [])).base64EncodedString()
+        }
         if skew != 0 {
             fields["X-Amz-Date"] = Date(timeIntervalSinceNow: skew).formatted(
                 .iso8601.dateSeparator(.omitted).timeSeparator(.omitted))

@@ -19,6 +19,8 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
     let cause: String
     var code = ""
     var bucket = ""
+    /// What `Retry-After` asks for.
+    var pause: Duration?
 
     init(_ cause: String, _ kind: Kind = .refused) { (self.cause, self.kind) = (cause, kind) }
 
@@ -57,7 +59,7 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
             self.init("does not exist; create it, or correct “s3”")
         } else if [404, 412, 416].contains(status) {
             self.init("lacks what was asked for (\(said)); check “endpoint” and “s3”", .missing)
-        } else if status >= 500 && status != 501 || status == 429
+        } else if status >= 500 && status != 501 || status == 408 || status == 429
             || ["InternalError", "SlowDown", "ServiceUnavailable", "RequestTimeout", "OperationAborted"].contains(code)
         {
             self.init("is overloaded or failing (\(said)); check its server", .passing)
@@ -71,5 +73,7 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
                         ? "the node has found no keys, so set “keys”" : "check its keys and their permissions"))
         }
         self.code = code
+        let seconds = head.fields.value(of: "retry-after").flatMap { UInt32($0) }.map(Double.init)
+        pause = (seconds ?? head.date("retry-after")?.timeIntervalSinceNow).map { .seconds(max(0, $0)) }
     }
 }

@@ -1,11 +1,12 @@
 import Crypto
 import Foundation
 import Primitives
+public import Storage
 
 /// Compares an object with its `ETag`: the MD5 sum of its bytes, or that of the sums of its parts with their number.
-public struct TagCheck {
+public struct TagCheck: Sendable {
     private let bucket: Bucket
-    private let object: BucketObject
+    private let object: OriginFile
     private let expected: String
     /// Nil unless the object was uploaded in parts.
     private let parts: Int64?
@@ -13,7 +14,7 @@ public struct TagCheck {
     private var (part, whole, offset) = (Insecure.MD5(), Insecure.MD5(), Int64(0))
 
     /// Nil if the tag is no such sum, or the server does not tell the size of the parts.
-    public init?(_ object: BucketObject, in bucket: Bucket) async throws {
+    public init?(_ object: OriginFile, in bucket: Bucket) async throws {
         guard !object.isEncrypted,
             let tag = object.tag.lowercased().wholeMatch(of: #/"?([0-9a-f]{32})(?:-([1-9][0-9]{0,4}))?"?/#)
         else { return nil }

@@ -13,6 +13,7 @@ public final class Library: Sendable {
     public let uploads: UploadReceiver
     public let allowances: AccountAllowances
     public let trees = Trees()
+    public let sources: SourceRegistry
     public let background: BackgroundWork
     public let now: @Sendable () -> WallTime
 
@@ -41,6 +42,7 @@ public final class Library: Sendable {
         report: @escaping @Sendable (String?) -> Void
     ) throws {
         (self.own, self.now) = (own, now)
+        sources = SourceRegistry(clock: .real(wallTime: now))
         background = BackgroundWork(report: report)
         store = try RecordStore(reading: database, through: access, trees: trees, now: now)
         contents = Contents(try database.keptPrivateLinks(), denials: denials)

@@ -100,6 +100,11 @@ public struct Router: Sendable {
 
     public subscript(file: FileID) -> RoutingFile? { files[file] }
 
+    /// Where readers reach a member; nil if it is unknown.
+    public func url(of node: NodeID, isSecure: Bool) -> String? {
+        nodes[node].map { (isSecure ? secureURL(of: $0.node) : nil) ?? $0.node.url }
+    }
+
     /// Why a file is no longer offered; nil if it is offered now, or never was.
     public func absence(of file: FileID) -> GoneReason? { absences[file] }
 

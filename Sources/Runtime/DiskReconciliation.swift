@@ -61,6 +61,8 @@ struct DiskReconciliation {
         }
         let length = if let length { length as ByteCount? } else { try folder.length(of: holding.file) }
         guard length == manifest.geometry.length else {
+            // Its source may only be missing for now, and finds out what has become of it.
+            if holding.isOwn, holding.isComplete, folder.target(of: holding.file) != nil { return }
             // A copy without any pieces may have no file on disk yet, so nothing is logged for it. A file that was
             // posted here gets an alert instead of a log line, since perhaps no other node has it.
             if !holding.isOwn, !holding.pieces.isEmpty || holding.pieces.count == 0 {

@@ -12,9 +12,9 @@ extension Website {
     static let keptDays = 2 * 366
 
     /// Call this once the library has its node.
-    public func start(sources host: (any SourceHost)? = nil) async {
+    public func start(importingThrough access: (any OldHostAccess)? = nil) async {
         await library.background.attempt(Self.tidying) { try await library.uploads.removeStrayFiles(isStarting: true) }
-        await attachSourcesIfNeeded(to: host)
+        oldHosts.withLock { $0 = access }
         await library.background.attempt(Self.saving) { _ = try await periodExchange(node.current()) }
     }
 
@@ -25,8 +25,7 @@ extension Website {
     /// fails is tried again at the next turn.
     /// - Parameter deliver: sends a report, and returns whether the publisher has taken it.
     public func maintain(
-        every interval: Duration, sources host: any SourceHost,
-        deliver: @Sendable (DownloadReport, NodeID) async -> Bool
+        every interval: Duration, deliver: @Sendable (DownloadReport, NodeID) async -> Bool
     ) async {
         let background = library.background
         var schedule = ReportSchedule(shortestPause: interval)
@@ -39,8 +38,6 @@ extension Website {
             await library.maintain()
             await background.attempt(Self.saving) { try await save(withTraffic: isTidying) }
             await background.attempt("report downloads to their publishers") { try await report(&schedule, deliver) }
-            await attachSourcesIfNeeded(to: host)
-            await attachedSources.withLock { $0 }?.maintain()
             guard isTidying, await background.attempt(Self.tidying, { try await tidy() }) else { continue }
             nextTidying = limits.now + Self.tidyingInterval
         }
@@ -50,7 +47,7 @@ extension Website {
     public func stop() async {
         await stopImports()
         await library.background.attempt(Self.saving) { try await save(withTraffic: true) }
-        attachedSources.withLock { $0 = nil }
+        oldHosts.withLock { $0 = nil }
     }
 
     /// - Parameter withTraffic: the traffic changes all the time, so saving it at each turn would keep an idle node's

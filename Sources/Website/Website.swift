@@ -1,7 +1,7 @@
 public import Edge
 public import Foundation
 public import Library
-public import Operations
+import Operations
 public import Primitives
 import Storage
 import Synchronization
@@ -16,7 +16,6 @@ public final class Website: Sendable {
         public var networkName: String?
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
-        public var sources: @Sendable () -> [String: Source] = { [:] }
         public var timeZone: @Sendable () -> TimeZone = { .gmt }
 
         public init(node: NodeID, name: String) {
@@ -40,7 +39,9 @@ public final class Website: Sendable {
     let imports = Mutex<[String: (job: ShowImport, task: Task<Void, Never>)]>([:])
     /// Changes of `node.yaml` run one after the other.
     let settingsLock = KeyedLocks<String>()
-    let attachedSources = Mutex<SourceLibrary?>(nil)
+    let nameLocks = KeyedLocks<StableName>()
+    /// Nil unless the node runs.
+    let oldHosts = Mutex<(any OldHostAccess)?>(nil)
 
     public init(_ settings: Settings, library: Library) { (self.settings, self.library) = (settings, library) }
 
@@ -51,7 +52,8 @@ public final class Website: Sendable {
 
 extension Website: WebsiteBackend {
     public func answers(below segment: String) -> Bool {
-        segment == "-" || library.read { $0.account(inPath: segment) != nil } || settings.sources()[segment] != nil
+        segment == "-" || segment == "robots.txt" || library.read { $0.account(inPath: segment) != nil }
+            || library.sources.settings[segment] != nil
     }
 
     public func page(replacing file: FileID, account: String?) -> String? {
@@ -59,21 +61,6 @@ extension Website: WebsiteBackend {
         var link = FileLink(node: "", file: next.file, name: "")
         link.account = next.accountInLinks
         return link.pagePath
-    }
-
-    public func hasPaths(below segment: String) -> Bool {
-        library.read { $0.trees[segment] != nil } || settings.sources()[segment] != nil
-    }
-
-    public func file(at request: PathRequest) async throws(HTTPError) -> PathFile? {
-        do {
-            guard let source = settings.sources()[request.segments[0]] else {
-                return try await library.file(at: request)
-            }
-            return try await sourceLibrary.file(for: request, in: source)
-        } catch {
-            throw HTTPError(describing: error)
-        }
     }
 
     public func file(named name: String, of account: String) -> NamedFile? {
@@ -96,31 +83,5 @@ extension Website: WebsiteBackend {
     public func page(explaining error: HTTPError, languages: String?) -> WebResponse {
         let text = preferredLanguage(in: languages)
         return Page(explaining: error, in: text).response(error.status, at: settings)
-    }
-}
-
-extension HTTPError {
-
-    init(describing error: any Error) {
-        switch error {
-        case let error as HTTPError: self = error
-        case let error as AdminError: self.init(HTTPStatus(error.kind), error.sentence)
-        // The errors of the disk contain paths, which concern only the owner.
-        default: self.init(.internalError, "This node cannot use its disk now; its owner has to check it.")
-        }
-    }
-}
-
-extension HTTPStatus {
-    init(_ kind: AdminError.Kind) {
-        self =
-            switch kind {
-            case .unusable: .badRequest
-            case .unknown: .notFound
-            case .gone: .gone
-            case .conflict: .conflict
-            case .tooLarge, .noRoom: .contentTooLarge
-            case .failed: .internalError
-            }
     }
 }

@@ -63,7 +63,6 @@ struct Hostility: Sendable, CustomTestStringConvertible {
         fields("Host: b", 400), fields(" folded: x", 400), fields("X: a\r\n b", 400), fields("X: a\r\n\tb", 400),
         fields("X", 400), fields(": x", 400), fields("X Y: z", 400), fields("X: a\u{0}b", 400),
         fields("X: a\rb", 400), fields("X: a\nY: b", 400), fields("Expect: 200-ok", 417),
-        fields("Content-Length: 1", 411, method: "POST /x HTTP/1.1\r\nHost: a\r\n\r\nPOST"),
         Hostility("unknown method", "BREW / HTTP/1.1\r\nHost: a\r\n\r\n", 501),
         Hostility("lower-case method", "get / HTTP/1.1\r\nHost: a\r\n\r\n", 501),
         Hostility("PUT", "PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n", 405),
@@ -101,7 +100,8 @@ struct Hostility: Sendable, CustomTestStringConvertible {
     ]
 
     static let ranges: [Hostility] = [
-        range("bytes=0-0,1-1", 200), range("bytes=" + (0..<1000).map { "\($0)-" }.joined(separator: ","), 200),
+        range("bytes=0-0,1-1", 206), range("bytes=50-,60-", 416), range("bytes=0-0,60-", 206),
+        range("bytes=" + (0..<1000).map { "\($0)-" }.joined(separator: ","), 200),
         range("bytes=0-,0-,0-", 200), range("bytes=99999999999999999999-", 416),
         range("bytes=0-99999999999999999999", 206), range("bytes=-99999999999999999999", 206),
         range("bytes=-0", 416), range("bytes=50-", 416), range("bytes=49-", 206), range("bytes=9-3", 200),

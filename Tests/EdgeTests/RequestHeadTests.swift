@@ -29,6 +29,10 @@ private func refusal(of text: String) -> HTTPStatus? {
 
 @Suite("Request heads")
 struct RequestHeadTests {
+    @Test func `a POST without a length has no body`() throws {
+        #expect(try parse("POST / HTTP/1.1\r\nHost: a\r\n\r\n").contentLength == 0)
+    }
+
     @Test
     func `a plain request is read`() throws {
         let head = try parse("GET /f/x/a%20b?via=1&why HTTP/1.1\r\nHost: a.example:80\r\nX-A:  b c\t\r\nx-a: d\r\n\r\n")
@@ -89,7 +93,6 @@ struct RequestHeadTests {
             ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 0x1\r\n\r\n", 400),
             ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length:\r\n\r\n", 400),
             ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9999999999999999999\r\n\r\n", 400),
-            ("POST / HTTP/1.1\r\nHost: a\r\n\r\n", 411),
             ("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n", 411),
             ("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip\r\n\r\n", 501),
             ("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked\r\n\r\n", 501),

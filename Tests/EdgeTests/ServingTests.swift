@@ -2,6 +2,7 @@ import Allowance
 import Glibc
 import Overlay
 import Primitives
+import Routing
 import Testing
 import Transport
 
@@ -50,8 +51,14 @@ struct ServingTests {
             sent += response.byteCount
         }
         let several = try await client.exchange(world.get(nil, "Range: bytes=0-1,3-4"))
-        #expect(several.status == 200)
-        #expect(several.body.count == 100_000)
+        let boundary = try #require(several["Content-Type"]?.split(separator: "multipart/byteranges; boundary=").first)
+        let type = try #require(world.routing.file(world.file)?.mediaType)
+        let parts = [0...1, 3...4].flatMap {
+            Array("\r\n--\(boundary)\r\nContent-Type: \(type)\r\n".utf8)
+                + Array("Content-Range: bytes \($0.lowerBound)-\($0.upperBound)/100000\r\n\r\n".utf8)
+                + world.content[$0]
+        }
+        #expect(several.status == 206 && several.body == parts + "\r\n--\(boundary)--\r\n".utf8)
         sent += several.byteCount
         #expect(world.allowance.usage.spent == ClassTotals(serving: ByteCount(sent)))
         let beyond = try await client.exchange(world.get(nil, "Range: bytes=100000-"))

@@ -93,10 +93,11 @@ struct TreeTests {
         try await paul.publish("radio.m3u", "https://radio.example/live")
         var head = HTTPRequestHead()
         try Array("GET / HTTP/1.0\r\nUser-Agent: player\r\n\r\n".utf8).withUnsafeBytes { try head.parse($0) }
-        let request = PathRequest(segments: ["paul", "radio.m3u"], head: head, client: .v4(1), connection: 1)
-        #expect(try await site.website.file(at: request)?.mayLeavePath == true)
+        let request = PathRequest(
+            segments: ["paul", "radio.m3u"], encodedPath: "", head: head, client: .v4(1), connection: 1)
+        #expect(try await site.library.file(at: request)?.mayLeavePath == true)
         try await paul.put("/paul/low/0.ts", "segment")
-        #expect(try await site.website.file(at: request)?.mayLeavePath == false)
+        #expect(try await site.library.file(at: request)?.mayLeavePath == false)
     }
 
     @Test func `lists names that sort around a slash, as text`() async throws {
@@ -150,9 +151,9 @@ struct TreeTests {
 
     private func read(_ path: String, connection: UInt64 = 9) async throws -> FileID? {
         let request = PathRequest(
-            segments: TreePath.segments(of: "paul/" + path), head: HTTPRequestHead(), client: .v4(1),
+            segments: TreePath.segments(of: "paul/" + path), encodedPath: "", head: HTTPRequestHead(), client: .v4(1),
             connection: connection)
-        guard case .posted(let file) = try await site.website.file(at: request)?.content else { return nil }
+        guard case .posted(let file) = try await site.library.file(at: request)?.content else { return nil }
         return file
     }
 

@@ -106,6 +106,7 @@ struct AdminRoutes: Sendable {
             accept(AdminAPI.Path.tokens) { try await accounts.perform($0 as TokenRequest) }
             get(AdminAPI.Path.sources) { try await accounts.sources() }
             accept(AdminAPI.Path.sources) { try await accounts.perform($0 as SourceRequest) }
+            accept(AdminAPI.Path.purges) { try await accounts.purge($0 as PurgeRequest) }
             add(accounts, to: router)
             get(AdminAPI.Path.names) { try await accounts.stableNames() }
             router.post(RouterPath(AdminAPI.Path.names)) { request, _ in

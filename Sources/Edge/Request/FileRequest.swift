@@ -17,6 +17,10 @@ struct FileRequest {
     var isForWebSeed = false
     /// Whether a member wants the bytes only to measure this node's line.
     var isSample = false
+    /// The `ETag`; nil for the ID in the link.
+    var tag: FileID?
+    /// Set if the reader wants several ranges. `range` is then as long as they are together.
+    var ranges: [Range<Int64>]?
 
     /// The bytes to send.
     var bytes: Range<Int64> {

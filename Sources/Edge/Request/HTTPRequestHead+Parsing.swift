@@ -173,11 +173,7 @@ extension HTTPRequestHead {
             }
             contentLength = Self.unknownLength
         }
-        if method == .post {
-            guard lengths == 1 || isChunked else {
-                throw HTTPError(.lengthRequired, "A POST request needs a Content-Length.")
-            }
-        } else if contentLength > 0, method != .patch, method != .put {
+        if contentLength > 0, method != .post, method != .patch, method != .put {
             throw HTTPError(.badRequest, "Only a POST, a PUT or a PATCH may have a body.")
         }
         // No request follows chunks, so none can be smuggled past a proxy that reads them differently.

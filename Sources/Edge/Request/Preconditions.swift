@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 
 /// The entity tag of a file, which is the same on every node: its FileID in quotes.
 struct EntityTag: Sendable {
@@ -52,15 +52,53 @@ extension HTTPRequestHead {
         return .met
     }
 
+    /// Whether the conditions of a `PUT` or `DELETE` are met.
+    /// - Parameter file: what the path leads to now; nil for nothing.
+    public func allowsChange(of file: FileID?, modified: Int64?) -> Bool {
+        guard let file else { return list("if-match") == nil }
+        let result = precondition(for: file, modified: modified)
+        // `If-Modified-Since` applies only to reading.
+        return result == .met || result == .notModified && list("if-none-match") == nil
+    }
+
+    /// Whether a condition has this file's tag.
+    func names(_ file: FileID) -> Bool {
+        let fields: [StaticString] = ["if-match", "if-none-match", "if-range"]
+        return fields.contains { EntityTag(file: file).isAmong(list($0)?.map { bytes[$0] } ?? [], weakly: true) }
+    }
+
     /// The requested part of the file: all of it if an `If-Range` condition fails, or if the method is not GET.
     func rangeRequest(for file: FileID, length: Int64, modified: Int64? = nil) -> RangeRequest {
-        guard method == .get, let range = only("range") else { return .whole }
+        rangeField(for: file, modified: modified).map { RangeRequest(bytes[$0], length: length) } ?? .whole
+    }
+
+    /// Those that the file has, of a request for several ranges. Nil if there are too many, or if they overlap: the reader
+    /// then gets the whole file.
+    func severalRanges(for file: FileID, length: Int64, modified: Int64?) -> [Range<Int64>]? {
+        guard let field = rangeField(for: file, modified: modified) else { return nil }
+        let (unit, items) = ("bytes=".utf8, bytes[field].split(separator: UInt8(ascii: ",")))
+        guard (2...RangeParts.limit).contains(items.count) else { return nil }
+        var ranges: [Range<Int64>] = []
+        for (index, item) in items.enumerated() {
+            switch RangeRequest(
+                (index == 0 ? [] : Array(unit)) + item.filter { $0 != UInt8(ascii: " ") }, length: length)
+            {
+            case .part(let range, _) where !ranges.contains(where: range.overlaps): ranges.append(range)
+            case .unsatisfiable: continue
+            case .part, .whole: return nil
+            }
+        }
+        return ranges
+    }
+
+    private func rangeField(for file: FileID, modified: Int64?) -> Range<Int>? {
+        guard method == .get, let range = only("range") else { return nil }
         for condition in values(of: "if-range") where !EntityTag(file: file).matches(bytes[condition]) {
             // `If-Range` may have a date instead of a tag. A FileID always stands for the same content, so an exactly
             // matching date is as reliable as the tag.
-            guard let modified, HTTPDate.second(in: text(condition)) == modified else { return .whole }
+            guard let modified, HTTPDate.second(in: text(condition)) == modified else { return nil }
         }
-        return RangeRequest(bytes[range], length: length)
+        return range
     }
 
     /// The date in the field of this name; nil if the field is missing, occurs more than once or has no valid date.

@@ -41,18 +41,19 @@ extension ByteBuffer {
     }
 
     /// Writes the fields that describe a file.
-    /// - Parameter modified: the second in which the file was posted; nil to omit `Last-Modified`.
-    mutating func writeFields(of request: FileRequest, modified: Int64?) {
+    /// - Parameters:
+    ///   - modified: the second in which the file was posted; nil to omit `Last-Modified`.
+    ///   - path: what the requested path leads to; nil for a link.
+    ///   - parts: set if the body has several ranges.
+    mutating func writeFields(
+        of request: FileRequest, modified: Int64?, path: PathFile? = nil, parts: RangeParts? = nil
+    ) {
         let file = request.file
-        let presentation = ContentHeaders(name: file.name, mediaType: file.mediaType, asked: request.link.name)
-        write(field: "Content-Type: ", presentation.mediaType.utf8)
-        write(field: "Content-Disposition: ", presentation.disposition.utf8)
-        write(field: "X-Content-Type-Options: ", "nosniff")
-        // Should a browser show such a file despite its disposition, the file still cannot run scripts in this origin.
-        if presentation.mayHaveScripts { write(field: "Content-Security-Policy: ", "sandbox") }
-
+        writeContent(
+            ContentHeaders(of: request, at: path), type: parts?.mediaType,
+            disposition: path?.fields["Content-Disposition"])
         write(field: "Accept-Ranges: ", "bytes")
-        if case .part(let part, _) = request.range {
+        if parts == nil, case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")
             write(decimal: part.lowerBound)
             writeStaticString("-")
@@ -61,18 +62,44 @@ extension ByteBuffer {
             write(decimal: file.length.bytes)
             writeStaticString("\r\n")
         }
-        writeEntityTag(request.link.id)
+        writeEntityTag(request.tag ?? request.link.id)
         if let modified { write(field: "Last-Modified: ", HTTPDate.format(modified)) }
         if let digest = file.sha256 {
             writeStaticString("Repr-Digest: sha-256=:")
             write(base64: digest)
             writeStaticString(":\r\n")
         }
-        writeCaching(of: request.link, lifetime: request.lifetime)
+        if let path {
+            writeCaching(of: path)
+            for (name, value) in path.fields.sorted(by: <) where name != "Content-Disposition" && name != "Age" {
+                writeString("\(name): \(value)\r\n")
+            }
+            if path.source != nil, path.body == nil { write(field: "Potluck-File: ", file.id.description.utf8) }
+        } else {
+            writeCaching(of: request.link, lifetime: request.lifetime)
+        }
         writeSharing()
         // Without this field, nginx would buffer the whole file before the reader downloads it, and this node would pay
         // for bytes that may never be read.
         write(field: "X-Accel-Buffering: ", "no")
+    }
+
+    /// - Parameters:
+    ///   - type: replaces that of `content`.
+    ///   - disposition: replaces it too, and must make the file a download.
+    mutating func writeContent(_ content: ContentHeaders, type: String? = nil, disposition: String? = nil) {
+        write(field: "Content-Type: ", (type ?? content.mediaType).utf8)
+        write(field: "Content-Disposition: ", (disposition ?? content.disposition).utf8)
+        write(field: "X-Content-Type-Options: ", "nosniff")
+        // Should a browser show such a file despite its disposition, the file still cannot run scripts in this origin.
+        if content.mayHaveScripts { write(field: "Content-Security-Policy: ", "sandbox") }
+    }
+
+    /// A path can lead to another file at any moment, unless its origin or its owner says otherwise.
+    mutating func writeCaching(of path: PathFile) {
+        let seconds = path.lifetime.components.seconds
+        write(field: "Cache-Control: ", "public, max-age=\(seconds), must-revalidate, no-transform".utf8)
+        if let age = path.fields["Age"] { write(field: "Age: ", age.utf8) }
     }
 
     /// The content of a link never changes, but the file may be withdrawn. So caches keep the file for a day at most.
@@ -150,6 +177,14 @@ extension ByteBuffer {
     /// Writes text as one path segment, with everything but unreserved characters percent-encoded.
     mutating func write(encodingSegment text: some Collection<UInt8>) {
         write(text, encodingAllBut: URLCharacters.isUnreserved)
+    }
+
+    /// Writes a slash before each segment of a decoded path.
+    mutating func write(encodingPath path: [UInt8]) {
+        for segment in path.split(separator: UInt8(ascii: "/")) {
+            writeStaticString("/")
+            write(encodingSegment: segment)
+        }
     }
 
     /// Writes all bytes in one call. If they were written one by one, the buffer would check its capacity and storage

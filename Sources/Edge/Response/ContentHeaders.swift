@@ -1,4 +1,5 @@
 import Catalogue
+import Routing
 import Transport
 
 /// The media type and the name under which a file is sent, restricted to what is safe for content posted by strangers.
@@ -31,6 +32,14 @@ struct ContentHeaders: Sendable {
         let type = Self.isMediaType(mediaType) ? mediaType : "application/octet-stream"
         self.mediaType = type
         disposition = (Self.isShown(type) ? "inline" : "attachment") + Self.parameters(of: name)
+    }
+
+    init(of request: FileRequest, at path: PathFile?) {
+        if let type = path?.mediaType {
+            self.init(name: String(decoding: request.link.name, as: UTF8.self), mediaType: type)
+        } else {
+            self.init(name: request.file.name, mediaType: request.file.mediaType, asked: request.link.name)
+        }
     }
 
     var mayHaveScripts: Bool { Self.isPage(mediaType) }

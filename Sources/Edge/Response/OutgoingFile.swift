@@ -10,7 +10,7 @@ struct TruncatedFile: Error {}
 /// An open file that is being sent. Other programs might write to the file meanwhile, so its bytes are verified.
 struct OutgoingFile {
     let handle: NIOFileHandle
-    /// The offset of its first byte, if it is a part of a `RemoteFile`.
+    /// The offset of its first byte, if it is a part of a `FileBody`.
     var start: Int64 = 0
     private let id: FileID
     /// Whether pieces of the file are still being written. If so, verified bytes are not verified again after each

@@ -31,7 +31,7 @@ struct ResponseBudget: Sendable {
     /// The allowance that this response must leave for other publishers' readers.
     private let withheld: ByteCount
     private var isOpenEnded: Bool
-    /// Whether slices also end where pieces do, as those of a `RemoteFile` may.
+    /// Whether slices also end where pieces do, as those of a `FileBody` may.
     private let isInPieces: Bool
     /// The bytes of the file that are not paid yet.
     private(set) var rest: Range<Int64>

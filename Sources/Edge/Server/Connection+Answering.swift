@@ -8,7 +8,7 @@ import Transport
 // Determines the requested resource and the sender of a request, and answers the request.
 extension Connection {
     /// The client that sent the request, perhaps through proxies.
-    var client: IPAddress { knownClient ?? settings.trustedProxies.client(of: head, from: peer) }
+    var client: IPAddress { current.client ?? settings.trustedProxies.client(of: head, from: peer) }
 
     /// Whether a reader sent the request. Only nodes sign requests, and readers do not use POST.
     var isFromReader: Bool { head.method != .post && !head.isSignedByNode }
@@ -57,7 +57,7 @@ extension Connection {
             return askToRetry(
                 after: .busyPause, "This node is serving as many clients as it can.", isStranger: isPost)
         }
-        guard !answerProxyCheck() else { return }
+        guard !answerProxyCheck(), !answerSiteCheck() else { return }
         do throws(HTTPError) {
             let target = try head.target(decodingInto: &decodedPath)
             if target == .nothing, followStableName(hasWaited: hasWaited) { return }
@@ -157,7 +157,9 @@ extension Connection {
             return wait(for: link)
         }
         noteProxy()
-        guard pathFile == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
+        if let format = current.path?.format { return answer(format, of: file, at: link) }
+        guard current.path == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
+        guard signer != nil || !followNeighbour(of: file, at: link) else { return }
         let access = signer == nil ? services.downloads?.access(to: file, name: link.name, account: linkAccount) : nil
         if let reason = access?.refusal { return refuse(HTTPError(reason)) }
         let lifetime = (access?.expires ?? file.expires).map {
@@ -200,10 +202,11 @@ extension Connection {
         of file: RoutingFile, at link: RequestedLink, to signer: NodeID? = nil, isResolved: Bool,
         lifetime: Duration? = nil, isForWebSeed: Bool = false
     ) {
-        // A path can lead to another file at any moment.
-        let lifetime = pathFile == nil ? lifetime : .zero
-        let (id, modified) = (link.id, modified(file))
-        switch head.precondition(for: id, modified: modified) {
+        let (version, length) = (pathVersion, file.length.bytes)
+        let (id, modified) = (version?.tag ?? link.id, modified(file))
+        // Older holders give a source's file its ID as the tag.
+        let known = version != nil && head.names(link.id) ? link.id : id
+        switch head.precondition(for: known, modified: modified) {
         case .failed:
             return respond(.preconditionFailed, text: "The condition of the request is not met.") {
                 $0.writeEntityTag(id)
@@ -213,15 +216,28 @@ extension Connection {
             return respond(bare: .notModified) {
                 $0.writeEntityTag(id)
                 if let modified { $0.write(field: "Last-Modified: ", HTTPDate.format(modified)) }
-                $0.writeCaching(of: link, lifetime: lifetime)
+                if let path = current.path {
+                    $0.writeCaching(of: path)
+                } else {
+                    $0.writeCaching(of: link, lifetime: lifetime)
+                }
                 $0.writeSharing()
             }
         case .met: break
         }
-        let request = FileRequest(
-            file: file, range: head.rangeRequest(for: id, length: file.length.bytes, modified: modified),
+        var request = FileRequest(
+            file: file, range: head.rangeRequest(for: known, length: length, modified: modified),
             client: client, signer: signer, link: link, isResolved: isResolved, lifetime: lifetime,
-            isForWebSeed: isForWebSeed, isSample: signer != nil && head.queryValue("sample") != nil)
+            isForWebSeed: isForWebSeed, isSample: signer != nil && head.queryValue("sample") != nil, tag: version?.tag)
+        if request.range == .whole, signer == nil, file.own == .complete || file.own == .none,
+            let ranges = head.severalRanges(for: known, length: length, modified: modified)
+        {
+            let start = ranges.map(\.lowerBound).min() ?? 0
+            request.range =
+                ranges.isEmpty
+                ? .unsatisfiable : .part(start..<ranges.reduce(start) { $0 + Int64($1.count) }, isOpenEnded: false)
+            request.ranges = ranges.count > 1 ? ranges : nil
+        }
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")
@@ -272,8 +288,11 @@ extension Connection {
     /// The time at which a file was posted, in seconds. Nil if that time is in the future by this node's clock, since a
     /// future date must not be sent (RFC 9110, section 8.8.2.1).
     func modified(_ file: RoutingFile) -> Int64? {
+        if let second = pathVersion?.modified {
+            return second * 1000 <= services.wallTime().milliseconds ? second : nil
+        }
         // If a stable name goes back to an earlier file, that has to look newer than the one in between.
-        let since = WallTime(milliseconds: (pathFile?.modified ?? head.namedSince ?? 0) * 1000)
+        let since = WallTime(milliseconds: (current.path?.modified ?? head.namedSince ?? 0) * 1000)
         return file.postedAt.map { max($0, since) }.flatMap {
             $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil
         }

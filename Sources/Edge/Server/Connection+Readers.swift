@@ -59,7 +59,9 @@ extension Connection {
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
         guard !request.isForWebSeed else {
-            if failure == .unaffordable, heldTimes == 0 { services.routing.traffic.turnedAway(from: request.file.id) }
+            if failure == .unaffordable, current.heldTimes == 0 {
+                services.routing.traffic.turnedAway(from: request.file.id)
+            }
             return holdWebSeedRequest()
         }
         if case .overQuota = failure, isFromProxy || head.addressFromCDN != nil,
@@ -67,7 +69,7 @@ extension Connection {
         {
             services.reportProxies(.further(request.client))
         }
-        guard !isBoundToPath(request) || pathFile?.mayLeavePath == true else {
+        guard !isBoundToPath(request) || current.path?.mayLeavePath == true else {
             return refuseAtPath(request, because: failure)
         }
         var query = query(for: request)
@@ -116,7 +118,7 @@ extension Connection {
         case .redirect(let node):
             redirect(
                 request, to: node, after: query.tried, by: linkAccount,
-                since: pathFile?.modified ?? head.namedSince, back: back)
+                since: current.path?.modified ?? head.namedSince, back: back)
         case .wait: wait(for: request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
@@ -131,7 +133,10 @@ extension Connection {
         guard !services.allowance.isSuspended else { return refuseSuspended() }
         let isPromised = isPromised(request, query)
         // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
-        if head.method != .head { services.routing.traffic.turnedAway(from: request.file.id) }
+        if head.method != .head {
+            services.routing.traffic.turnedAway(from: request.file.id)
+            current.path?.note(.refused)
+        }
         let untilPeriodEnds = max(.seconds(1), services.untilPeriodEnds())
         let untilServed = services.routing.untilServed(query, at: services.now())
         if isPromised {
@@ -206,8 +211,9 @@ extension Connection {
                 buffer.writeStaticString(".")
                 buffer.write(hexadecimal: back.node.word)
             }
+            writePathParameters(into: &buffer)
             buffer.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
-            buffer.writeEntityTag(link.id)
+            buffer.writeEntityTag(request.tag ?? link.id)
         }
     }
 

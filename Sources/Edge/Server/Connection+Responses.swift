@@ -154,7 +154,7 @@ extension Connection {
         from start: Int, bodyLength: Int, _ status: HTTPStatus, _ traffic: TrafficClass, isStranger: Bool = false
     ) {
         let length = outgoing.writerIndex - start
-        guard !isUnpaid else { return endPaid(status, traffic, .zero, sent: length, bodyLength: bodyLength) }
+        guard !current.isUnpaid else { return endPaid(status, traffic, .zero, sent: length, bodyLength: bodyLength) }
         let size = ByteCount(opening + cost.of(Int64(length)))
         let allowance = services.allowance
         let isAdmitted =

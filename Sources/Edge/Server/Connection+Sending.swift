@@ -21,28 +21,37 @@ extension Connection {
         let (modified, mirrors) = (modified(request.file), mirrorFields(for: request))
         guard head.method != .head else {
             return respond(bare: status, contentLength: Int64(request.bytes.count)) {
-                $0.writeFields(of: request, modified: modified)
+                $0.writeFields(of: request, modified: modified, path: current.path)
                 $0.writeBytes(mirrors)
             }
         }
         var bytes = channel.allocator.buffer(capacity: 1024)
         bytes.beginHead(status, date: date.text(at: services.wallTime()))
-        bytes.writeFields(of: request, modified: modified)
+        var parts = request.ranges.map {
+            RangeParts($0, of: request, type: ContentHeaders(of: request, at: current.path).mediaType)
+        }
+        bytes.writeFields(of: request, modified: modified, path: current.path, parts: parts)
         bytes.writeBytes(mirrors)
-        bytes.endHead(contentLength: Int64(request.bytes.count), keepsAlive: !isLast)
-        let remote = remoteFile(for: request)
+        bytes.endHead(contentLength: parts?.length ?? Int64(request.bytes.count), keepsAlive: !isLast)
+        let first = parts?.next(after: &bytes)
+        current.ranges = parts
+        try send(first ?? request, status, after: bytes)
+    }
+
+    private func send(_ request: FileRequest, _ status: HTTPStatus, after bytes: ByteBuffer) throws(SendFailure) {
+        let remote = body(for: request)
         guard remote?.isAvailable(request.bytes) != false else { throw .unreadable }
         let reservation = try reserve(for: request)
         let fetched = request.signer == nil ? remote?.firstFetch(for: request.bytes) ?? 0 : 0
         // The last bytes of the body are held back until this node has checked the file. Only readers need this,
         // because members verify the bytes themselves.
-        let isWatched = services.verification != nil && request.signer == nil && remote == nil
+        let isWatched = services.verification != nil && request.signer == nil && remote?.mayChange != false
         let end = WithheldBodyEnd(of: request.bytes, isGuarded: isWatched && !isEncrypted)
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
             withheld: services.routing.withheld(from: request.file, isCopy: request.signer != nil),
-            isInPieces: remote != nil,
+            isInPieces: remote?.mayChange == false,
             allowance: services.allowance)
         guard var budget else {
             reservation.giveBack(sent: 0, shared)
@@ -56,8 +65,8 @@ extension Connection {
             budget.settle(services.allowance)
             reservation.giveBack(sent: 0, shared)
             // It may have just moved to the bucket.
-            if remoteFile(for: request) != nil { return try send(request) }
-            if unposted == nil { services.unreadable(request.file.id, error) }
+            if body(for: request) != nil { return try send(request, status, after: bytes) }
+            services.unreadable(request.file.id, error)
             throw .unreadable
         }
         guard let countSent = beginCounting(request) else {
@@ -86,8 +95,9 @@ extension Connection {
         return DownloadTimer(isBehindProxy: isFromProxy, at: services.now())
     }
 
-    private func remoteFile(for request: FileRequest) -> (any RemoteFile)? {
-        if let unposted { unposted.remote } else { services.buckets?.remoteFile(request.file.id) }
+    /// Nil if the file is in the node's own folder.
+    private func body(for request: FileRequest) -> (any FileBody)? {
+        current.path?.body ?? services.buckets?.remoteFile(request.file.id)
     }
 
     /// Bytes that are fetched for a reader who does not take them count against its limit, at what they cost this node.
@@ -129,12 +139,14 @@ extension Connection {
         var download = ReaderDownload(
             file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
         (download.name, download.account) = (request.link.name, linkAccount)
-        download.path = pathFile
+        download.path = current.path
         download.isLikeAudit =
             PeerClient.isLikeAudit(request.bytes, userAgent: userAgent) && head.queryValue("via") != nil
             && head.value(of: "range")?.last?.isNumber == true
         if request.isForWebSeed { download.name.removeLast(FileResourceKind.webSeedEnding.count) }
-        if request.isForWebSeed || head.queryValue("part") != nil { download.extent = .part }
+        if request.isForWebSeed || head.queryValue("part") != nil || current.ranges?.isUnderWay == true {
+            download.extent = .part
+        }
         if head.queryValue("finished") != nil { download.extent = .lastPart }
         return beginCounting(download)
     }
@@ -156,7 +168,7 @@ extension Connection {
     private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {
         let descriptor: Int32
         do {
-            descriptor = try unposted?.open() ?? services.files.open(request.file.id)
+            descriptor = try services.files.open(request.file.id)
         } catch {
             if let failure = error as? any FileOpenError, failure.lacksDescriptors { shared.shed() }
             throw error
@@ -164,8 +176,7 @@ extension Connection {
         let isWhole = request.file.own == .complete
         return try OutgoingFile(
             request.file.id, descriptor, length: request.bytes.upperBound, isFilling: !isWhole && request.signer != nil,
-            isWatched: isWhole && isWatched,
-            unposted.map { UnpostedFileVerifier(unposted: $0) } ?? services.verification)
+            isWatched: isWhole && isWatched, services.verification)
     }
 
     /// Called when the response has ended. Its last bytes may still be on their way.
@@ -174,6 +185,12 @@ extension Connection {
             phase = .idle
             return close()
         }
+        var delimiter = ByteBuffer()
+        if let next = current.ranges?.next(after: &delimiter) {
+            phase = .idle
+            if (try? send(next, .partialContent, after: delimiter)) == nil { close() }
+            return
+        }
         finishResponse()
         advance()
     }
@@ -181,6 +198,7 @@ extension Connection {
     /// Answers a request whose file cannot be sent after all. No byte of the original response has been sent.
     func answer(_ request: FileRequest, insteadOfFile failure: SendFailure) {
         phase = .idle
+        guard current.ranges?.isUnderWay != true else { return close() }
         if failure == .unaffordable, services.allowance.isSuspended {
             refuseSuspended()
         } else if failure == .unaffordable, services.allowance.cannotLease {
@@ -234,7 +252,7 @@ extension Connection {
         let size = ByteCount(request.bytes.count)
         if request.isSample {
             // A file in a bucket would show the bucket's speed.
-            guard size <= SampleRequest.sizes.upperBound, remoteFile(for: request) == nil,
+            guard size <= SampleRequest.sizes.upperBound, body(for: request) == nil,
                 shared.sampleBudget.admit(size, of: services.allowance, at: services.now())
             else {
                 throw .overQuota(

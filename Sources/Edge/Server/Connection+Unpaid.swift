@@ -3,7 +3,7 @@ import NIOCore
 import Primitives
 import Transport
 
-// The two kinds of responses that a node still gives when it cannot pay for any. Both stay on this machine.
+// The responses that a node still gives when it cannot pay for any. They stay on this machine.
 extension Connection {
     /// Whether the allowance cannot pay for a page with a body of this length.
     func cannotPay(forPage length: Int) -> Bool {
@@ -11,10 +11,20 @@ extension Connection {
         return usage.cannotLease || roomForEssentials < ByteCount(opening + cost.ahead(Int64(length) + 2048))
     }
 
-    /// Makes this connection free, and its next response the last. Only for a browser on this machine.
+    /// Makes this connection free, and its next response the last. Only for a client on this machine.
     func waivePageCost() {
         usage?.waive()
-        (head.keepsAlive, isUnpaid) = (false, true)
+        (head.keepsAlive, current.isUnpaid) = (false, true)
+    }
+
+    /// Answers a web server that asks whether this node hangs. Returns false for all other requests.
+    func answerSiteCheck() -> Bool {
+        guard head.method == .head, head.pathText == "/-/running", isOnThisMachine, !head.namesClient,
+            head.list("potluck-site") != nil
+        else { return false }
+        waivePageCost()
+        respond(bare: .noContent) { _ in }
+        return true
     }
 
     /// Tells a web server that stands in for this node while it is down that the node is running. Without an answer, it

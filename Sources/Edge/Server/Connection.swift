@@ -42,10 +42,7 @@ final class Connection: ChannelDuplexHandler {
     private(set) var context: ChannelHandlerContext?
     var phase = Phase.idle
     var head = HTTPRequestHead()
-    /// The client of the current request, once it is known.
-    var knownClient: IPAddress?
-    /// Set if the current request is for a path of a tree or a source.
-    var pathFile: PathFile?
+    var current = CurrentRequest()
     lazy var number = UInt64.random(in: 0 ... .max)
     // Memory that one request after the other uses.
     var decodedPath: [UInt8] = []
@@ -69,12 +66,8 @@ final class Connection: ChannelDuplexHandler {
     /// Whether the connection can close without waiting for the client. It can if the client sends no further request
     /// and the response is small.
     var skipsLingering = false
-    /// Whether the last response of this connection costs nothing.
-    var isUnpaid = false
 
     var reader = RequestReader()
-    /// How often the current request for a web seed has been made to wait.
-    var heldTimes = 0
     private var timer = DeadlineTimer()
     /// Checks the client's pace while the socket has not taken all bytes of large responses; nil at other times.
     private var unsent: ResponsePaceCheck?
@@ -238,10 +231,10 @@ final class Connection: ChannelDuplexHandler {
                 close()
                 return false
             }
-            (skipsLingering, heldTimes, knownClient, pathFile) = (false, 0, nil, nil)
+            (skipsLingering, current) = (false, CurrentRequest())
             usage?.measure(socket)
             try reader.takeHead(length, into: &head)
-            knownClient = client
+            current.client = client
             if mayDelayAcknowledgements, head.method != .post {
                 mayDelayAcknowledgements = false
                 socket.acknowledgeAtOnce()
@@ -277,7 +270,7 @@ final class Connection: ChannelDuplexHandler {
         if isLast || reader.isAtEnd { return linger() }
         phase = .idle
         head.clear()
-        (knownClient, pathFile) = (nil, nil)
+        current = CurrentRequest()
         expect(within: unsent?.period ?? settings.idleLimit)
     }
 

@@ -97,7 +97,7 @@ final class FileResponseSender {
     private var shared: SharedServerState { connection.shared }
     private var allowance: LockedAllowance { connection.services.allowance }
     /// Whether this is a posted file that the disk should have.
-    private var isOnDisk: Bool { remote == nil && connection.unposted == nil }
+    private var isOnDisk: Bool { remote == nil }
 
     /// Whether the connection is still sending this response.
     private var isCurrent: Bool {
@@ -154,19 +154,10 @@ final class FileResponseSender {
 
     /// How many bytes can be sent now. Nil if the response waits for its source, or has ended because that has failed.
     private func availableBytes() -> Int64? {
-        guard !isOnDisk, !budget.rest.isEmpty else { return .max }
+        guard let remote, !budget.rest.isEmpty else { return .max }
         let (loop, bound) = (loop, NIOLoopBound(self, eventLoop: loop))
         let resume: @Sendable () -> Void = { loop.execute { bound.value.pump() } }
-        var count: Int64? = .max
-        // A player that asks for the end of a file in a bucket does not wait until all of it is checked.
-        if let unposted = connection.unposted, remote == nil || request.bytes.lowerBound == 0 {
-            count = unposted.available(from: budget.rest.lowerBound, orResume: resume)
-        }
-        if let remote, let allowed = count, allowed > 0 {
-            count = remote.available(from: budget.rest.lowerBound, in: &file, on: loop, orResume: resume).map {
-                min($0, allowed)
-            }
-        }
+        let count = remote.available(from: budget.rest.lowerBound, in: &file, on: loop, orResume: resume)
         guard count ?? 0 == 0 else { return count }
         endTurn(sent: 0)
         if count == nil { breakOff(TruncatedFile(), isUnsent: budget.sent == 0) }
@@ -318,7 +309,7 @@ final class FileResponseSender {
         guard left > 0 else {
             connection.slot?.report(.brisk)
             guard silence >= settings.leaseLimit else { return true }
-            guard budget.sent == 0, connection.unposted != nil else { return false }
+            guard budget.sent == 0, connection.current.isForUnposted else { return false }
             giveUp(because: .unreadable)
             return true
         }
@@ -397,7 +388,7 @@ final class FileResponseSender {
     /// bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
-        guard budget.traffic == .serving, more >= least, connection.unposted == nil else { return }
+        guard budget.traffic == .serving, more >= least, !connection.current.isForUnposted else { return }
         let region = connection.place(of: request.client).map { ReaderRegion($0) }
         connection.services.routing.traffic.add(more, of: request.file.id, to: region)
         counted = bodyOnWire

@@ -24,7 +24,7 @@ extension Connection {
     func answer(_ format: FileFormat, of file: RoutingFile, at link: RequestedLink) {
         let given = link.name.dropLast(format.rawValue.utf8.count + 1)
         // The peer protocol cannot name an account, so another one would pay.
-        let mayBeTorrent = !file.id.isPrivate && head.publishingAccount == nil
+        let mayBeTorrent = !file.id.isPrivate && linkAccount == nil
         guard let source = services.torrents, !format.isForTorrents || source.isOn && mayBeTorrent,
             let torrent = TorrentName(file.id, given.isEmpty ? Array(file.name.utf8) : Array(given))
         else { return refuse(HTTPError(.notFound, "This node has no such document for this file.")) }
@@ -110,7 +110,7 @@ extension Connection {
             + accountQuery
     }
 
-    private var accountQuery: String { head.publishingAccount.map { "&by=" + PeerProtocol.percentEncoded($0) } ?? "" }
+    private var accountQuery: String { linkAccount.map { "&by=" + PeerProtocol.percentEncoded($0) } ?? "" }
 
     private func directURL(at node: RoutingNode, _ link: RequestedLink, name: String) -> String {
         node.url + link.path(name: name.utf8) + directQuery(to: node.id, link)

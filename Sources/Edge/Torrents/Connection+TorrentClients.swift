@@ -68,8 +68,8 @@ extension Connection {
 
     /// Clients drop a web seed for good after `429` or `503`, and some after a redirect. So the request waits instead.
     func holdWebSeedRequest() {
-        heldTimes += 1
-        guard heldTimes <= Self.holdingLimit, !reader.inputEnded, !shared.isStopping else { return linger() }
+        current.heldTimes += 1
+        guard current.heldTimes <= Self.holdingLimit, !reader.inputEnded, !shared.isStopping else { return linger() }
         slot?.report(.slow)
         context?.read()
         ask {

@@ -4,10 +4,17 @@ import Torrent
 import Transport
 
 /// A document that describes a file. Its raw value is the ending of its link.
-enum FileFormat: String, CaseIterable {
+public enum FileFormat: String, CaseIterable, Sendable {
     case sha256, meta4, torrent, magnet
 
+    public init?(endingOf name: String) {
+        guard let dot = name.lastIndex(of: "."), dot > name.startIndex else { return nil }
+        self.init(rawValue: String(name[dot...].dropFirst()))
+    }
+
     var isForTorrents: Bool { self == .torrent || self == .magnet }
+
+    public var mediaType: String { "\(contentType)" }
 
     var contentType: StaticString {
         switch self {

@@ -1,6 +1,5 @@
-import CLinux
 import Catalogue
-import Overlay
+import NIOCore
 import Primitives
 import Routing
 
@@ -8,16 +7,16 @@ import Routing
 extension Connection {
     func answer(path segments: [String], of website: any WebsiteBackend) {
         guard segments.count > 1, head.bytes[head.path].last != UInt8(ascii: "/"), !head.isSignedByNode,
-            [.get, .head, .options].contains(head.method),
-            website.hasPaths(below: segments[0]) || PathFile.isPlaylist(segments[segments.count - 1])
+            [.get, .head, .options].contains(head.method), let paths = services.paths,
+            paths.hasPaths(below: segments[0]) || PathFile.isBound(segments[segments.count - 1])
         else { return pass(to: website, segments: segments) }
         guard head.method != .options else { return answerPreflight() }
         noteProxy()
-        let request = PathRequest(segments: segments, head: head, client: client, connection: isFromProxy ? 0 : number)
+        let request = PathRequest(
+            segments: segments, encodedPath: head.pathText, head: head, client: client,
+            connection: isFromProxy ? 0 : number)
         ask { () async -> Result<PathFile?, HTTPError> in
-            do throws(HTTPError) { return .success(try await website.file(at: request)) } catch {
-                return .failure(error)
-            }
+            do throws(HTTPError) { return .success(try await paths.file(at: request)) } catch { return .failure(error) }
         } then: { connection, result in
             switch result {
             case .success(let file?): connection.answer(file, named: Array(segments[segments.count - 1].utf8))
@@ -28,68 +27,95 @@ extension Connection {
     }
 
     private func answer(_ file: PathFile, named name: [UInt8]) {
-        pathFile = file
+        current.path = file
         switch file.content {
         case .posted(let id): answerFile(RequestedLink(id, name: name), outcome: nil)
         case .unposted(let unposted):
-            answerBytes(of: unposted.file, at: RequestedLink(unposted.file.id, name: name), isResolved: true)
+            answerBytes(of: unposted, at: RequestedLink(unposted.id, name: name), isResolved: true)
+        case .unmeasured:
+            respond(bare: .ok) {
+                $0.writeContent(
+                    ContentHeaders(name: String(decoding: name, as: UTF8.self), mediaType: file.mediaType ?? ""))
+                $0.write(field: "Cache-Control: ", "no-cache")
+                $0.writeSharing()
+            }
         }
     }
 
     /// Sends an object of a bucket to a member that has the same source.
     func answer(object name: String, to member: NodeID) {
-        guard let object = Base32.decode(name).flatMap({ services.buckets?.object($0, for: member) }) else {
-            return refuse(HTTPError(.notFound, "This node does not share this bucket with your node."))
+        guard let object = Base32.decode(name).flatMap({ services.buckets?.object($0, for: member) }),
+            case .unposted(let file) = object.content
+        else { return refuse(HTTPError(.notFound, "This node does not share this bucket with your node.")) }
+        current.path = object
+        answerBytes(of: file, at: RequestedLink(file.id, name: []), to: member, isResolved: true)
+    }
+
+    /// Programs such as pacman add an ending to the address that they were sent to, and mean a neighbour of the path
+    /// that they have asked for. So a redirect's address ends with that path.
+    /// - Returns: whether the request is of this kind, and has been sent back to the publisher.
+    func followNeighbour(of file: RoutingFile, at link: RequestedLink) -> Bool {
+        guard let path = head.decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
+            name.count > link.name.count, name.starts(with: link.name),
+            let url = file.publisher == services.own ? "" : services.routing.url(of: file.publisher, isSecure: isSecure)
+        else { return false }
+        respond(bare: .found, contentLength: 0) {
+            $0.writeStaticString("Location: ")
+            $0.write(url: url.utf8)
+            $0.write(encodingPath: path)
+            $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
         }
-        pathFile = PathFile(.unposted(object), modified: 0)
-        answerBytes(of: object.file, at: RequestedLink(object.file.id, name: []), to: member, isResolved: true)
+        return true
+    }
+
+    /// The `ETag` and the date of the source's path that the reader has asked for, here or before a redirect.
+    var pathVersion: (tag: FileID, modified: Int64)? {
+        if let path = current.path { return path.tag.map { ($0, path.modified) } }
+        guard let parts = head.queryValue("is").map({ head.text($0).split(separator: ".") }), parts.count == 2,
+            let tag = FileID(String(parts[0])), let modified = UInt32(parts[1])
+        else { return nil }
+        return (tag, Int64(modified))
+    }
+
+    /// The last parameters of a redirect.
+    func writePathParameters(into buffer: inout ByteBuffer) {
+        if let (tag, modified) = pathVersion { buffer.writeString("&is=\(tag).\(modified)") }
+        guard let path = current.path == nil ? head.decodedQueryValue("at") : decodedPath else { return }
+        buffer.writeStaticString("&at=")
+        buffer.write(encodingPath: path)
     }
 
     /// The parameter `by` of the requested link, or of the link that the requested path stands for.
-    var linkAccount: String? { pathFile == nil ? head.publishingAccount : pathFile?.ownerInLinks }
-
-    var unposted: (any UnpostedFile)? { if case .unposted(let file) = pathFile?.content { file } else { nil } }
+    var linkAccount: String? { current.path == nil ? head.publishingAccount : current.path?.ownerInLinks }
 
     /// Whether only this node can answer the request. Another one would take some names for a document about the file.
     func isBoundToPath(_ request: FileRequest) -> Bool {
-        guard pathFile != nil else { return false }
-        return unposted != nil || PathFile.isPlaylist(String(decoding: request.link.name, as: UTF8.self))
+        guard current.path != nil else { return false }
+        return current.isForUnposted || current.path?.isBound == true
+            || PathFile.isBound(String(decoding: request.link.name, as: UTF8.self))
             || FileResourceKind(name: request.link.name, of: request.file) != .bytes
     }
 
     func isSentAtPath(_ request: FileRequest) -> Bool {
-        pathFile != nil
+        current.path != nil
             && (request.file.length <= PathFile.smallLimit && request.file.own == .complete || isBoundToPath(request))
     }
 
     func refuseAtPath(_ request: FileRequest, because failure: SendFailure) {
         switch failure {
-        case .unreadable where unposted != nil:
+        case .unreadable where current.isForUnposted:
             askToRetry(after: .busyPause, "This file has just changed at its source, or has not arrived from there.")
         case .unreadable: refuseUnreadable()
         case .overQuota(let reason, let pause, let sentence):
             shared.count(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)
         case .unaffordable:
+            current.path?.note(.refused)
+            // A reader who comes back has the file copied.
+            let pause = max(.seconds(1), services.untilAffordable(ByteCount(request.bytes.count)))
             askToRetry(
-                after: max(.seconds(1), services.untilAffordable(ByteCount(request.bytes.count))),
+                after: current.isForUnposted ? min(pause, .unreachablePause) : pause,
                 "Only this node can send this file now, and it has no allowance left for it.")
         }
-    }
-}
-
-/// Lets the bytes of an unposted file pass as long as it does not change.
-struct UnpostedFileVerifier: OutgoingPieceVerifier {
-    struct Changed: Error {}
-
-    let unposted: any UnpostedFile
-
-    func isVerified(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
-        unposted.isUnchanged(on: descriptor) && clinux_is_cached(descriptor, bytes.lowerBound, Int64(bytes.count)) != 0
-    }
-
-    func verify(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) throws {
-        clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
-        guard unposted.isUnchanged(on: descriptor) else { throw Changed() }
     }
 }

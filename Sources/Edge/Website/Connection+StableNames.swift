@@ -8,7 +8,7 @@ extension Connection {
     func followStableName(hasWaited: Bool) -> Bool {
         // The command `get` of version 0.2 needs the link at this node. It is known by not having a `User-Agent`.
         guard head.method == .get, head.query == nil, head.has("user-agent"), !head.isSignedByNode,
-            let named = namedFile, !PathFile.isPlaylist(named.name), let file = services.routing.file(named.file),
+            let named = namedFile, !PathFile.isBound(named.name), let file = services.routing.file(named.file),
             file.publisher == services.own,
             !file.id.isPrivate,
             budgetRenewal(of: file, name: Array(named.name.utf8), account: named.account) == nil,

@@ -98,7 +98,7 @@ extension Connection {
     /// Pages are paid for like files. When that allowance is used up, they may take a part of the allowance for
     /// redirects. Nil if the response cannot be paid for.
     private func traffic(for response: WebResponse) -> TrafficClass? {
-        guard response.contentType != nil, !isUnpaid else { return .answers }
+        guard response.contentType != nil, !current.isUnpaid else { return .answers }
         let usage = services.allowance.usage
         // The head takes less than 2048 bytes.
         let size = ByteCount(opening + cost.ahead(Int64(response.body.count) + 2048))

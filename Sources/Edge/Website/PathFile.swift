@@ -5,6 +5,8 @@ public import Routing
 public struct PathRequest: Sendable {
     /// Decoded; the first is the account or the source.
     public var segments: [String]
+    /// As the reader has written it.
+    public var encodedPath: String
     public var head: HTTPRequestHead
     public var client: IPAddress
     /// A random number for the connection; 0 for that of a proxy, which many readers share.
@@ -13,11 +15,30 @@ public struct PathRequest: Sendable {
     public var household: AddressRange { client.household }
 }
 
+/// Finds the files of trees and sources.
+public protocol PathBackend: Sendable {
+    /// Whether a tree or a source has this name. Called on the event loop.
+    func hasPaths(below segment: String) -> Bool
+    /// Nil if the website has to answer, for example for a folder.
+    func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
+}
+
 /// What a path of a tree or a source leads to.
 public struct PathFile: Sendable {
     public enum Content: Sendable {
         case posted(FileID)
-        case unposted(any UnpostedFile)
+        /// Its ID stands for a version, and its bytes are in `body`.
+        case unposted(RoutingFile)
+        /// For `HEAD`: nobody knows its length without fetching it.
+        case unmeasured
+    }
+
+    /// What becomes of a reader's request at this node.
+    public enum Event: Sendable {
+        case began(size: Int64)
+        case ended(sent: Int64, of: Int64)
+        /// Only a copy could have served it.
+        case refused
     }
 
     public let content: Content
@@ -25,40 +46,42 @@ public struct PathFile: Sendable {
     public let modified: Int64
     /// The account that pays; nil for a source.
     public let account: String?
+    /// Nil for a posted file.
+    public var body: (any FileBody)?
+    /// Set if the reader has asked for a document about the file.
+    public var format: FileFormat?
     /// The name of the source that the path belongs to.
     public var source: String?
     /// The parameter `by` for redirects and for counting, if another owner has the plain link.
     public var ownerInLinks: String?
+
+    /// Its `ETag`. If this is set, `modified` is its date, whenever it was posted.
+    public var tag: FileID?
+    /// Nil for that of its name or its posting.
+    public var mediaType: String?
+    /// How long browsers may keep it.
+    public var lifetime = Duration.zero
+    /// Further fields of its responses. Their values are printable.
+    public var fields: [String: String] = [:]
+    /// Whether only this node can send it rightly, whatever its name.
+    public var isBound = false
     /// Whether even a playlist is redirected if this node cannot send it. One without a folder may name whole URLs.
     public var mayLeavePath = false
-    /// Called with the bytes that this node begins to send, and with the negative of those that it has then not sent.
-    public var noteDemand: @Sendable (Int64) -> Void = { _ in }
+
+    public var note: @Sendable (Event) -> Void = { _ in }
+    /// For an unposted file: takes a closure to call with the posted one, if it ever is posted.
+    public var whenPosted: (@Sendable (@escaping @Sendable (RoutingFile) -> Void) -> Void)?
 
     /// Up to this size, a redirect would take longer than the file.
     public static let smallLimit = ByteCount.kibibytes(64)
-    /// Such files name others by relative addresses, which work only at their path.
-    private static let playlistEndings = [".m3u8", ".m3u", ".mpd", ".pls", ".xspf", ".css"]
+    private static let boundEndings = [
+        ".m3u8", ".m3u", ".mpd", ".pls", ".xspf", ".css", ".js", ".mjs", ".gltf", ".zsync",
+    ]
 
     public init(_ content: Content, modified: Int64, account: String? = nil) {
         (self.content, self.modified, self.account) = (content, modified, account)
     }
 
-    public static func isPlaylist(_ name: String) -> Bool {
-        playlistEndings.contains(where: name.lowercased().hasSuffix)
-    }
-}
-
-/// A file of a source that is sent while it is still being fetched or hashed.
-public protocol UnpostedFile: Sendable {
-    /// Its ID stands for this version, and not for the content. While bytes are being written, its own copy is `filling`.
-    var file: RoutingFile { get }
-    /// If this is set, the file is not opened.
-    var remote: (any RemoteFile)? { get }
-    /// The caller closes the descriptor.
-    func open() throws -> Int32
-    func isUnchanged(on descriptor: Int32) -> Bool
-    /// How many bytes from this offset on may be sent; nil if they will never come. If none, `resume` is called later.
-    func available(from offset: Int64, orResume resume: @escaping @Sendable () -> Void) -> Int64?
-    /// Calls `body` with the posted file, if it ever is posted.
-    func whenPosted(_ body: @escaping @Sendable (RoutingFile) -> Void)
+    /// Playlists, style sheets and modules name other files by relative addresses, which work only at their path.
+    public static func isBound(_ name: String) -> Bool { boundEndings.contains(where: name.lowercased().hasSuffix) }
 }

@@ -11,11 +11,6 @@ public protocol WebsiteBackend: Sendable {
 
     /// The path of the page that has taken the place of a replaced file's. Called on the event loop.
     func page(replacing file: FileID, account: String?) -> String?
-    /// Whether a tree or a source has this name. Called on the event loop.
-    func hasPaths(below segment: String) -> Bool
-
-    /// Nil if `respond` has to answer, for example for a folder.
-    func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
 
     /// The task is cancelled if the client of a GET request goes away.
     /// - Throws: an error that the server sends as a page to browsers, and as a sentence to other programs.

@@ -106,12 +106,12 @@ extension Library {
 
     /// The file at a path below an account. Of a publication and a tree's file with the same name, the later has it.
     /// Nil if there is none, or if the answer is a redirect to a publication's link.
-    public func file(at request: PathRequest) async throws -> PathFile? {
+    func file(inTreeAt request: PathRequest) async throws -> PathFile? {
         let account = request.segments[0]
         let name = StableName(account: account, name: TreePath.composed(request.segments.dropFirst()))
         if let publication = read({ $0.index.byName[name] }) {
             // The command `get` of version 0.2 needs a redirect. It is known by not having a `User-Agent`.
-            guard PathFile.isPlaylist(name.name), refusal(of: publication) == nil,
+            guard PathFile.isBound(name.name), refusal(of: publication) == nil,
                 request.head.value(of: "user-agent") != nil
             else { return nil }
             var file = PathFile(

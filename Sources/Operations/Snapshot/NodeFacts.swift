@@ -70,6 +70,7 @@ public struct NodeFacts: Equatable, Sendable {
     public var billing: BillingFacts?
     public var savings: SavingsView?
     public var store: StoreView?
+    public var sources: [String: SourceCounts]?
     /// Files whose objects the store has lost.
     public var lostFiles: Set<FileID> = []
     public var offersTorrents = false

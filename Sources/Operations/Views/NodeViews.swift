@@ -55,6 +55,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var savings: SavingsView?
     /// Nil if all files are on the disk, and stay there.
     public var store: StoreView?
+    /// By their names; nil without sources.
+    public var sources: [String: SourceCounts]?
     public var line: LineView?
 }
 

@@ -5,6 +5,7 @@ public import Primitives
 public protocol SourceAdministration: Sendable {
     func sources() async throws -> [SourceView]
     func perform(_ request: SourceRequest) async throws -> SourceView
+    func purge(_ request: PurgeRequest) async throws -> PurgeView
 }
 
 /// Where the files below a name come from. It has a folder, a URL or a bucket.
@@ -21,6 +22,18 @@ public struct Source: Codable, Equatable, Sendable {
     public var cache: ByteCount?
     /// For a folder or a bucket: false if it has no index pages.
     public var index: Bool?
+    /// For a URL: whether files that come with a cookie are shared.
+    public var cookies: Cookies?
+    /// For a URL: the other hosts to which it may redirect.
+    public var follow: [String]?
+    /// For a URL: true if a link's query is a part of the file's name.
+    public var query: Bool?
+    /// The other sites whose pages may use its files; nil for all.
+    public var embed: [String]?
+    /// For how many seconds browsers may keep its files, whatever the origin says.
+    public var lifetime: Int64?
+
+    public enum Cookies: String, Codable, Sendable { case ignore, refuse }
 
     public static let usualCache = ByteCount.gigabytes(2)
     /// The most sources of a node.
@@ -38,6 +51,17 @@ public struct Source: Codable, Equatable, Sendable {
         return bucket
     }
 
+    /// - Parameter names: `*.example.org` stands for all hosts below that one.
+    public static func hosts(_ names: [String], include host: String) -> Bool {
+        names.contains { $0 == host || $0.hasPrefix("*.") && host.hasSuffix($0.dropFirst()) }
+    }
+
+    /// A host's name as people give it, perhaps as a link.
+    public static func host(_ text: String) -> String {
+        let rest = text.trimmingCharacters(in: .whitespaces).split(separator: "://").last ?? ""
+        return rest.prefix { !"/:".contains($0) }.lowercased()
+    }
+
     /// What is wrong with a source of this name, as the end of a sentence.
     public func complaint(as name: String) -> String? {
         guard name != "peer" else { return "the name “peer” is reserved for requests between nodes; choose another" }
@@ -48,6 +72,15 @@ public struct Source: Codable, Equatable, Sendable {
         guard [folder, url, s3].count(where: { $0 != nil }) == 1 else {
             return "“\(name)” needs either a folder or a url, or s3"
         }
+        guard url != nil || cookies == nil && follow == nil && query == nil else {
+            return "cookies, follow and query apply only to a url"
+        }
+        if let host = ((follow ?? []) + (embed ?? [])).first(where: {
+            $0.wholeMatch(of: #/(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*/#) == nil
+        }) {
+            return "“\(host.excerpt)” is not a host's name; write for example cdn.example.org or *.example.org"
+        }
+        guard (0...366 * 86_400).contains(lifetime ?? 0) else { return "a lifetime is at most a year" }
         if let bucket { return bucket.complaint }
         guard endpoint ?? region ?? keys == nil, free == nil else {
             return "endpoint, region, keys and free apply only to s3"
@@ -93,8 +126,47 @@ public struct SourceView: Codable, Equatable, Sendable {
     public var problem: String?
     /// For a bucket: the names of the members that have the same source.
     public var siblings: [String]?
+    public var requests: SourceCounts?
+    /// For a source that has just been added: what is withheld, and what will probably not work.
+    public var remarks: [String]?
 
     public init(name: String, source: Source, link: String) {
         (self.name, self.source, self.link) = (name, source, link)
     }
+}
+
+/// What has become of the requests for a source's files since the node started.
+public struct SourceCounts: Codable, Equatable, Sendable {
+    /// For files that were here, and for those that had to be fetched or hashed.
+    public var hits = 0
+    public var misses = 0
+    public var notFound = 0
+    /// By their cause.
+    public var failures: [String: Int] = [:]
+
+    public init() {}
+
+    /// Such as “120 hits, 8 misses, 2 not found; failed: 3 cookie”.
+    public var summary: String {
+        let causes = failures.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($1) \($0)" }
+        return
+            "\(hits) \(hits == 1 ? "hit" : "hits"), \(misses) \(misses == 1 ? "miss" : "misses"), \(notFound) not found"
+            + (causes.isEmpty ? "" : "; failed: " + causes.joined(separator: ", "))
+    }
+}
+
+/// The body of `POST /v1/purges`.
+public struct PurgeRequest: Codable, Equatable, Sendable {
+    /// A source's name with the beginning of paths, or the link of that.
+    public var path: String
+
+    public init(path: String) { self.path = path }
+}
+
+public struct PurgeView: Codable, Equatable, Sendable {
+    public var path: String
+    /// How many of the files that the node has known begin with it.
+    public var files: Int
+
+    public init(path: String, files: Int) { (self.path, self.files) = (path, files) }
 }

@@ -1,10 +1,11 @@
+import Allowance
 import Buckets
 import Catalogue
-public import Edge
+import Edge
 import Foundation
 import Operations
 import Primitives
-public import Storage
+import Storage
 import Synchronization
 import Transport
 
@@ -32,8 +33,13 @@ struct BucketContext: Sendable {
         Bucket(settings, environment: ProcessInfo.processInfo.environment) {
             [client = settings.isFree ? freeClient : client] request, traffic, accepting, sink throws(HTTPClientError)
             in
-            try await client.download(request, paying: traffic, accepting: accepting, into: sink)
+            try await client.download(request, paying: traffic.map(affordable), accepting: accepting, into: sink)
         }
+    }
+
+    /// When nothing is left for readers, a file is fetched only so that other nodes can copy it.
+    func affordable(_ traffic: TrafficClass) -> TrafficClass {
+        traffic == .serving && allowance.usage.remaining(for: .serving) < .mebibytes(1) ? .replication : traffic
     }
 
     /// Keeps them, so that a download can end after its file was withdrawn.
@@ -48,8 +54,6 @@ struct BucketContext: Sendable {
         }
     }
 }
-
-extension CachedFile: RemoteFile {}
 
 extension Collection where Element: Sendable {
     /// Ends at the first error.

@@ -9,7 +9,6 @@ import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
-import Website
 
 /// Connects the store and the sources with the public server, and runs their periodic work.
 final class BucketService: Service, BucketBackend {
@@ -19,15 +18,19 @@ final class BucketService: Service, BucketBackend {
     private static let deletedTogether = 64
 
     let store: OwnStore
-    let sources: BucketSources
+    let sources: SourceRegistry
+    let origins: OriginAccess
     let mover: StoreMover
     private let context: BucketContext
     private let failedDeletion = Mutex<String?>(nil)
     private let failedInspection = Mutex<String?>(nil)
     private let spentOnTorrents = Mutex((period: UInt32(0), bytes: ByteCount.zero))
 
-    init(_ context: BucketContext, _ database: Database) throws {
-        (self.context, store, sources) = (context, try OwnStore(context, database), BucketSources(context))
+    init(_ context: BucketContext, _ database: Database, sources: SourceRegistry) throws {
+        (self.context, store, self.sources, origins) = (
+            context, try OwnStore(context, database), sources, OriginAccess(context)
+        )
+        sources.open(origins, besideCaches: [OwnStore.cacheName])
         mover = StoreMover(store)
     }
 
@@ -38,9 +41,9 @@ final class BucketService: Service, BucketBackend {
         case nil: return nil
         case .store(let url):
             return context.fileStore.manifests.length(of: id).map { store.file(id, in: url, length: $0) }
-        case .source(let found, let version):
-            let file = try? sources.file(found, version: version, postedAs: id)
-            if file == nil { Task { await sources.lose(id) } }
+        case .source(let found, _):
+            let file = sources.file(id, in: found)
+            if file == nil { Task { await origins.lose(id) } }
             return file
         }
     }
@@ -67,15 +70,19 @@ final class BucketService: Service, BucketBackend {
 
     func remoteFile(_ file: FileID) -> (any RemoteFile)? { cachedFile(file) }
     func answer(proofs: [UInt8], of member: NodeID) -> [UInt8] {
-        sources.siblings.answer(proofs, of: member, sources.buckets)
+        origins.siblings.answer(proofs, of: member, sources.buckets)
     }
-    func object(_ name: [UInt8], for member: NodeID) -> (any UnpostedFile)? { sources.object(name, for: member) }
+    func object(_ name: [UInt8], for member: NodeID) -> PathFile? {
+        origins.object(name, for: member).flatMap {
+            sources.file(forSibling: $0.object, mayFetch: $0.mayFetch, from: context.own)
+        }
+    }
 
     // MARK: Periodic work
 
     /// Nothing waits for this work at a stop, since a bucket may hang. Each step can be interrupted.
     func run() async throws {
-        let (settings, store, mover, sources) = (context.settings, store, mover, sources)
+        let (settings, store, mover, sources, origins) = (context.settings, store, mover, sources, origins)
         let storeState: @Sendable () -> [String] = { [self] in
             [settings.current.store?.url ?? ""] + identities(withHealth: false)
         }
@@ -86,7 +93,7 @@ final class BucketService: Service, BucketBackend {
             },
             Chore(every: Self.tick) {
                 await sources.followSettings()
-                await sources.siblings.update(sources.buckets)
+                await origins.siblings.update(sources.buckets)
                 return true
             },
             Chore(every: Self.tick, longestPause: .seconds(600), trigger: storeState) { [self] in await deleteUnwanted()
@@ -124,7 +131,7 @@ final class BucketService: Service, BucketBackend {
         var sentences: [String] = []
         for case let sentence? in [
             mover.problem, failedDeletion.withLock(\.self), failedInspection.withLock(\.self), store.problem,
-            sources.problem,
+            sources.wrongBytes,
         ]
             + inUse.map(\.problem)
         where !sentences.contains(where: { $0.hasSuffix(sentence.split(separator: ". ").last ?? "") }) {

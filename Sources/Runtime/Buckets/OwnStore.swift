@@ -11,7 +11,6 @@ import Routing
 import Storage
 import Synchronization
 import Transport
-import Website
 
 /// Keeps the files that are posted here in the bucket of the setting `store`, and reads them from there.
 ///

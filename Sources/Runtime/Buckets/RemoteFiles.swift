@@ -1,9 +1,8 @@
-import Buckets
 import Foundation
+import Library
 import Primitives
 import Storage
 import Synchronization
-import Website
 
 /// Which of this node's files are in a bucket and not on its disk. To the catalogue, they are complete here.
 final class RemoteFiles: Sendable {

@@ -64,7 +64,7 @@ struct NestedSettingReader {
         var sources: [String: Source] = [:]
         for (name, node) in reader.node.mapping?.isEmpty == true ? [] : try reader.entries(among: nil) {
             let source = try Self(key: reader.key, node: node, line: node.line, path: reader.path).source(
-                among: ["folder", "url", "index"] + bucketParts)
+                among: ["folder", "url", "index", "cookies", "follow", "query", "embed", "lifetime"] + bucketParts)
             if let complaint = source.complaint(as: name) { throw reader.error(node.line, complaint) }
             sources[name] = source
             guard sources.count <= Source.limit else {
@@ -97,6 +97,16 @@ struct NestedSettingReader {
             case "cache":
                 source.cache = try one(
                     value, { ByteCount($0) }, or: "is not an amount; write for example 2GB")
+            case "cookies":
+                source.cookies = try one(
+                    value, { Source.Cookies(rawValue: $0.lowercased()) }, or: "is neither “ignore” nor “refuse”")
+            case "follow": source.follow = try list(value, Source.host)
+            case "embed": source.embed = try list(value, Source.host)
+            case "query":
+                source.query = try one(value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            case "lifetime":
+                source.lifetime = try one(
+                    value, { Int64($0) ?? Duration($0)?.components.seconds }, or: "is not a time; write for example 1h")
             default:
                 source.index = try one(
                     value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")

@@ -319,7 +319,10 @@ public struct SettingDeclarations: Sendable {
         .parts(NestedSettingReader.sources), default: { _ in [:] }, change: .byReloading,
         "Existing files that the network serves at /<name>/<path>; '\(program) source add' writes this. 'folder': a "
             + "folder of this machine, without index pages if 'index' is false. Or 'url': a folder of a website, of "
-            + "which up to 'cache' (2GB) is stored here. Or 's3': a bucket, with the parts of 'store'. Default: none.")
+            + "which up to 'cache' (2GB) is stored here. Or 's3': a bucket, with the parts of 'store'. 'embed': the only "
+            + "other sites that may use its files. 'lifetime': how long browsers may keep them. For a url: 'cookies: "
+            + "ignore', 'follow' with the hosts that it may redirect to, and 'query: true' if a link's query names another "
+            + "file. Default: none.")
 
     public let store: Setting<BucketSettings?> = Setting(
         "store", example: "{s3: 's3://radio/potluck/', endpoint: 'https://s3.example', region: garage}",

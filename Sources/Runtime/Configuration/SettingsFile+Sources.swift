@@ -45,6 +45,7 @@ extension SettingsFile {
 
     private static func parts(of source: Source) -> String {
         func quoted(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
+        func list(_ hosts: [String]) -> String { "[\(hosts.map(quoted).joined(separator: ", "))]" }
         let cache = source.cache.map {
             ByteCount(NumberFormat.size($0)) == $0 ? NumberFormat.size($0) : "\($0.bytes) B"
         }
@@ -52,7 +53,10 @@ extension SettingsFile {
             ("folder", source.folder.map(quoted)), ("url", source.url.map(quoted)), ("s3", source.s3.map(quoted)),
             ("endpoint", source.endpoint.map(quoted)), ("region", source.region.map(quoted)),
             ("keys", source.keys.map(quoted)), ("free", source.free?.description), ("cache", cache),
-            ("index", source.index?.description),
+            ("index", source.index?.description), ("cookies", source.cookies?.rawValue),
+            ("follow", source.follow.map(list)),
+            ("query", source.query?.description), ("embed", source.embed.map(list)),
+            ("lifetime", source.lifetime.map { "\($0)s" }),
         ]
         .compactMap { word, value in value.map { "\(word): \($0)" } }.joined(separator: ", ")
     }

@@ -72,6 +72,7 @@ struct StatusReader: StatusOperations {
         facts.billing = bill.bill.facts(settings, in: facts.period, at: facts.wallClock)
         facts.savings = savings()
         facts.store = buckets.mover.view(posted: overlay.catalogue.postedCount)
+        facts.sources = library.sources.counts
         facts.lostFiles = buckets.store.lost
         facts.offersTorrents = settings.torrents
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())

@@ -1,4 +1,5 @@
 import Edge
+import Library
 import Operations
 import Overlay
 import Primitives
@@ -76,7 +77,10 @@ extension NodeRunner {
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {
         var (client, free, connections) = (peers, peers, HTTPClient.Settings())
+        // Each source can have all its connections, so that one that hangs delays no other.
         connections.connectionsPerHost = 2 * PieceCache.fetchLimit
+        connections.connections = (Source.limit + 1) * connections.connectionsPerHost
+        connections.transfers = 4 * connections.connections
         client.httpClient = try HTTPClient(settings: connections)
         free.httpClient = try HTTPClient(settings: connections)
         let context = BucketContext(
@@ -84,7 +88,7 @@ extension NodeRunner {
             writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client,
             freeClient: free
         ) { [replacement] in replacement.remaining != nil }
-        return try BucketService(context, database)
+        return try BucketService(context, database, sources: library.sources)
     }
 
     func executor(_ network: Network) -> ActionExecutor {

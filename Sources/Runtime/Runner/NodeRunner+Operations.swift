@@ -31,17 +31,16 @@ extension NodeRunner {
         let metrics = settings.metrics.map {
             MetricsServer(of: operations, on: $0, logger: logger) { [alerts] in alerts.raise(.metrics, $0) }
         }
+        let interval = settings.pulse ?? WebsiteService.usualInterval
+        let sources = SourceService(
+            library, publisher: publisher, routing: routing, settings: network.liveSettings, every: interval)
         let website = WebsiteService(
-            website: website,
-            sources: SourceService(
-                publisher: publisher, routing: routing, client: network.client, settings: network.liveSettings),
-            inbox: inbox, client: network.client,
-            interval: settings.pulse ?? WebsiteService.usualInterval)
+            website: website, folder: folder, inbox: inbox, client: network.client, interval: interval)
         let notifier = Notifier(
             status: operations.status, sender: NotificationSender(settings: limits, client: network.client),
             writeQueue: writeQueue, alerts: alerts,
             interval: settings.pulse.map { min($0, Notifier.usualInterval) } ?? Notifier.usualInterval)
-        return [website, notifier] + (metrics.map { [$0] } ?? [])
+        return [sources, website, notifier] + (metrics.map { [$0] } ?? [])
     }
 
     private var commands: DurableCommands { DurableCommands(inbox: inbox, alerts: alerts) }

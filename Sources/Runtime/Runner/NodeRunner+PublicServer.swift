@@ -65,6 +65,7 @@ extension NodeRunner {
             verification: CachingPieceVerifier(manifest: fileStore.manifestIfStored, isOutside: PieceFolder.isOutside))
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
         services.website = website
+        services.paths = library
         services.downloads = website
         services.budgets = budgets
         services.buckets = buckets

@@ -1,65 +1,56 @@
-import CDispatch
 import Catalogue
-import CoreFoundation
+import Dispatch
 import Edge
-import Foundation
+import Library
 import Operations
 import Overlay
 import Primitives
 import Routing
+import ServiceLifecycle
 import Storage
+import Synchronization
 import Transport
-import Website
 
-/// Lets the website's sources use the node.
-struct SourceService: SourceHost {
-    /// The packaged service sees nothing below these.
-    private static let hiddenFolders = ["/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"]
+/// Runs the periodic work of the library's sources, and lets them post their files.
+final class SourceService: SourceHost, Service {
+    /// Beyond this many files, `linked` is forgotten.
+    private static let linkLimit = 20_000
 
-    let publisher: FilePublisher
-    let routing: Edge.RoutingTable
-    let client: PeerClient
-    let settings: LiveSettings
+    private let library: Library
+    private let publisher: FilePublisher
+    private let routing: Edge.RoutingTable
+    private let settings: LiveSettings
+    private let interval: Duration
+    /// The version that each file's link was last seen to lead to.
+    private let linked = Mutex<[FileID: String]>([:])
 
-    var folder: PieceFolder { publisher.folder }
-    var buckets: any BucketSourceHost { publisher.buckets.sources }
-    var dataDirectory: String { settings.current.data }
+    init(
+        _ library: Library, publisher: FilePublisher, routing: Edge.RoutingTable, settings: LiveSettings,
+        every interval: Duration
+    ) {
+        (self.library, self.publisher, self.routing, self.settings, self.interval) = (
+            library, publisher, routing, settings, interval
+        )
+    }
+
+    private var folder: PieceFolder { publisher.folder }
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown { [self] in
+            repeat { await library.maintainSources(through: self) } while (try? await Task.sleep(for: interval)) != nil
+        }
+        await library.stopSources()
+    }
 
     func save(_ request: SourceRequest) async throws {
         try settings.check()
-        do { try SettingsFile.save(request, in: dataDirectory) } catch { throw AdminError(.unusable, "\(error)") }
+        do { try SettingsFile.save(request, in: settings.current.data) } catch {
+            throw AdminError(.unusable, "\(error)")
+        }
         await settings.reload()
     }
 
     func report(_ problem: String?) { publisher.alerts.update(.sources, problem) }
-
-    func advice(on error: StorageError, in folder: String) -> String {
-        if dataDirectory == Settings.packagedData, Self.hiddenFolders.contains(where: (folder + "/").hasPrefix),
-            access(folder, F_OK) != 0
-        {
-            return "the service cannot see \(folder); move it to /srv, or add “[Service]”, “ProtectHome=tmpfs” and "
-                + "“BindReadOnlyPaths=\(Self.quoted(folder))” with `systemctl edit potluck`, and restart it."
-        }
-        if case .noPermission(let path) = error { return Self.advice(onPermissionFor: path) }
-        return access(folder + "/", F_OK) == 0
-            ? "\(error)" : "there is no folder \(folder); mount it, or correct node.yaml."
-    }
-
-    /// Changes nothing below the path, since files that only their owner may read have to stay so.
-    private static func advice(onPermissionFor path: String) -> String {
-        let user = getpwuid(geteuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(geteuid())"
-        let start = "the user \(user) may not read \(path.printable);"
-        var facts = stat()
-        guard stat(path, &facts) == 0, facts.st_gid != 0, facts.st_mode & S_IRGRP != 0,
-            let group = getgrgid(facts.st_gid)
-        else {
-            return "\(start) if all users may, run `chmod o+rX \(quoted(path.printable))`."
-        }
-        return
-            "\(start) run `adduser \(user) \(String(cString: group.pointee.gr_name))` and `systemctl restart potluck`."
-    }
-
-    private static func quoted(_ path: String) -> String { "'\(path.replacing("'", with: "'\\''"))'" }
 
     func answers(for file: FileID) async -> Bool {
         if routing.file(file)?.own == .complete { return true }
@@ -71,12 +62,12 @@ struct SourceService: SourceHost {
     }
 
     func keep(
-        _ id: FileID, as described: RoutingFile, in object: SourceObject?,
+        _ id: FileID, in object: SourceObject?,
         commit: @escaping @Sendable (_ storesBytes: Bool) async throws -> Void
     ) async throws {
         let catalogue = try await publisher.catalogue()
-        let (own, isInFolder) = (catalogue.route(of: id)?.own, described.own == .complete && object == nil)
-        if case .filling = own, isInFolder { throw AdminError(.conflict, "This node is fetching the same content.") }
+        let own = catalogue.route(of: id)?.own
+        if case .filling = own, object == nil { throw AdminError(.conflict, "This node is fetching the same content.") }
         let isKept = own == .complete && (object == nil ? folder.target(of: id) == nil : !publisher.isKeptBySource(id))
         let isPosted = catalogue.isPosted(here: id)
         let publisherOfCopy = catalogue.entries.posting(of: id)?.publisher
@@ -84,7 +75,7 @@ struct SourceService: SourceHost {
             if isKept, isPosted { return try await commit(false) }
             // A copy for a member that does not have this source may be the last one, and stays on the disk.
             guard let object,
-                !isKept || publisherOfCopy.map({ publisher.buckets.sources.siblings.has(object.source, $0) }) == true
+                !isKept || publisherOfCopy.map({ publisher.buckets.origins.siblings.has(object.source, $0) }) == true
             else { return try await commit(true) }
             try await publisher.buckets.store.post(id, in: object) { try await commit(true) }
         }
@@ -94,12 +85,19 @@ struct SourceService: SourceHost {
         routing.file(file)?.holders.count { $0.isComplete && $0.id != publisher.identity.nodeID } ?? 0
     }
 
-    func link(_ file: FileID, to target: String) async throws { try await publisher.fileStore.link(file, to: target) }
+    func tie(_ file: FileID, to place: SourceFile) async throws {
+        guard let version = await DispatchQueue.global().perform({ [folder] in folder.linkedVersion(of: file) }),
+            version != linked.withLock({ $0[file] })
+        else { return }
+        if version != place.version { try await publisher.fileStore.link(file, to: place.path) }
+        linked.withLock {
+            if $0.count >= Self.linkLimit { $0 = [:] }
+            $0[file] = place.version
+        }
+    }
 
-    func download(
-        _ request: HTTPClientRequest, accepting: @escaping @Sendable (AnswerHead) -> Bool,
-        into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
-    ) async throws(HTTPClientError) -> HTTPClientResponse {
-        try await client.download(request, accepting: accepting, into: sink)
+    func tie(_ file: FileID, to object: SourceObject) async throws {
+        guard case .source(let known, _) = publisher.fileStore.remote[file], known != object else { return }
+        try await publisher.buckets.store.post(file, in: object) {}
     }
 }

@@ -6,6 +6,7 @@ import Operations
 import Overlay
 import Primitives
 import ServiceLifecycle
+import Storage
 import Transport
 import Website
 
@@ -15,15 +16,15 @@ struct WebsiteService: Service {
     static let usualInterval = Duration.seconds(10)
 
     let website: Website
-    let sources: SourceService
+    let folder: PieceFolder
     let inbox: Inbox
     let client: PeerClient
     let interval: Duration
 
     func run() async throws {
-        await website.start(sources: sources)
+        await website.start(importingThrough: self)
         await cancelWhenGracefulShutdown {
-            await website.maintain(every: interval, sources: sources) { report, publisher in
+            await website.maintain(every: interval) { report, publisher in
                 guard let card = await inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
                     return false
                 }
@@ -38,6 +39,16 @@ struct WebsiteService: Service {
     }
 }
 
+extension WebsiteService: OldHostAccess {
+    func download(
+        _ request: HTTPClientRequest, accepting: @escaping @Sendable (AnswerHead) -> Bool, into sink: @escaping ByteSink
+    )
+        async throws(HTTPClientError) -> HTTPClientResponse
+    {
+        try await client.download(request, accepting: accepting, into: sink)
+    }
+}
+
 extension DurableWriteQueue: DatabaseAccess {}
 
 extension Website.Settings {
@@ -45,7 +56,6 @@ extension Website.Settings {
         self.init(node: node, name: settings.name)
         details = OperatorDetails(contact: settings.contact, notice: settings.notice)
         networkName = settings.networkName
-        sources = { live.current.sources }
         timeZone = { live.current.timeZone }
         country = { locator.country(of: $0) }
     }

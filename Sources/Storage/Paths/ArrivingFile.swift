@@ -20,8 +20,7 @@ public struct ArrivingFile: Sendable {
         Array(try incoming.file.read(atMost: count, at: offset))
     }
 
-    /// The caller closes the descriptor.
-    public func open() throws(StorageError) -> Int32 { try incoming.file.duplicate() }
+    public var reader: ByteReader { incoming.file.reader(of: FileID(.zero)) }
 
     /// Like `Ingest.finish`.
     public func finish() throws(StorageError) -> IngestedFile {

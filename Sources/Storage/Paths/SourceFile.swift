@@ -2,6 +2,7 @@ import CDispatch
 public import Catalogue
 import CoreFoundation
 import Foundation
+import Overlay
 public import Primitives
 
 /// One version of a file in a `SourceFolder`. Calls wait for the disk.
@@ -15,25 +16,34 @@ public struct SourceFile: Sendable {
     public let version: String
     /// When it last changed, in seconds since 1970.
     public let changed: Int64
+    public let device: UInt64
     /// Stays the same for an open file that is only renamed, replaced or deleted.
     private let content: [Int]
 
     init(_ path: String, _ facts: stat) {
         self.path = path
         length = ByteCount(facts.st_size)
-        changed = Int64(facts.st_ctim.tv_sec)
+        (changed, device) = (Int64(facts.st_ctim.tv_sec), UInt64(facts.st_dev))
         content = [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
         version = "\(facts.st_ino) \(facts.st_size) \(facts.st_ctim.tv_sec).\(facts.st_ctim.tv_nsec)"
     }
 
     /// The caller closes the descriptor.
-    public func open() throws -> Int32 {
+    public func open() throws -> Int32 { try opened().duplicate() }
+
+    public func read(_ bytes: Range<Int64>, into sink: @escaping ByteSink) async throws {
+        let file = try await DispatchQueue.global().perform(opened)
+        try await file.reader(of: FileID(.zero))(bytes, sink)
+        guard isUnchanged(on: file.descriptor) else { throw Changed() }
+    }
+
+    @Sendable private func opened() throws -> OpenFile {
         let file = try OpenFile(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
         // A folder on the way may have become a link to the outside.
         guard current(on: file.descriptor)?.version == version,
             linkTarget("/proc/self/fd/\(file.descriptor)")?.utf8.elementsEqual(path.utf8) == true
         else { throw Changed() }
-        return try file.duplicate()
+        return file
     }
 
     /// Whether a result of `open` still has this version's bytes.

@@ -1,4 +1,5 @@
 import CDispatch
+public import Claims
 import CoreFoundation
 import Foundation
 import Primitives
@@ -9,12 +10,9 @@ public struct SourceFolder: Sendable {
     public enum Item: Sendable {
         case file(SourceFile)
         case folder(path: String)
-        /// It is missing, or not for the public.
+        case withheld(Privacy)
         case nothing
     }
-
-    /// A web server runs such files, and their text often has passwords.
-    private static let programEndings: Set<Substring> = ["php", "phtml", "cgi"]
 
     /// A name in a mixed form is sought among this many of a folder.
     private static let searchLimit = 1000
@@ -47,23 +45,51 @@ public struct SourceFolder: Sendable {
                 ?? (forms.isEmpty ? nil : try? names(in: path, limit: Self.searchLimit))?.first { $0 == name }
             path += "/" + (found ?? name)
         }
-        return segments.contains(where: isHidden) ? .nothing : try item(at: path)
+        var rules: [String: AccessRules] = [:]
+        return segments.contains(where: isHidden) ? .withheld(.hidden) : try item(at: path, &rules)
     }
 
-    /// Nil if the folder has more names than the limit.
-    public func entries(in folder: String, limit: Int) throws(StorageError) -> [FolderEntry]? {
-        let names = try names(in: folder, limit: limit + 1)
-        guard names.count <= limit else { return nil }
-        return names.filter { !isHidden($0) && $0.isPrintable }.compactMap { name in
-            switch try? item(at: folder + "/" + name) {
+    /// With more than `limit` names, some may be missing.
+    public func entries(in folder: String, limit: Int) throws(StorageError) -> [FolderEntry] {
+        var rules: [String: AccessRules] = [:]
+        return try names(in: folder, limit: 4 * limit + 1).filter { !isHidden($0) && $0.isPrintable }.compactMap {
+            name in
+            switch try? item(at: folder + "/" + name, &rules) {
             case .file(let file): FolderEntry(name: name, length: file.length)
             case .folder: FolderEntry(name: name, length: nil)
-            case .nothing, nil: nil
+            case .withheld, .nothing, nil: nil
             }
         }
     }
 
-    private func item(at given: String) throws(StorageError) -> Item {
+    /// The paths that readers do not get, among the first `limit` from the top.
+    public func withheld(among limit: Int) -> [Privacy: [String]] {
+        var (found, rules) = ([Privacy: [String]](), [String: AccessRules]())
+        var (folders, left) = ([""][...], limit)
+        while left > 0, let folder = folders.popFirst() {
+            for name in (try? names(in: "\(root)/\(folder)", limit: left)) ?? [] {
+                left -= 1
+                let path = "\(root)/\(folder)\(name)"
+                switch isHidden(name) ? .withheld(.hidden) : try? item(at: path, &rules) {
+                case .withheld(let reason): found[reason, default: []].append(folder + name)
+                case .folder where linkTarget(path) == nil: folders.append(folder + name + "/")
+                case .file, .folder, .nothing, nil: break
+                }
+            }
+        }
+        return found
+    }
+
+    /// The last folder on the way to a missing file, if that is empty and not on the device that the file was on.
+    public func mountPoint(above segments: [String], of device: UInt64) -> String? {
+        let folder = Self.lastVisible(of: ([root] + segments).joined(separator: "/")).path
+        var facts = stat()
+        return stat(folder, &facts) == 0 && UInt64(facts.st_dev) != device && (try? names(in: folder, limit: 1)) == []
+            ? folder : nil
+    }
+
+    /// - Parameter rules: those of the folders that have been looked at.
+    private func item(at given: String, _ rules: inout [String: AccessRules]) throws(StorageError) -> Item {
         var facts = stat()
         guard let path = resolvedPath(given), stat(path, &facts) == 0 else {
             let code = errno
@@ -78,17 +104,33 @@ public struct SourceFolder: Sendable {
             }
             return .nothing
         }
-        guard let segments = pathSegments(of: path, in: root), !segments.contains(where: isHidden),
-            !isOnlyForOwner(segments),
-            forbidden.flatMap({ pathSegments(of: path, in: $0) }) == nil
-        else { return .nothing }
-        if facts.st_mode & S_IFMT == S_IFDIR { return .folder(path: path) }
-        let endings = (segments.last ?? "").lowercased().split { ".~#".contains($0) }.dropFirst()
-        guard facts.st_mode & S_IFMT == S_IFREG,
-            Self.programEndings.isDisjoint(with: endings)
-        else { return .nothing }
+        guard let segments = pathSegments(of: path, in: root) else { return .withheld(.outside) }
+        guard forbidden.flatMap({ pathSegments(of: path, in: $0) }) == nil, !isOnlyForOwner(segments) else {
+            return .withheld(.ownersOnly)
+        }
+        let isFolder = facts.st_mode & S_IFMT == S_IFDIR
+        if let reason = Privacy(ofPath: segments, isFolder: isFolder) { return .withheld(reason) }
+        guard !isClosed(segments, isFolder: isFolder, &rules) else { return .withheld(.closed) }
+        if isFolder { return .folder(path: path) }
+        guard facts.st_mode & S_IFMT == S_IFREG else { return .nothing }
         guard access(path, R_OK) == 0 else { throw StorageError(code: errno, path: path) }
         return .file(SourceFile(path, facts))
+    }
+
+    /// Folders above the source count too, unless their rules cannot be read or a folder below them grants all.
+    private func isClosed(_ segments: [String], isFolder: Bool, _ known: inout [String: AccessRules]) -> Bool {
+        let top = pathSegments(of: root, in: "/") ?? []
+        let path = top + segments
+        var isGranted = false
+        for depth in (0..<path.count + (isFolder ? 1 : 0)).reversed() {
+            let (folder, isAbove) = ("/" + path[..<depth].joined(separator: "/"), depth < top.count)
+            if isAbove, isGranted { break }
+            let rules = known[folder] ?? AccessRules(in: folder, ifUnreadable: isAbove ? .open : .closed)
+            known[folder] = rules
+            if rules.closes(path, isFolder: isFolder) { return true }
+            isGranted = isGranted || rules.grantsAll
+        }
+        return false
     }
 
     /// The path itself, or the first folder on its way that cannot be entered.
@@ -110,6 +152,23 @@ public struct SourceFolder: Sendable {
     }
 
     private func isHidden(_ name: String) -> Bool { name.utf8.first == UInt8(ascii: ".") }
+}
+
+extension AccessRules {
+    /// Those of a folder of this machine. They are asked about absolute paths.
+    public init(in folder: String, ifUnreadable: AccessRules = .closed) {
+        let path = folder + "/" + Self.fileName
+        guard access(path, F_OK) == 0 else {
+            self = .open
+            return
+        }
+        let bytes = try? OpenFile(path, O_RDONLY | O_NONBLOCK).read(atMost: Self.lengthLimit + 1, at: 0)
+        let depth = pathSegments(of: folder, in: "/")?.count ?? 0
+        self =
+            bytes.map {
+                $0.count <= Self.lengthLimit ? AccessRules(String(decoding: $0, as: UTF8.self), depth: depth) : .closed
+            } ?? ifUnreadable
+    }
 }
 
 /// The absolute path without symbolic links; nil if there is an error in `errno`.

@@ -27,6 +27,10 @@ public struct CachedFile: Sendable {
     public var isFailing = false
     /// Whether fetching costs no allowance.
     public var isFree = false
+    /// Whether bytes that nothing can verify are passed on before their piece is complete.
+    public var isEager = false
+    /// Whether each fetch costs all bytes before it, so that one had better take all that are missing.
+    public var isWhole: @Sendable () -> Bool = { false }
 
     /// - Parameter hashes: may wait for the disk; nil if the file has not been hashed yet.
     public init(
@@ -39,13 +43,14 @@ public struct CachedFile: Sendable {
     }
 
     public func isAvailable(_ bytes: Range<Int64>) -> Bool { !isFailing || cache.contains(bytes, of: id) }
+    public func isHereOrArriving(_ bytes: Range<Int64>) -> Bool { cache.contains(bytes, of: id, hasArrived: false) }
     public var isWhollyCached: Bool { cache.contains(0..<geometry.length.bytes, of: id) }
     public var reader: ByteReader { { _ = try await read($0, of: $0).withUnsafeBytes($1) } }
 
     /// About how many billed bytes are fetched for a reader who asks for these, even if it then takes none.
     public func firstFetch(for bytes: Range<Int64>) -> Int64 {
         let start = geometry.bytes(of: geometry.pieces(covering: bytes.prefix(Int(3 * Self.partSize))))
-        return isFree || cache.contains(start, of: id) ? 0 : Int64(start.count)
+        return isFree || isHereOrArriving(start) ? 0 : isWhole() ? geometry.length.bytes : Int64(start.count)
     }
 
     /// Never waits.
@@ -125,6 +130,10 @@ public struct CachedFile: Sendable {
         let (pieces, changed, start) = (geometry.pieces(covering: bytes), file.changed, extent.bytes.lowerBound)
         guard hashes != nil || extent.isFresh && (extent.isFilling || changed == extent.verification.changed) else {
             throw DamagedPiece(pieces.lowerBound)
+        }
+        if hashes == nil, extent.isFilling {
+            clinux_load(file.descriptor, bytes.lowerBound - start, Int64(bytes.count))
+            return (try file.duplicate(), start, bytes.upperBound)
         }
         // Read-ahead would bring bytes into memory that then pass for verified.
         posix_fadvise(file.descriptor, 0, 0, POSIX_FADV_RANDOM)

@@ -22,5 +22,7 @@ final class FirstHashes: Sendable {
         }
     }
 
+    func has(_ piece: Int, of file: FileID) -> Bool { state.withLock { $0.files[file]?[piece] != nil } }
+
     func forget(_ file: FileID) { state.withLock { $0.count -= $0.files.removeValue(forKey: file)?.count ?? 0 } }
 }

@@ -106,8 +106,8 @@ public final class PieceCache: Sendable {
         }
     }
 
-    func contains(_ bytes: Range<Int64>, of file: FileID) -> Bool {
-        state.withLock { $0.index.firstMissing(bytes, of: file, hasArrived: true) == nil }
+    func contains(_ bytes: Range<Int64>, of file: FileID, hasArrived: Bool = true) -> Bool {
+        state.withLock { $0.index.firstMissing(bytes, of: file, hasArrived: hasArrived) == nil }
     }
 
     /// The extent in which this byte has arrived. Also fetches what the reader needs next: the more, the more it has taken.
@@ -168,9 +168,11 @@ public final class PieceCache: Sendable {
     private func beginFetch(of file: CachedFile, at offset: Int64, of wanted: Range<Int64>, _ state: inout State)
         -> Extent?
     {
-        var bytes = file.geometry.bytes(
-            of: file.geometry.pieces(
-                covering: offset..<min(wanted.upperBound, offset + step(at: offset, of: wanted, state))))
+        let isWhole = file.isWhole()
+        let offset = isWhole ? state.index.firstMissing(0..<offset, of: file.id) ?? offset : offset
+        let end =
+            isWhole ? file.geometry.length.bytes : min(wanted.upperBound, offset + step(at: offset, of: wanted, state))
+        var bytes = file.geometry.bytes(of: file.geometry.pieces(covering: offset..<end))
         // A crash leaves extents that end within a piece.
         while let next = state.index.extent(of: file.id, from: bytes.lowerBound), next.bytes.overlaps(bytes) {
             if next.bytes.lowerBound > offset {
@@ -204,7 +206,12 @@ public final class PieceCache: Sendable {
             let (target, hashes) = try await disk.perform { (try self.create(extent), try file.hashes?()) }
             opened = target
             var stream = stream(of: file, hashes: hashes)
-            stream.received = { try target.write($0, at: $1 - start) }
+            stream.received = { [firstHashes] bytes, offset in
+                try target.write(bytes, at: offset - start)
+                let piece = file.geometry.pieces(covering: offset..<offset + 1).lowerBound
+                guard file.isEager, hashes == nil, !firstHashes.has(piece, of: file.id) else { return }
+                self.advance(extent, to: offset + Int64(bytes.count), verifying: 0..<0)
+            }
             stream.verified = {
                 end.store($0, ordering: .sequentiallyConsistent)
                 self.advance(
@@ -217,7 +224,7 @@ public final class PieceCache: Sendable {
             failure = error
             try? opened?.truncate(to: ByteCount(end.load(ordering: .sequentiallyConsistent) - start))
         }
-        finish(extent, changed: opened?.changed ?? .zero, failure)
+        finish(extent, at: end.load(ordering: .sequentiallyConsistent), changed: opened?.changed ?? .zero, failure)
     }
 
     private func advance(_ extent: Extent, to end: Int64, verifying pieces: Range<Int>) {
@@ -234,10 +241,11 @@ public final class PieceCache: Sendable {
     }
 
     /// Keeps the pieces that have arrived.
-    private func finish(_ extent: Extent, changed: Duration, _ failure: (any Error)?) {
+    private func finish(_ extent: Extent, at end: Int64, changed: Duration, _ failure: (any Error)?) {
         state.withLock { state in
             var kept = state.index.remove(extent) ?? extent
-            (kept.bytes, kept.isFilling, kept.verification.changed) = (kept.bytes.lowerBound..<kept.end, false, changed)
+            (kept.bytes, kept.end) = (kept.bytes.lowerBound..<min(end, kept.end), min(end, kept.end))
+            (kept.isFilling, kept.verification.changed) = (false, changed)
             if !state.index.insert(kept) { delete([extent]) }
             state.fetching -= extent.size
             for (_, waiter) in state.fetches.removeValue(forKey: extent.number) ?? [] {

@@ -35,21 +35,32 @@ extension PieceFolder: ByteStore {
 extension IngestedFile {
     /// Nil unless its bytes have arrived on this disk.
     public var reader: ByteReader? { incoming?.file.reader(of: digests.fileID) }
+}
 
-    /// Hashes a file that stays in its bucket.
-    /// - Parameter inspect: sees all bytes, in their order.
-    public init(hashing file: CachedFile, inspect: ([UInt8]) async throws -> Void) async throws {
-        var (tree, flat) = (FileHasher(), WholeFileHasher())
-        let all = 0..<file.geometry.length.bytes
-        for start in stride(from: 0, to: all.upperBound, by: Int(CachedFile.partSize)) {
-            let bytes = try await file.read((start..<start + CachedFile.partSize).clamped(to: all), of: all)
-            bytes.withUnsafeBytes {
-                tree.update(leaves: $0)
-                flat.update($0)
-            }
-            try await inspect(bytes)
+/// Hashes a file that stays at its origin, part by part.
+public struct RemoteHasher: Sendable {
+    private var tree = FileHasher()
+    private var flat = WholeFileHasher()
+    private var offset: Int64 = 0
+
+    public init() {}
+
+    /// The bytes that `update` needs next; nil at the end.
+    public func next(in file: CachedFile) -> Range<Int64>? {
+        let bytes = (offset..<offset + CachedFile.partSize).clamped(to: 0..<file.geometry.length.bytes)
+        return bytes.isEmpty ? nil : bytes
+    }
+
+    public mutating func update(_ bytes: [UInt8]) {
+        bytes.withUnsafeBytes {
+            tree.update(leaves: $0)
+            flat.update($0)
         }
-        self.init(digests: tree.finish(), sha256: flat.finish(), bytes: .remote)
+        offset += Int64(bytes.count)
+    }
+
+    public mutating func finish() -> IngestedFile {
+        IngestedFile(digests: tree.finish(), sha256: flat.finish(), bytes: .remote)
     }
 }
 

@@ -13,6 +13,8 @@ public struct HTTPClientRequest: Sendable {
     public var unixSocket: String?
     /// The address to connect to, instead of resolving the URL's host.
     public var address: IPAddress?
+    /// The address of this machine to connect from; nil lets the system choose.
+    public var localAddress: IPAddress?
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
     public var authority: String?
     /// If true, the client never connects to private addresses (`IPAddress.isPrivate`), even if the host's name
@@ -28,8 +30,6 @@ public struct HTTPClientRequest: Sendable {
     /// If true, the client uses a new connection. This shows whether the host can be reached: a firewall may allow
     /// existing connections and block new ones.
     public var opensConnection = false
-    /// If true, the body is read until the server closes the connection, so that the caller can check its stated length.
-    public var ignoresLength = false
     /// The maximum speed at which the answer's body is read, in bytes per second; nil for no limit.
     public var mostBytesPerSecond: Int?
     /// The time limit for the whole exchange, including name resolution; nil for none. The same limit applies

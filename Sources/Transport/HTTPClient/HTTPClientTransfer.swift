@@ -127,7 +127,7 @@ final class HTTPClientTransfer {
             set(CURLOPT_USERNAME, key)
             set(CURLOPT_PASSWORD, secret)
         }
-        if request.ignoresLength { set(CURLOPT_IGNORE_CONTENT_LENGTH, 1) }
+        if let address = request.localAddress { set(CURLOPT_INTERFACE, "host!\(address)") }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)
             set(CURLOPT_FORBID_REUSE, 1)

@@ -80,7 +80,7 @@ extension Website: AccountAdministration {
     }
 
     func refuseSourceName(_ name: String) throws(AdminError) {
-        guard settings.sources()[name] != nil else { return }
+        guard library.sources.settings[name] != nil else { return }
         throw AdminError(.conflict, "“\(name)” is the name of a source of this node; choose another name.")
     }
 

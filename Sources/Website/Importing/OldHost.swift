@@ -19,7 +19,7 @@ struct OldHost: Sendable {
     private static let redirectLimit = 15
     private static let attemptLimit = 3
 
-    let node: any SourceHost
+    let node: any OldHostAccess
     /// Whatever is fetched gets published, so only this server may have a private address.
     var trusted: URL?
     /// True if the owner has named a feed at a private address; all servers may then have one.

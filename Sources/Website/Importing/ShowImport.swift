@@ -44,7 +44,7 @@ final class ShowImport: Sendable {
 
     func noteWatcher() { watchedAt.withLock { $0 = $0.map { _ in .now } } }
 
-    func run(_ feed: ImportRequest.Feed, through node: any SourceHost) async {
+    func run(_ feed: ImportRequest.Feed, through node: any OldHostAccess) async {
         var problem: String?
         do {
             var host = OldHost(node: node) {

@@ -1,3 +1,4 @@
+import Edge
 import Library
 public import Operations
 import Primitives
@@ -5,7 +6,8 @@ import Synchronization
 
 extension Website: ShowImporting {
     public func begin(_ request: ImportRequest) async throws -> ImportView {
-        let (job, host) = (try ShowImport(request, to: self, at: await node.recent().siteURL), try sourceLibrary.host)
+        let job = try ShowImport(request, to: self, at: await node.recent().siteURL)
+        guard let host = oldHosts.withLock(\.self) else { throw HTTPError.starting }
         let view = job.view
         try imports.withLock { imports in
             let earlier = imports[view.account]

@@ -63,7 +63,7 @@ extension Visit {
         let start = Notes(publication.summary).excerpt
         return """
             <li><a href="\(link.pagePath)" dir="auto">\(publication.shownTitle)</a>\
-            <small>\(text.facts(of: publication))</small>\
+            <small>\(text.facts(of: publication)) · <a href="\(link.path)" dir="auto">\(link.name)</a></small>\
             \(if: !start.isEmpty, #"<p dir="auto">\#(start)</p>"#)</li>
             """
     }

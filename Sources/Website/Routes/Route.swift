@@ -66,6 +66,7 @@ struct Route: Sendable {
     static let all: [Route] = [
         Route("GET", "/", .anyone) { try await $0.frontPage() },
         Route("GET", "/f/:file", .anyone) { try await $0.readersFilePage() },
+        Route("GET", "/robots.txt", .anyone) { try $0.robots() },
         Route("GET", "/-/oembed", .anyone) { try await $0.embedding() },
         Route("GET", "/-/player", .anyone) { try await $0.embeddedPlayer() },
         Route("GET", "/-/assets/:name", .anyone) { try Asset.response(named: $0.parameters[0]) },
@@ -99,6 +100,7 @@ struct Route: Sendable {
         Route("POST", "/-/trees", .program, .bytes) { try await $0.changeTree() },
         Route("POST", "/-/trees/files", .program, .bytes) { try await $0.stageFiles() },
         Route("POST", "/-/trees/delete", .publisher, .form) { try await $0.deletePath() },
+        Route("POST", "/-/sources/purge", .program, .bytes) { try await $0.purgeSource() },
         Route("GET", "/-/trees/downloads.csv", .publisher) { try await $0.pathDownloadsTable() },
 
         Route("GET", "/-/feeds", .publisher) { try await $0.feedsPage() },
@@ -135,5 +137,6 @@ struct Route: Sendable {
         Route("GET", "/:account/:collection/feed.xml", .anyone) { try await $0.feed() },
         Route("GET", "/:account/*path", .anyone) { try await $0.folderPage() },
         Route("PUT", "/:account/*path", .program, .bytes) { try await $0.putFile() },
+        Route("DELETE", "/:account/*path", .program, .bytes) { try await $0.deleteFile() },
     ]
 }

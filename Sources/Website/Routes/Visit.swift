@@ -23,7 +23,7 @@ struct Visit {
     }
 
     let site: Website
-    let request: WebRequest
+    var request: WebRequest
     /// The records when the request arrived.
     let records: Records
     /// The segments of the path that take the place of the route's variables.

@@ -27,21 +27,21 @@ extension Website: DownloadObserver {
         }
         var download = download
         if download.file.publisher == settings.node, download.path == nil { download.account = permit.ownerInLinks }
-        download.path?.noteDemand(size.bytes)
+        download.path?.note(.began(size: size.bytes))
         return { [download] sent, speed in
             if let account {
                 self.library.allowances.giveBack(size - ByteCount(sent), to: account.name, by: download.household)
             }
-            download.path?.noteDemand(sent - size.bytes)
+            download.path?.note(.ended(sent: sent, of: size.bytes))
             self.count(download, sent: sent, speed: speed)
         }
     }
 
     private func count(_ download: ReaderDownload, sent: Int64, speed: BitRate?) {
-        if case .unposted(let unposted) = download.path?.content {
+        if let whenPosted = download.path?.whenPosted {
             var later = download
             later.path = nil
-            return unposted.whenPosted { [later, source = download.path?.source] file in
+            return whenPosted { [later, source = download.path?.source] file in
                 var posted = later
                 posted.file = file
                 posted.account = source.flatMap { self.library.ownerInLinks(to: file.id, of: $0) }

@@ -15,7 +15,7 @@ extension Visit {
 
     func folderPage() async throws -> WebResponse {
         let segments = request.segments
-        guard segments.count == 1 || site.hasPaths(below: segments[0]), try await isFolder() else {
+        guard segments.count == 1 || site.library.hasPaths(below: segments[0]), try await isFolder() else {
             throw HTTPError.notFound
         }
         if let redirect = redirectToSlash { return redirect }
@@ -51,20 +51,25 @@ extension Visit {
         return items.isEmpty ? "" : .list(up + items)
     }
 
-    private var isSource: Bool { site.settings.sources()[request.segments[0]] != nil }
+    private var isSource: Bool { site.library.sources.settings[request.segments[0]] != nil }
 
     func isFolder() async throws -> Bool {
         isSource
-            ? try await site.sourceLibrary.hasIndex(at: request.segments) : try await !treeEntries(limit: 1).isEmpty
+            ? try await site.library.entries(ofSourceAt: request.segments, limit: 0) != nil
+            : try await !treeEntries(limit: 1).isEmpty
     }
 
     private func entries() async throws -> [FolderEntry] {
         guard !isSource else {
-            let entries = try await site.sourceLibrary.entries(at: request.segments)
-            if site.settings.sources()[request.segments[0]]?.s3 != nil {
+            guard let entries = try await site.library.entries(ofSourceAt: request.segments, limit: Self.indexLimit)
+            else {
+                throw HTTPError.notFound
+            }
+            if site.library.sources.settings[request.segments[0]]?.s3 != nil {
                 site.limits.chargeListing(of: entries.count, to: request)
             }
-            return await (try site.sourceLibrary).withoutDenied(entries, at: request.segments)
+            guard entries.count <= Self.indexLimit else { throw Self.indexTooLong }
+            return entries
         }
         let (entries, snapshot) = (try await treeEntries(limit: Self.indexLimit + 1), try await site.node.recent())
         guard entries.count <= Self.indexLimit else { throw Self.indexTooLong }

@@ -13,31 +13,6 @@ extension Visit {
     /// Lists up to this many bytes never have to wait for others.
     private static let shortList = 1 << 20
 
-    /// A name without a folder becomes a publication, as with `post --as`.
-    func putFile() async throws -> WebResponse {
-        let name = try StableName(checking: request.segments.joined(separator: "/"))
-        try checkOwn(name.account)
-        guard !request.head.pathText.hasSuffix("/") else {
-            throw AdminError(.unusable, "The address lacks the file's name.")
-        }
-        guard request.head.value(of: "content-length") != nil, request.head.value(of: "content-range") == nil else {
-            throw HTTPError(.lengthRequired, "Send the whole file, with a Content-Length.")
-        }
-        if name.isPath {
-            let file = try await site.library.stage(
-                upload(named: request.segments[request.segments.count - 1]), for: account.name)[0]
-            guard try await site.library.apply(TreeChange(name, leadingTo: file)).missing.isEmpty else {
-                throw AdminError(.conflict, "The file was withdrawn at the same moment; send it again.")
-            }
-        } else {
-            try await publishBody(as: name.name)
-        }
-        let link = try await site.node.recent().siteURL + name.path
-        return WebResponse(
-            .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n".utf8),
-            fields: [("Location", link)])
-    }
-
     func changeTree() async throws -> WebResponse {
         try checkOwn(TreeFolder(checking: form["folder"]).account)
         guard request.head.contentLength <= TreeChange.bodyLimit else { throw TreeChange.tooLarge }
@@ -73,7 +48,7 @@ extension Visit {
         var paths = try await site.library.database.perform { try $0.treeFiles(of: name, in: "") }.map {
             ("\(name)/\($0.path)", site.library.statisticsID(of: $0.file, for: name))
         }
-        if account.role == .owner { paths += await (try? site.sourceLibrary)?.paths ?? [] }
+        if account.role == .owner { paths += await site.library.sourcePaths().map { ($0.path, $0.file) } }
         try await site.saveDownloads()
         let totals = try await site.downloadTotals(of: paths.map(\.1))
         let rows = paths.compactMap { path, file in
@@ -84,7 +59,7 @@ extension Visit {
 
     /// For the first page after signing in.
     var foldersSection: Markup? {
-        var folders = (account.role == .owner ? site.settings.sources() : [:]).map { (name: $0, facts: $1.place) }
+        var folders = (account.role == .owner ? site.library.sources.settings : [:]).map { (name: $0, facts: $1.place) }
             .sorted { $0 < $1 }
         let tree = records.trees[account.name].flatMap { $0.paths > 0 ? $0 : nil }
         if let tree { folders.insert((account.name, "\(English().files(tree.paths)) · \(tree.stored.shown)"), at: 0) }
@@ -102,6 +77,12 @@ extension Visit {
         )
     }
 
+    /// Sources belong to the node, so only an owner may purge them.
+    func purgeSource() async throws -> WebResponse {
+        guard account.role == .owner else { throw HTTPError(.forbidden, "Only an owner's token may purge a source.") }
+        return try await json(site.library.purge(form["path"]))
+    }
+
     func deletePath() async throws -> WebResponse {
         var change = TreeChange(try TreeFolder(checking: "\(account.name)/\(form["path"])"))
         (change.deletes, change.keeps) = (true, .zero)
@@ -111,11 +92,11 @@ extension Visit {
         return .redirect(to: "/", .removed)
     }
 
-    private func checkOwn(_ name: String) throws(HTTPError) {
+    func checkOwn(_ name: String) throws(HTTPError) {
         guard name == account.name else { throw HTTPError(.forbidden, "You may publish only below /\(account.name)/.") }
     }
 
-    private func upload(named name: String) throws -> TreeUpload {
+    func upload(named name: String) throws -> TreeUpload {
         .one(try postRequest(name, length: request.head.contentLength), paidBody)
     }
 

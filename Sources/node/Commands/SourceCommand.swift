@@ -16,9 +16,10 @@ struct SourceCommand: AsyncParsableCommand {
               \(program) source add blog https://blog.example/wp-content/uploads/
               \(program) source add archive s3://radio/episodes/ --endpoint https://s3.example --keys /var/lib/potluck/s3.keys
               \(program) source list
+              \(program) source purge blog/2026/05/
               \(program) source remove blog
             """,
-        subcommands: [List.self, Add.self, Remove.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Add.self, Purge.self, Remove.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the sources, and how much of them is posted.")
@@ -38,6 +39,9 @@ struct SourceCommand: AsyncParsableCommand {
                     Table(
                         ["NAME", .flexible("FROM"), .right("POSTED"), .right("SIZE"), .right("DOWNLOADS")], rows: rows))
                 for view in views {
+                    if let counts = view.requests, counts != SourceCounts() {
+                        Terminal.remark("“\(view.name)” since the node started: \(counts.summary).")
+                    }
                     if let names = view.siblings, !names.isEmpty {
                         Terminal.remark("“\(view.name)” is also at \(names.joined(separator: ", ").printable).")
                     }
@@ -73,6 +77,22 @@ struct SourceCommand: AsyncParsableCommand {
 
         @Flag(help: "For a bucket: your provider does not bill traffic with it.")
         var free = false
+
+        @Flag(help: "For a URL: share its files although they come with a cookie, as from a load balancer.")
+        var ignoreCookies = false
+        @Option(
+            help: ArgumentHelp("For a URL: another host to which it may redirect. Can be repeated.", valueName: "host"))
+        var follow: [String] = []
+        @Flag(help: "For a URL: pass the query of a link on, so that each query names another file.")
+        var query = false
+        @Option(
+            help: ArgumentHelp("Let only the pages of this site use its files. Can be repeated.", valueName: "host"))
+        var embed: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "How long browsers may keep its files. Default: what the origin says.", valueName: "time"))
+        var lifetime: String?
+
         @OptionGroup var commonOptions: CommonOptions
 
         func run() async throws {
@@ -93,7 +113,16 @@ struct SourceCommand: AsyncParsableCommand {
                 }
                 return size
             }
-            source.index = noIndex ? false : nil
+            source.lifetime = try lifetime.map { text in
+                guard let seconds = Int64(text) ?? Duration(text.asciiFolded)?.components.seconds else {
+                    throw CommandError("“\(text.excerpt)” is not a time; give one such as 1h with --lifetime.")
+                }
+                return seconds
+            }
+            (source.index, source.cookies, source.query) = (
+                noIndex ? false : nil, ignoreCookies ? .ignore : nil, query ? true : nil
+            )
+            (source.follow, source.embed) = (Self.hosts(follow), Self.hosts(embed))
             (source.endpoint, source.region, source.free) = (endpoint, region, free ? true : nil)
             if let keys, access(keys, F_OK) != 0, errno != EACCES {
                 throw CommandError("--keys names no file; write the keys into one, and give its path.")
@@ -108,7 +137,37 @@ struct SourceCommand: AsyncParsableCommand {
             Terminal.remark(
                 source.url != nil
                     ? "Use this link in place of \(source.place), with the same paths after it."
-                    : "Everybody can now open the files in \(source.place), except hidden ones.")
+                    : "Everybody can now open the files in \(source.place), except hidden ones and programs such as PHP."
+            )
+            for remark in view.remarks ?? [] { Terminal.remark(remark) }
+        }
+
+        private static func hosts(_ given: [String]) -> [String]? {
+            given.isEmpty ? nil : given.flatMap { $0.asciiFolded.split(separator: ",") }.map { Source.host(String($0)) }
+        }
+    }
+
+    struct Purge: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Fetch files of a source anew, whatever their origin has said about them.",
+            discussion: "Copies at other nodes end if the bytes have changed. What browsers keep is not affected.")
+
+        @Argument(
+            help: ArgumentHelp("A link, or the source's name with the beginning of paths.", valueName: "path or prefix")
+        )
+        var path: String
+        @OptionGroup var commonOptions: CommonOptions
+
+        func run() async throws {
+            let view: PurgeView = try await commonOptions.data.daemon().tell(
+                AdminAPI.Path.purges, PurgeRequest(path: path))
+            try commonOptions.show(view) {
+                Terminal.print(
+                    $0.files == 0
+                        ? "The node has no file whose path begins with “\($0.path.printable)”."
+                        : "Purged \($0.files) \($0.files == 1 ? "file" : "files"); the next readers get what the source has now."
+                )
+            }
         }
     }
 

@@ -82,6 +82,9 @@ struct StatusCommand: AsyncParsableCommand {
             "Disk",
             "\(status.stored) stored\(status.store == nil ? "" : " here or in a bucket"), \(status.freeDisk) free")
         if let store = status.store { sheet.append("Store", store.summary) }
+        for (name, counts) in (status.sources ?? [:]).sorted(by: { $0.key < $1.key }) {
+            sheet.append("Source", "\(name): \(counts.summary)")
+        }
         if let room = status.roomForOthers {
             sheet.append("Room", "\(room) for copies of other members' files")
         }

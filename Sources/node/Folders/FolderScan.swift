@@ -1,4 +1,5 @@
 import CDispatch
+import Claims
 import CoreFoundation
 import Foundation
 import Operations
@@ -25,7 +26,10 @@ struct FolderScan {
 
     private(set) var files: [File] = []
     private(set) var leftOut: [Reason: [String]] = [:]
+    /// These are published, since the folder was named for that.
+    private(set) var lookingPrivate: [String] = []
     private var folderCount = 0
+    private var rules: [String: AccessRules] = [:]
     private let root: String
     private let target: TreeFolder
 
@@ -43,7 +47,14 @@ struct FolderScan {
             leftOut[reason].map {
                 "Left out (\(reason.rawValue)): \(HumanReadable.list($0.prefix(5).map { "“\($0.printable)”" }, of: $0.count))."
             }
-        }
+        } + (lookingPrivate.isEmpty ? [] : [privateRemark])
+    }
+
+    private var privateRemark: String {
+        let names = HumanReadable.list(
+            lookingPrivate.sorted().prefix(20).map { "“\($0.printable)”" }, of: lookingPrivate.count)
+        return
+            "These look private, and are published too: \(names). If they are, remove them, and post again with --delete."
     }
 
     private mutating func read(_ folder: String, as prefix: String, within above: [String]) throws {
@@ -51,6 +62,7 @@ struct FolderScan {
             throw CommandError(PostSource.reason(errno, for: folder.printable))
         }
         folderCount += 1
+        rules[folder] = AccessRules(in: folder)
         let names = try names(in: folder, limit: .max)
         guard !names.contains("identity.key") || !names.contains("potluck.sqlite") else {
             throw CommandError("“\(folder.printable)” has a node's secret keys; post a folder without it.")
@@ -82,7 +94,14 @@ struct FolderScan {
         }
         _ = try target.path(of: path)
         switch facts.st_mode & S_IFMT {
-        case S_IFREG: files.append(File(path: path, realPath: real, version: FileVersion(facts)))
+        case S_IFREG:
+            files.append(File(path: path, realPath: real, version: FileVersion(facts)))
+            let isOwners = facts.st_mode & (S_IRGRP | S_IROTH) == 0
+            if isOwners || Privacy(ofPath: [name]) != nil || Privacy.isSuspect(name)
+                || above.contains(where: { rules[$0]?.closes(pathSegments(of: real, in: "/") ?? []) == true })
+            {
+                lookingPrivate.append(path)
+            }
         case S_IFDIR where above.contains(real): return .broken
         case S_IFDIR: try read(real, as: path + "/", within: above + [real])
         default: return .special

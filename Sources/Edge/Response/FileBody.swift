@@ -1,10 +1,13 @@
+import CLinux
 import Glibc
 import NIOCore
+import Overlay
 public import Primitives
 import Routing
 
-/// A file whose bytes are in a bucket, and pass through a cache. `wanted` is all that a reader takes, in its order.
-public protocol RemoteFile: Sendable {
+/// The bytes of a file that are not in the node's own folder: they are in a source's folder, or pass through a cache.
+/// `wanted` is all that a reader takes, in its order.
+public protocol FileBody: Sendable {
     /// An open file whose first byte is the one at `start`, and which can be sent until `end`. The caller closes it.
     typealias OpenPart = (descriptor: Int32, start: Int64, end: Int64)
 
@@ -15,7 +18,35 @@ public protocol RemoteFile: Sendable {
     /// Called on the event loop.
     func readyPart(at offset: Int64, of wanted: Range<Int64>) -> OpenPart?
     func part(at offset: Int64, of wanted: Range<Int64>) async throws -> OpenPart
+    /// Whether other programs can write to its parts. These are then not loaded yet, and are watched while they are sent.
+    var mayChange: Bool { get }
+    func isUnchanged(on descriptor: Int32) -> Bool
+}
+
+/// A posted file that passes through a cache.
+public protocol RemoteFile: FileBody {
     func read(_ bytes: Range<Int64>, of wanted: Range<Int64>) async throws -> [UInt8]
+}
+
+extension RemoteFile {
+    public var mayChange: Bool { false }
+    public func isUnchanged(on descriptor: Int32) -> Bool { true }
+}
+
+/// Lets the bytes of a body pass as long as it does not change.
+private struct ChangeWatch: OutgoingPieceVerifier {
+    struct Changed: Error {}
+
+    let body: any FileBody
+
+    func isVerified(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) -> Bool {
+        body.isUnchanged(on: descriptor) && clinux_is_cached(descriptor, bytes.lowerBound, Int64(bytes.count)) != 0
+    }
+
+    func verify(_ bytes: Range<Int64>, after: Int64, of: FileID, isFilling: Bool, on descriptor: Int32) throws {
+        clinux_load(descriptor, bytes.lowerBound, Int64(bytes.count))
+        guard body.isUnchanged(on: descriptor) else { throw Changed() }
+    }
 }
 
 /// The buckets of a node.
@@ -25,30 +56,31 @@ public protocol BucketBackend: Sendable {
     /// Answers the request `PeerProtocol.bucketsName`.
     func answer(proofs: [UInt8], of member: NodeID) -> [UInt8]
     /// An object of a source that the member has too. Called on the event loop.
-    func object(_ name: [UInt8], for member: NodeID) -> (any UnpostedFile)?
+    func object(_ name: [UInt8], for member: NodeID) -> PathFile?
 }
 
-/// Gives a response the parts of a `RemoteFile`, one after the other. Used only on the connection's event loop.
+/// Gives a response the parts of a `FileBody`, one after the other. Used only on the connection's event loop.
 final class RemoteBody {
     /// How long a reader waits for the first byte, if another holder could send it, and if not.
     static let timeouts = (withOthers: TimeAmount.seconds(3), alone: TimeAmount.seconds(25))
 
-    private let remote: any RemoteFile
+    private let remote: any FileBody
     private let request: FileRequest
     private let timeout: TimeAmount
-    private var arrived: RemoteFile.OpenPart?
+    private var arrived: FileBody.OpenPart?
     private var waiting: Task<Void, Never>?
     private var hasEnded = false
     /// The end of the part that is open.
     private(set) var end: Int64 = 0
 
-    init(_ remote: any RemoteFile, for request: FileRequest, mayRedirect: Bool) {
+    init(_ remote: any FileBody, for request: FileRequest, mayRedirect: Bool) {
         (self.remote, self.request, timeout) = (
             remote, request, mayRedirect ? Self.timeouts.withOthers : Self.timeouts.alone
         )
     }
 
-    /// Like `UnpostedFile.available`. Replaces `file` when the next part is needed.
+    /// How many bytes from this offset on can be sent; nil if they will never come. If none, `resume` is called later.
+    /// Replaces `file` when the next part is needed.
     func available(
         from offset: Int64, in file: inout OutgoingFile?, on loop: any EventLoop,
         orResume resume: @escaping @Sendable () -> Void
@@ -62,7 +94,9 @@ final class RemoteBody {
         }
         file?.close()
         file = try? OutgoingFile(
-            request.file.id, part.descriptor, length: part.end - part.start, isFilling: false, isWatched: false, nil)
+            request.file.id, part.descriptor, length: part.end - part.start, isFilling: false,
+            isWatched: remote.mayChange,
+            remote.mayChange ? ChangeWatch(body: remote) : nil)
         file?.start = part.start
         end = part.end
         return file == nil ? nil : end - offset

@@ -2,17 +2,17 @@ import Catalogue
 import Claims
 import Operations
 public import Primitives
-public import Storage
+import Storage
 import Synchronization
 
 /// What a source remembers of one of its files.
-public struct SourceRow: Sendable {
+struct SourceRow: Sendable {
     /// The percent-encoded path, with the source's name.
     let key: String
     let file: FileID
     let details: String
 
-    public init(_ key: String, file: FileID, details: String) {
+    init(_ key: String, file: FileID, details: String) {
         (self.key, self.file, self.details) = (key, file, details)
     }
 }
@@ -21,7 +21,7 @@ public struct SourceRow: Sendable {
 extension Library {
     /// Posts a source's file without copies, in place of its path's earlier one.
     /// - Parameter storesBytes: false if the node has the same content already.
-    public func post(_ file: IngestedFile, as row: SourceRow, mediaType: String, storesBytes: Bool) async throws {
+    func post(_ file: IngestedFile, as row: SourceRow, mediaType: String, storesBytes: Bool) async throws {
         let claim = Claim(on: row.file, atSource: row.key, mediaType: mediaType, since: now())
         let others = try await reconciler.admit(
             [Arrival(file: file, link: nil, claim: claim)], storesBytes: storesBytes
@@ -40,7 +40,7 @@ extension Library {
     }
 
     /// Saves the details of files that are still at their paths, and ends the claims on those that are not.
-    public func update(sourceFiles rows: [SourceRow], ending ended: [(key: String, file: FileID)]) async throws {
+    func update(sourceFiles rows: [SourceRow], ending ended: [(key: String, file: FileID)]) async throws {
         try await transact { change in
             for (key, file) in ended where try change.database.sourceFile(named: key) == file {
                 try change.write(nil, atSource: key)
@@ -52,14 +52,14 @@ extension Library {
     }
 
     /// Whether the operator has ended this claim, while others keep the file posted.
-    public func isWithdrawn(_ file: FileID, atSource key: String) -> Bool {
+    func isWithdrawn(_ file: FileID, atSource key: String) -> Bool {
         guard let claims = store.readIndex({ $0.detailed[file] }) else { return false }
         let (owner, path) = Claim.ownerAndPath(inSourceKey: key)
         return claims.contains { $0.isWithdrawn && $0.owner == owner && $0.key == path }
     }
 
     /// Gives a source's file the usual number of copies.
-    public func askForCopies(of file: FileID, atSource key: String) async throws {
+    func askForCopies(of file: FileID, atSource key: String) async throws {
         try await transact { change in
             let (owner, path) = Claim.ownerAndPath(inSourceKey: key)
             guard var claim = try change.database.claim(on: file, by: owner, .source, key: path) else { return }
@@ -104,7 +104,8 @@ extension Transaction {
 extension Claim {
     init(on file: FileID, atSource key: String, mediaType: String, since: WallTime) {
         let (owner, path) = Self.ownerAndPath(inSourceKey: key)
-        let name = TreePath.segments(of: path).last.flatMap { PercentEncoding.decode($0) } ?? path
+        let name =
+            TreePath.segments(of: String(path.prefix { $0 != "?" })).last.flatMap { PercentEncoding.decode($0) } ?? path
         self.init(
             on: file, by: owner, .source, key: path, name: name, mediaType: mediaType, terms: Terms(copies: 0),
             since: since)

@@ -1,0 +1,17 @@
+import Primitives
+
+/// What a connection knows of the request that it is answering. Each request begins with a new value.
+struct CurrentRequest {
+    /// Nil until the head has been read.
+    var client: IPAddress?
+    /// Set if it is for a path of a tree or a source.
+    var path: PathFile?
+    /// Set once a response with several ranges has begun.
+    var ranges: RangeParts?
+    /// How often a request for a web seed has been made to wait.
+    var heldTimes = 0
+    /// Whether the response costs nothing.
+    var isUnpaid = false
+
+    var isForUnposted: Bool { path?.body != nil }
+}

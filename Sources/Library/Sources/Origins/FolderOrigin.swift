@@ -1,0 +1,93 @@
+import Claims
+import Dispatch
+import Edge
+import Operations
+import Primitives
+import Storage
+
+/// A folder of this machine. Each request looks at the file, so changes take effect at once.
+struct FolderOrigin: Origin {
+    /// `remarks` looks at this many names.
+    private static let surveyLimit = 20_000
+
+    let path: String
+    /// The node's own directory, which is never served.
+    let dataDirectory: String
+    /// Says why a folder cannot be read, and what to do.
+    let advice: @Sendable (StorageError) -> String
+    /// Each source has its own, since its disk may hang.
+    private let disk = DispatchQueue(label: "potluck.source")
+    private let listing = DispatchQueue(label: "potluck.listing")
+
+    let habits = OriginHabits(timing: PathPhase.Timing(patienceWithFile: nil, pause: .zero), isRemote: false)
+
+    init(at path: String, beside dataDirectory: String, advice: @escaping @Sendable (StorageError) -> String) {
+        (self.path, self.dataDirectory, self.advice) = (path, dataDirectory, advice)
+    }
+
+    func lookUp(_ question: OriginQuestion) async throws -> Finding {
+        try await inFolder(on: disk) { root in
+            switch try root.item(at: question.segments) {
+            case .file(let found):
+                var terms = PathPhase.Terms()
+                terms.isAlwaysChecked = true
+                let file = OriginFile(
+                    key: found.path, tag: found.version, length: found.length, modified: found.changed)
+                return .file(OriginReading(file, inPlace: found), terms, Presentation())
+            case .folder: return .folder
+            case .withheld: return .missing(.notFound)
+            case .nothing:
+                guard let device = question.device, let empty = root.mountPoint(above: question.segments, of: device)
+                else {
+                    return .missing(.notFound)
+                }
+                throw OriginFailure(.unreadable, "\(empty.printable) is empty; mount its disk.")
+            }
+        }
+    }
+
+    func read(_ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) async throws {
+        guard let file = reading.inPlace else { throw OriginFailure.changed }
+        do { try await file.read(bytes, into: sink) } catch is SourceFile.Changed { throw OriginFailure.changed }
+    }
+
+    func list(_ folder: [String], limit: Int) async throws -> [FolderEntry]? {
+        try await inFolder(on: listing) { root in
+            guard case .folder(let path) = try root.item(at: folder) else { return nil }
+            return try root.entries(in: path, limit: limit)
+        }
+    }
+
+    /// Hashing a file in its place checks that it has not changed.
+    func inspection(of reading: OriginReading) -> any Inspection { NoInspection() }
+
+    func remarks() async -> [String] {
+        let withheld = try? await inFolder(on: listing) { $0.withheld(among: Self.surveyLimit) }
+        return Self.remarks(about: withheld ?? [:])
+    }
+
+    static func remarks(about withheld: [Privacy: [String]]) -> [String] {
+        Privacy.allCases.compactMap { reason in
+            withheld[reason].map { paths in
+                let names = paths.sorted().prefix(5).map { "“\($0.excerpt)”" }.joined(separator: ", ")
+                return
+                    "Withheld (\(reason.rawValue)): \(names)\(paths.count > 5 ? " and \(paths.count - 5) more" : "")."
+            }
+        }
+    }
+
+    private func inFolder<Value: Sendable>(
+        on queue: DispatchQueue, _ work: @escaping @Sendable (SourceFolder) throws -> Value
+    ) async throws -> Value {
+        try await queue.perform {
+            do { return try work(SourceFolder(at: path, beside: dataDirectory)) } catch let error as StorageError {
+                throw OriginFailure(.unreadable, advice(error))
+            }
+        }
+    }
+}
+
+struct NoInspection: Inspection {
+    func update(_ bytes: [UInt8]) {}
+    func finish(as content: FileID) {}
+}

@@ -1,0 +1,278 @@
+import Catalogue
+import Claims
+import Edge
+import Foundation
+import Operations
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// A folder of a website. A look-up is a `HEAD`; bytes come in ranges if the server has a strong validator.
+final class WebOrigin: Origin {
+    /// How often a request is repeated for another validator. Servers behind one name may each have their own.
+    private static let validatorAttempts = 12
+    /// For this long after a look-up, the first bytes may come with another validator.
+    static let bindingTime = Duration.seconds(5)
+    /// Beyond this many URLs with unsteady validators, all are forgotten.
+    private static let unsteadyLimit = 2000
+
+    private struct State {
+        /// URLs whose validators differ in each response.
+        var unsteady: Set<String> = []
+        /// Until then, the server is taken to date all responses with the current second.
+        var stampsUntil = Instant.zero
+    }
+
+    private let source: Source
+    private let client: WebClient
+    private let clock: SourceClock
+    private let spools: Spool.Room
+    private let state = Mutex(State())
+
+    let habits = OriginHabits(
+        timing: PathPhase.Timing(patienceWithFile: .seconds(2), pause: .seconds(5)),
+        inspectedFirst: PathFile.smallLimit,
+        isEager: true)
+
+    init(_ source: Source, spoolingIn folder: PieceFolder, clock: SourceClock, download: @escaping WebClient.Download) {
+        (self.source, self.clock) = (source, clock)
+        client = WebClient(source: source, clock: clock, download: download)
+        spools = Spool.Room(in: folder, limit: source.cache ?? Source.usualCache)
+    }
+
+    // MARK: Looking up
+
+    func lookUp(_ question: OriginQuestion) async throws -> Finding {
+        let url = source.place + question.encoded
+        var answer = try await settledHead(of: url, confirmsAbsence: question.known != nil)
+        if let status = try absence(in: answer, to: question) { return .missing(status) }
+        var (length, spool) = (answer.fields.extent?.length, Spool?.none)
+        if length == nil, let known = question.known, known.tag == answer.fields.validator {
+            length = known.length.bytes
+        }
+        if length == nil {
+            guard question.wantsBytes else { return .unmeasured(mediaType: answer.fields.mediaType) }
+            (answer, spool) = try await measure(url)
+            if let status = try absence(in: answer, to: question) { return .missing(status) }
+            length = spool?.length ?? answer.fields.extent?.length
+        }
+        let (fields, isUnsteady) = (answer.fields, state.withLock { $0.unsteady.contains(url) })
+        let (validator, limit) = (isUnsteady ? nil : fields.validator, source.cache ?? Source.usualCache)
+        var file = OriginFile(
+            key: url, tag: validator ?? Secret.make(), length: ByteCount(length ?? 0),
+            modified: min(fields.modified ?? .max, clock.second))
+        (file.mediaType, file.coding) = (fields.mediaType, fields.coding)
+        file.isWhole = validator == nil || !fields.hasStrongValidator || !fields.hasRanges || spool != nil ? true : nil
+        guard file.length <= (file.isWhole == true ? limit : PieceGeometry.lengthLimit) else { throw spools.tooLarge }
+        var (terms, presentation) = (fields.terms, fields.presentation)
+        terms.hasValidator = validator != nil
+        if let redirects = answer.lifetimeOfRedirects {
+            terms.lifetime = min(terms.lifetime ?? .seconds(60), redirects)
+            presentation.lifetime = presentation.lifetime.map { min($0, redirects.components.seconds) }
+        }
+        let reading = OriginReading(file, at: clock.now(), spool: spool)
+        if spool != nil { reading.state.withLock { ($0.validator, $0.responses) = (.some(validator), 1) } }
+        return .file(reading, terms, presentation)
+    }
+
+    /// Waits for the end of the second in which the file has changed.
+    private func settledHead(of url: String, confirmsAbsence: Bool) async throws -> WebClient.Answer {
+        let first = try await client.head(of: url, confirmsAbsence: confirmsAbsence)
+        guard first.fields.isFromThisSecond, state.withLock({ $0.stampsUntil <= clock.now() }) else { return first }
+        try await clock.sleep(for: .seconds(1))
+        let second = try await client.head(of: url, confirmsAbsence: confirmsAbsence)
+        if second.fields.isFromThisSecond { state.withLock { $0.stampsUntil = clock.now() + .seconds(600) } }
+        return second
+    }
+
+    /// Nil if the answer is the file; throws if it is neither that nor its absence.
+    private func absence(in answer: WebClient.Answer, to question: OriginQuestion) throws -> HTTPStatus? {
+        if let status = HTTPStatus(rawValue: answer.status),
+            [.notFound, .gone, .unavailableForLegalReasons].contains(status)
+        {
+            return status
+        }
+        if let failure = client.failure(in: answer) { throw failure }
+        let expected = question.known?.mediaType ?? MediaType.of(name: question.segments.last ?? "")
+        let isUnexpected =
+            question.known != nil || answer.wasRedirected && expected != MediaType.unknown
+        guard answer.fields.isPage, isUnexpected, !expected.lowercased().hasPrefix("text/html") else { return nil }
+        throw OriginFailure(.page, "it answers with a web page in place of the file")
+    }
+
+    /// Fetches a file, unless the response to `GET` does state its length.
+    private func measure(_ url: String) async throws -> (WebClient.Answer, Spool?) {
+        let spool = try Spool(in: spools)
+        let isWanted: @Sendable (WebClient.Answer) -> Bool = { [client] in
+            $0.status == 200 && $0.fields.extent?.length == nil && client.failure(in: $0) == nil
+        }
+        let answer = try await client.send("GET", url, accepting: isWanted, into: spool.append)
+        guard isWanted(answer) else { return (answer, nil) }
+        if let failure = spool.failure ?? answer.failure { throw failure }
+        guard !answer.fields.isChunked else { return (answer, spool) }
+        // A body that ends with its connection may have been cut off.
+        let count = Atomic<Int64>(0)
+        _ = try await client.send("GET", url, accepting: isWanted) {
+            count.add(Int64($0.count), ordering: .relaxed).newValue <= spool.length
+        }
+        guard count.load(ordering: .relaxed) == spool.length else { throw OriginFailure.changed }
+        return (answer, spool)
+    }
+
+    // MARK: Reading
+
+    func read(_ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) async throws {
+        if let spool = reading.spool { return try await spool.read(bytes, into: sink) }
+        var (rest, attempts) = (bytes, 0)
+        while !rest.isEmpty {
+            let transfer = RangeTransfer(rest, into: sink)
+            let answer = try await client.send("GET", reading.file.key, range: reading.isWhole ? nil : rest) { [self] in
+                mismatch(of: $0, in: reading, from: transfer.wanted.lowerBound) == nil
+                    && transfer.begin($0, of: reading)
+            } into: {
+                transfer.take($0)
+            }
+            guard !transfer.isDeclined else { throw CancellationError() }
+            attempts = transfer.rest == rest ? attempts + 1 : 0
+            rest = transfer.rest
+            if transfer.hasBegun {
+                // Without a strong validator, the rest could be of another version.
+                guard rest.isEmpty || !reading.isWhole && attempts < 3 else {
+                    throw answer.failure ?? OriginFailure(.failing, "it has sent fewer bytes than it announced")
+                }
+            } else if let failure = mismatch(of: answer, in: reading, from: rest.lowerBound) {
+                let hasOtherValidator = failure == .changed && answer.fields.extent?.length == reading.file.length.bytes
+                guard hasOtherValidator, !reading.isWhole else { throw failure }
+                guard attempts < Self.validatorAttempts else { throw try await change(of: reading) }
+            } else {
+                throw answer.failure ?? OriginFailure(.failing, "it has sent fewer bytes than it announced")
+            }
+        }
+    }
+
+    /// Nil if the response has bytes of this version, from the given offset or before.
+    private func mismatch(of answer: WebClient.Answer, in reading: OriginReading, from offset: Int64) -> OriginFailure?
+    {
+        if [404, 410, 416].contains(answer.status) { return .changed }
+        if let failure = client.failure(in: answer) { return failure }
+        let (fields, file) = (answer.fields, reading.file)
+        if fields.isPage, file.mediaType != fields.mediaType {
+            return OriginFailure(.page, "it answers with a web page in place of the file")
+        }
+        guard let (start, length) = fields.extent, start <= offset else {
+            return OriginFailure(.failing, "it sends another part of the file than it was asked for")
+        }
+        guard length ?? file.length.bytes == file.length.bytes, fields.coding == file.coding else { return .changed }
+        guard !reading.isVerified else { return nil }
+        guard let bound = reading.state.withLock(\.validator) else {
+            let isSoon = clock.now() - reading.foundAt < Self.bindingTime * 2
+            return isSoon || fields.validator == nil || fields.validator == file.tag ? nil : .changed
+        }
+        return bound != nil && bound == fields.validator ? nil : .changed
+    }
+
+    /// Tells a new version from a server that makes up a validator for each response.
+    private func change(of reading: OriginReading) async throws -> OriginFailure {
+        var seen: Set<String?> = []
+        for _ in 0..<4 {
+            seen.insert(try await client.head(of: reading.file.key, confirmsAbsence: false).fields.validator)
+        }
+        guard seen.count == 4 else { return .changed }
+        state.withLock {
+            $0.unsteady = ($0.unsteady.count < Self.unsteadyLimit ? $0.unsteady : []).union([reading.file.key])
+        }
+        return OriginFailure(.changed, Self.unsteady)
+    }
+
+    private static let unsteady = "it has another validator in each response"
+
+    func list(_ folder: [String], limit: Int) -> [FolderEntry]? { nil }
+
+    // MARK: Confirming
+
+    func inspection(of reading: OriginReading) -> any Inspection { Confirmation(origin: self, reading: reading) }
+
+    /// A file may be overwritten while the server sends it, which only a later response shows.
+    fileprivate func confirm(_ reading: OriginReading) async throws {
+        let (url, known) = (reading.file.key, reading.state.withLock(\.self))
+        guard case let validator?? = known.validator, !state.withLock({ $0.unsteady.contains(url) }) else { return }
+        for _ in 0..<Self.validatorAttempts {
+            let answer = try await client.head(of: url, confirmsAbsence: true)
+            if [404, 410].contains(answer.status) { throw OriginFailure.changed }
+            if let failure = client.failure(in: answer) { throw failure }
+            if answer.fields.validator == validator { return }
+        }
+        let failure = try await change(of: reading)
+        if failure.reason != Self.unsteady || known.responses > 1 { throw failure }
+    }
+
+    func remarks() async -> [String] {
+        do {
+            let answer = try await client.send("HEAD", source.place, within: .seconds(5))
+            if answer.status == 404, URL(string: source.place)?.pathExtension.isEmpty == false,
+                let file = try? await client.send("HEAD", String(source.place.dropLast()), within: .seconds(5)),
+                file.status == 200, !file.fields.isPage
+            {
+                return ["\(source.place.dropLast()) is a file; give the address of its folder instead."]
+            }
+            // Most sites have no page for a folder.
+            guard let failure = client.failure(in: answer), answer.status >= 500 || failure.cause == .cookie else {
+                return []
+            }
+            throw failure
+        } catch {
+            let failure = OriginFailure(error)
+            return [
+                "Files of \(source.place) may not be served, since \(failure.reason)\(failure.advice.map { "; \($0)" } ?? "")."
+            ]
+        }
+    }
+}
+
+private struct Confirmation: Inspection {
+    let origin: WebOrigin
+    let reading: OriginReading
+
+    func update(_ bytes: [UInt8]) {}
+    func finish(as content: FileID) async throws { try await origin.confirm(reading) }
+}
+
+/// Passes on the wanted part of one response's body.
+private final class RangeTransfer: Sendable {
+    let wanted: Range<Int64>
+    private let sink: ByteSink
+    /// The offset of the next byte that arrives; nil until the response is accepted.
+    private let state = Mutex<(offset: Int64?, isDeclined: Bool)>((nil, false))
+
+    init(_ wanted: Range<Int64>, into sink: @escaping ByteSink) { (self.wanted, self.sink) = (wanted, sink) }
+
+    var hasBegun: Bool { state.withLock { $0.offset != nil } }
+    var isDeclined: Bool { state.withLock(\.isDeclined) }
+    var rest: Range<Int64> { ((state.withLock(\.offset) ?? 0)..<Int64.max).clamped(to: wanted) }
+
+    func begin(_ answer: WebClient.Answer, of reading: OriginReading) -> Bool {
+        state.withLock { $0.offset = answer.fields.extent?.start }
+        return reading.state.withLock { known in
+            // Several ranges may begin together, and only those like the first count.
+            if !reading.isVerified, let bound = known.validator, bound != answer.fields.validator {
+                state.withLock { $0.offset = nil }
+                return false
+            }
+            (known.validator, known.responses) = (.some(answer.fields.validator), known.responses + 1)
+            if answer.status == 200, wanted.count < reading.file.length.bytes { known.ignoresRanges = true }
+            return true
+        }
+    }
+
+    func take(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        state.withLock { state in
+            guard let start = state.offset else { return false }
+            let part = wanted.clamped(to: start..<start + Int64(bytes.count))
+            let slice = bytes[Int(part.lowerBound - start)..<Int(part.upperBound - start)]
+            state.isDeclined = !part.isEmpty && !sink(UnsafeRawBufferPointer(rebasing: slice))
+            state.offset = start + Int64(bytes.count)
+            return !state.isDeclined && start + Int64(bytes.count) <= wanted.upperBound
+        }
+    }
+}

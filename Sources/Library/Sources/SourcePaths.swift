@@ -1,0 +1,386 @@
+import Claims
+import Edge
+import Foundation
+import Operations
+import Primitives
+import Routing
+import Storage
+import Synchronization
+
+/// The paths of one source. It asks the origin when a `PathPhase` says so, and keeps what that has answered.
+actor SourcePaths {
+    struct Path {
+        var phase = PathPhase()
+        /// What the origin has now, unless that is `posted`.
+        var version: SourceVersion?
+        /// Beside a version, it stays until the hashes show whether the bytes have changed.
+        var posted: Posted?
+        var presentation = Presentation()
+        var allowsStale = true
+        /// The last answer that was no file.
+        var lack = Result<Finding, OriginFailure>.success(.missing(.notFound))
+        var readers: [UInt64: CheckedContinuation<PathPhase.Step?, Never>] = [:]
+        /// The date and the mark of the last version. A later one must not look older.
+        var last: (modified: Int64, mark: FileID?)?
+        /// After a purge, the origin's validators count for nothing.
+        var isDistrusted = false
+        /// When the hashed version may be posted; nil while it is.
+        var postableAt: Instant? = .zero
+        var crowd: Crowd?
+        /// Since when the origin has answered only with a web page.
+        var pageSince: Instant?
+        var usedAt = Instant.zero
+    }
+
+    struct Posted {
+        var record: SourceRecord
+        var demand = Demand()
+
+        var hasAskedForCopies: Bool { record.wantsCopies == true }
+    }
+
+    /// What a reader asks for.
+    struct Wish: Sendable {
+        let key: String
+        var query: Int?
+        var wantsCheck = false
+        var wantsBytes = true
+        /// Throws if this reader has caused too many questions.
+        var admit: @Sendable () throws -> Void = {}
+    }
+
+    /// The most paths without a posted file. Beyond this, those that were asked for longest ago are forgotten.
+    static let unpostedLimit = 10_000
+    /// How long a file that a deployment has removed for a moment keeps its copies.
+    private static let grace = Duration.seconds(10)
+
+    /// Many sites answer for a deleted file as they do during maintenance, but for good.
+    private static let longestMaintenance = Duration.seconds(3600)
+
+    nonisolated let pieces: SourcePieces
+    let place: String
+    let outlet: any SourceOutlet
+    let clock: SourceClock
+    var paths: [String: Path] = [:]
+    var postedCount = 0
+    var changes = SourceChanges()
+    var health = SourceHealth()
+    var isSaving = false
+    var isRetired = false
+    var nextCheck = Instant.zero
+    /// The settings under which the paths were looked up.
+    private var applied: Source
+
+    init(_ pieces: SourcePieces, records: [String: SourceRecord], outlet: any SourceOutlet, clock: SourceClock) {
+        (self.pieces, place, self.outlet, self.clock) = (pieces, pieces.source.place, outlet, clock)
+        paths = records.mapValues { record in
+            Path(
+                phase: PathPhase(hasFile: true, allowsStale: record.allowsStale ?? true),
+                posted: Posted(record: record),
+                presentation: record.presentation ?? Presentation(), last: (record.modified, record.origin?.mark))
+        }
+        (postedCount, applied) = (records.count, pieces.source)
+        pieces.whenFetchFails { [weak self] file, failure in Task { await self?.note(failure, fetching: file) } }
+    }
+
+    nonisolated var name: String { pieces.name }
+
+    /// Nil if there is no such file, but perhaps a folder.
+    func file(for wish: Wish) async throws -> PathFile? {
+        followSettings()
+        do {
+            try makeRoom(for: wish.key)
+            // A file may have been withdrawn, or have turned out wrong, since it was found.
+            for _ in 0..<3 {
+                guard case .send(let isCurrent) = try await step(for: wish) else { return try lack(of: wish) }
+                if let file = await current(for: wish, isCurrent: isCurrent) { return file }
+                paths[wish.key]?.phase.forgetFile()
+            }
+            throw OriginFailure.changed
+        } catch let failure as OriginFailure {
+            health.count(failure.cause)
+            throw failure.refusal
+        }
+    }
+
+    /// With other settings, the origin may give what it has refused.
+    func followSettings() {
+        guard exchange(&applied, with: pieces.source) != applied else { return }
+        health.forgetProblem()
+        for (key, path) in paths {
+            if path.isIdle { paths[key] = nil } else { paths[key]?.phase.doubtFile() }
+        }
+    }
+
+    private func step(for wish: Wish) async throws -> PathPhase.Step {
+        let (key, now, habits) = (wish.key, clock.now(), pieces.origin.habits)
+        var path = paths[key] ?? Path()
+        // A look-up for a link checker may be long ago when the first bytes are wanted.
+        let isUnread = path.version.map {
+            habits.isEager && now - $0.reading.foundAt > WebOrigin.bindingTime
+                && $0.reading.state.withLock { $0.responses == 0 }
+        }
+        if isUnread == true, wish.wantsBytes, path.version?.isBusy == false, path.version?.outcome == nil {
+            path.version = nil
+            path.phase.forgetFile()
+        }
+        if case .success(.unmeasured) = path.lack, wish.wantsBytes, !path.phase.isAsking {
+            path.lack = .success(.missing(.notFound))
+            path.phase.forgetFile()
+        }
+        let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, habits.timing, at: now)
+        if case .ask = step, habits.isRemote { try wish.admit() }
+        path.usedAt = now
+        paths[key] = path
+        switch step {
+        case .send, .refuse: return step
+        case .ask(let deadline):
+            Task { await ask(key, wantsBytes: wish.wantsBytes) }
+            return try await wait(for: wish, until: deadline)
+        case .wait(let deadline): return try await wait(for: wish, until: deadline)
+        }
+    }
+
+    private func wait(for wish: Wish, until deadline: Instant) async throws -> PathPhase.Step {
+        let (key, number) = (wish.key, UInt64.random(in: 0 ... .max))
+        let timer = Task {
+            guard (try? await clock.sleep(deadline)) != nil,
+                let reader = paths[key]?.readers.removeValue(forKey: number)
+            else { return }
+            reader.resume(returning: paths[key]?.phase.giveUp(pieces.origin.habits.timing, at: clock.now()))
+        }
+        defer { timer.cancel() }
+        guard let step = await withCheckedContinuation({ paths[key, default: Path()].readers[number] = $0 }) else {
+            throw OriginFailure(.unreachable, "it has not answered yet", pause: .seconds(10))
+        }
+        // The question was that of a link checker.
+        if step == .refuse, case .success(.unmeasured) = paths[key]?.lack, wish.wantsBytes {
+            return try await self.step(for: wish)
+        }
+        return step
+    }
+
+    private func lack(of wish: Wish) throws -> PathFile? {
+        switch try paths[wish.key]?.lack.get() {
+        case .folder: return nil
+        case .unmeasured(let mediaType):
+            var file = PathFile(.unmeasured, modified: 0)
+            file.mediaType = mediaType ?? MediaType.of(name: Self.segments(of: wish.key).last ?? "")
+            return file
+        case .missing(.unavailableForLegalReasons): throw HTTPError(GoneReason.blocked)
+        case .missing(.gone): throw HTTPError(.gone, "The source no longer has this file.")
+        case .missing:
+            health.counts.notFound += 1
+            throw HTTPError.notFound
+        case .file, nil: throw OriginFailure.changed
+        }
+    }
+
+    // MARK: Asking the origin
+
+    /// Has a path checked for which no reader waits.
+    func check(_ key: String) async {
+        paths[key]?.phase.doubtFile()
+        guard case .ask = paths[key]?.phase.request(pieces.origin.habits.timing, at: clock.now()) else { return }
+        await ask(key, wantsBytes: paths[key]?.isDistrusted == true)
+    }
+
+    private func ask(_ key: String, wantsBytes: Bool) async {
+        let (origin, record, isDistrusted) = (
+            pieces.origin, paths[key]?.posted?.record, paths[key]?.isDistrusted == true
+        )
+        let question = OriginQuestion(
+            segments: Self.segments(of: key), encoded: String(key.drop { $0 != "/" }.dropFirst()),
+            known: isDistrusted ? nil : paths[key]?.version?.reading.file ?? record?.origin, device: record?.device,
+            wantsBytes: wantsBytes)
+        var result: Result<Finding, OriginFailure>
+        do {
+            let finding = try await origin.lookUp(question)
+            if case .file(let reading, _, _) = finding, reading.inPlace != nil, let record,
+                record.describes(reading.file)
+            {
+                try await outlet.tie(record.file, to: reading, of: name)
+            }
+            result = .success(finding)
+        } catch {
+            result = .failure(OriginFailure(error))
+        }
+        if isRetired { result = .success(.missing(.notFound)) }
+        health.note(result, of: key, at: clock.now())
+        let answer = take(result, at: key, isDistrusted: isDistrusted)
+        let step = paths[key]?.phase.answered(answer, origin.habits.timing, at: clock.now())
+        for (_, reader) in paths[key]?.readers ?? [:] { reader.resume(returning: step) }
+        paths[key]?.readers = [:]
+        guard paths[key]?.phase.hasLostFile == true else { return }
+        end(key)
+        await save()
+    }
+
+    private func take(_ result: Result<Finding, OriginFailure>, at key: String, isDistrusted: Bool) -> PathPhase.Answer
+    {
+        guard case .success(.file(let reading, let terms, let presentation)) = result else {
+            paths[key]?.lack = result
+            switch result {
+            case .failure(let failure) where failure.cause == .page:
+                let since = paths[key]?.pageSince ?? clock.now()
+                paths[key]?.pageSince = since
+                return clock.now() - since < Self.longestMaintenance ? failure.answer : .absent(grace: .zero)
+            case .failure(let failure): return failure.answer
+            case .success(.unmeasured):
+                paths[key]?.phase.forgetFile()
+                return .failed(pause: nil)
+            case .success(.file), .success(.folder), .success(.missing): return .absent(grace: Self.grace)
+            }
+        }
+        var path = paths[key] ?? Path()
+        (path.presentation, path.allowsStale, path.lack) = (presentation, terms.allowsStale, .failure(.changed))
+        path.pageSince = nil
+        let found = reading.file
+        if !isDistrusted, path.posted?.record.describes(found) == true, path.version?.reading.file.salt == nil {
+            path.version = nil
+            if path.posted?.record.origin == nil {
+                // A record of version 0.3.0.
+                path.posted?.record.origin = found
+                path.posted?.record.device = reading.inPlace?.device
+            }
+        } else if isDistrusted || path.version?.reading.file.mark != found.mark
+            || path.version?.outcome?.isFailure == true
+        {
+            if terms.hasValidator, path.posted == nil, let mark = path.last?.mark, mark != found.mark {
+                path.phase.noteChange(at: clock.now())
+            }
+            let modified = path.last.map {
+                $0.mark == found.mark && !isDistrusted ? $0.modified : max(found.modified, $0.modified + 1)
+            }
+            path.version = version(
+                isDistrusted ? reading.salted() : reading, at: key, modified: modified ?? found.modified)
+            (path.last, path.postableAt) = ((modified ?? found.modified, found.mark), .zero)
+            if isDistrusted { path.isDistrusted = false }
+        }
+        paths[key] = path
+        if let record = path.posted?.record, record.length != found.length {
+            endPosted(key)
+            paths[key]?.phase.noteChange(at: clock.now())
+            Task { await save() }
+        }
+        return .found(terms)
+    }
+
+    private func version(_ reading: OriginReading, at key: String, modified: Int64) -> SourceVersion {
+        // What is left of an earlier attempt cannot be continued.
+        if reading.file.isWhole == true, reading.file.salt == nil, paths[key]?.posted == nil {
+            pieces.cache.remove(reading.file.version)
+        }
+        return SourceVersion(
+            reading, called: Self.segments(of: key).last ?? "", modified: modified, from: pieces.origin,
+            through: reading.inPlace == nil ? pieces.file(reading) : nil, publisher: outlet.own
+        ) { [weak self] version, _ in Task { await self?.conclude(version, at: key) } }
+    }
+
+    private func note(_ failure: OriginFailure, fetching file: OriginFile) {
+        health.count(failure.cause)
+        for (key, path) in paths where path.version?.reading.file == file || path.posted?.record.origin == file {
+            health.note(.failure(failure), of: key, at: clock.now())
+            paths[key]?.phase.doubtFile()
+            guard let version = path.version, version.reading.file == file else { continue }
+            if version.reading.isWhole || [.changed, .wrongBytes].contains(failure.cause) {
+                version.end(with: .failure(failure))
+            }
+        }
+    }
+
+    // MARK: What readers get
+
+    private func current(for wish: Wish, isCurrent: Bool) async -> PathFile? {
+        let key = wish.key
+        var file: PathFile
+        if let version = paths[key]?.version {
+            guard version.outcome?.isFailure != true else { return nil }
+            health.note(
+                isHit: !wish.wantsBytes || version.outcome != nil
+                    || version.firstFetch(for: 0..<version.reading.file.length.bytes) == 0
+                        && version.reading.inPlace == nil
+            )
+            file = PathFile(.unposted(version.routing), modified: version.modified)
+            (file.body, file.tag, file.whenPosted) = (version, version.routing.id, version.whenPosted)
+            file.describe(version.reading.file)
+            file.note = watcher(of: key, version.demand, version.reading.file.length, version)
+            if wish.wantsBytes,
+                version.reading.inPlace != nil || version.reading.spool != nil || version.routing.length == .zero
+            {
+                version.hash(isWanted: true)
+            }
+            if version.outcome != nil { Task { await conclude(version, at: key) } }
+        } else {
+            guard let posted = paths[key]?.posted else { return nil }
+            guard await outlet.stands(posted.record.file, at: key) else {
+                if paths[key]?.posted?.demand === posted.demand { endPosted(key) }
+                return nil
+            }
+            health.note(isHit: true)
+            let now = clock.wallTime()
+            paths[key]?.posted?.record.readAt = now
+            if posted.record.readAt.day != now.day { changes.records[key] = paths[key]?.posted?.record }
+            file = PathFile(.posted(posted.record.file), modified: posted.record.modified)
+            file.tag = posted.record.tag ?? posted.record.file
+            file.describe(posted.record.origin)
+            file.note = watcher(of: key, posted.demand, posted.record.length, nil)
+        }
+        file.source = name
+        file.present(paths[key]?.presentation, lifetime: pieces.source.lifetime, isCurrent: isCurrent, at: clock.second)
+        return file
+    }
+
+    private func watcher(of key: String, _ demand: Demand, _ length: ByteCount, _ version: SourceVersion?)
+        -> @Sendable (PathFile.Event) -> Void
+    {
+        { event in
+            demand.note(event)
+            if demand.paysForHashing(of: length) { version?.hash(isWanted: true) }
+            if version == nil, demand.paysForCopies(of: length) { Task { await self.askForCopiesIfPaid(key) } }
+        }
+    }
+
+    private func makeRoom(for key: String) throws {
+        guard paths[key] == nil, paths.count - postedCount >= Self.unpostedLimit else { return }
+        let idle = paths.filter { $1.isIdle }.sorted { $0.value.usedAt < $1.value.usedAt }
+        for (key, _) in idle.prefix(Self.unpostedLimit / 4) { paths[key] = nil }
+        guard idle.isEmpty else { return }
+        throw HTTPError(.unavailable, "This node is fetching too many files from their source.", pause: .seconds(5))
+    }
+
+    /// The names below the source, without the query.
+    static func segments(of key: String) -> [String] {
+        key.prefix { $0 != "?" }.split(separator: "/").dropFirst().map { PercentEncoding.decode($0) ?? String($0) }
+    }
+}
+
+extension SourcePaths.Path {
+    /// Whether it can be forgotten.
+    var isIdle: Bool { posted == nil && !phase.isAsking && version?.isBusy != true && postableAt != nil }
+}
+
+extension Result {
+    var isFailure: Bool { if case .failure = self { true } else { false } }
+}
+
+extension PathFile {
+    fileprivate mutating func describe(_ origin: OriginFile?) {
+        mediaType = origin?.mediaType
+        guard let coding = origin?.coding else { return }
+        // Other holders would send the bytes without this field.
+        (fields["Content-Encoding"], isBound) = (coding, true)
+    }
+
+    /// - Parameter lifetime: the owner's, in seconds.
+    fileprivate mutating func present(
+        _ presentation: Presentation?, lifetime: Int64?, isCurrent: Bool, at second: Int64
+    ) {
+        fields.merge(presentation?.fields ?? [:]) { own, _ in own }
+        guard isCurrent else { return }
+        self.lifetime = .seconds(lifetime ?? presentation?.lifetime ?? 0)
+        if lifetime == nil, let presentation, presentation.lifetime != nil {
+            fields["Age"] = "\(max(0, second - presentation.made))"
+        }
+    }
+}

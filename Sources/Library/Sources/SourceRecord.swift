@@ -1,0 +1,54 @@
+import Foundation
+import Primitives
+import Storage
+
+/// What a source remembers of a posted file. Its key is its percent-encoded path, with the source's name.
+struct SourceRecord: Codable, Sendable {
+    /// Only version 0.3.0 has written these.
+    struct Validators: Codable, Sendable {
+        var tag: String?
+        var date: String?
+    }
+
+    private static let aliasLimit = 8
+
+    let source: String
+    /// `Source.place`
+    let place: String
+    let file: FileID
+    let length: ByteCount
+    /// In seconds since 1970.
+    var modified: Int64
+    var readAt: WallTime
+    /// Nil in a record of version 0.3.0, which has `version` or `validators` instead.
+    var origin: OriginFile?
+    var version: String?
+    var validators: Validators?
+    /// The marks under which the origin has had the same bytes before.
+    var aliases: [FileID]?
+    /// The `ETag` that its first reader has got; nil for the file's ID.
+    var tag: FileID?
+    /// Whether its claim asks for copies; nil if that is not known.
+    var wantsCopies: Bool?
+    var presentation: Presentation?
+    var allowsStale: Bool?
+    /// Of a file in a folder.
+    var device: UInt64?
+
+    /// Whether the origin says that it still has these bytes.
+    func describes(_ found: OriginFile) -> Bool {
+        guard found.length == length else { return false }
+        if let origin { return origin.mark == found.mark || aliases?.contains(found.mark) == true }
+        return [version, validators?.tag ?? validators?.date].contains(found.tag) || version == "\(found.mark)"
+    }
+
+    /// For the same bytes under another validator.
+    mutating func succeed(_ earlier: SourceRecord) {
+        (tag, wantsCopies) = (earlier.tag, earlier.wantsCopies)
+        aliases = ((earlier.aliases ?? []) + [earlier.origin?.mark].compactMap(\.self)).suffix(Self.aliasLimit)
+    }
+
+    func row(at key: String) throws -> SourceRow {
+        SourceRow(key, file: file, details: String(decoding: try JSONEncoder().encode(self), as: UTF8.self))
+    }
+}

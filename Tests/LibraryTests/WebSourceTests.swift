@@ -1,0 +1,126 @@
+import Edge
+import Operations
+import Primitives
+import Synchronization
+import Testing
+import Transport
+
+@testable import Library
+
+@Suite("A source that is a website") struct WebSourceTests {
+    @Test(
+        arguments: [
+            ["ETag": "W/\"a\""], ["ETag": nil, "Last-Modified": nil], ["Accept-Ranges": nil],
+            ["Content-Length": nil, "Transfer-Encoding": "chunked"],
+        ] as [[String: String?]])
+    func `is fetched in one response unless ranges are safe`(fields: [String: String?]) async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(3_000_000), to: "a.bin", age: 1000, fields: fields)
+        _ = try await world.find("a.bin", wantsBytes: false)
+        #expect(world.fetched == 0)
+        #expect(try await world.read("a.bin") == id && world.requests.count { $0.hasPrefix("GET") } == 1)
+    }
+
+    @Test func `may offer ranges and ignore them`() async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(12_000_000), to: "a.bin", age: 1000, fields: ["Accept-Ranges": "bytes"])
+        world.server.state.withLock { $0.hasRanges = false }
+        #expect(try await world.read("a.bin") == id && world.fetched < 16_000_000)
+    }
+
+    @Test(arguments: [2, 3]) func `may be several servers with their own tags`(count: Int) async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(900_000), to: "a.bin", age: 1000)
+        world.server.state.withLock { $0.backends = count }
+        for _ in 0..<20 {
+            #expect(try await world.read("a.bin") == id)
+            await world.maintain(after: .seconds(60))
+        }
+        #expect(world.claims.ended == [] && world.fetched <= count * 900_000)
+    }
+
+    @Test(arguments: [302, 200, 503]) func `does not replace a file with a page about maintenance`(status: Int)
+        async throws
+    {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(2000), to: "a.zip", age: 1000)
+        _ = try await world.read("a.zip")
+        for name in ["a.zip", "notice"] {
+            try world.write(sample(50), to: name, fields: ["Content-Type": "text/html", "Location": "notice"])
+        }
+        world.server.state.withLock { $0.files["a.zip"]?.status = status }
+        await world.maintain(after: .seconds(100_000))
+        #expect(try await world.read("a.zip") == id && world.claims.ended == [])
+        await world.maintain(after: .seconds(100_000))
+        #expect(world.claims.ended == (status == 503 ? [] : [id]), "a page that stays is for a deleted file")
+    }
+
+    @Test func `is not served after its lifetime if it forbids that`() async throws {
+        let world = try SourceWorld(.website)
+        try world.write(sample(9), to: "a", age: 1000, fields: ["Cache-Control": "max-age=5, must-revalidate"])
+        _ = try await world.read("a")
+        try world.set(isDown: true)
+        #expect(await world.status(of: "a") == .ok)
+        world.time.advance(by: .seconds(5))
+        #expect(await world.status(of: "a") == .badGateway && world.claims.ended == [])
+    }
+
+    @Test func `is left alone for as long as it asks`() async throws {
+        let world = try SourceWorld(.website)
+        try world.write([], to: "a", fields: ["Retry-After": "30"])
+        world.server.state.withLock { $0.files["a"]?.status = 429 }
+        for _ in 0..<4 {
+            #expect(await world.status(of: "a") == .unavailable)
+            world.time.advance(by: .seconds(10))
+        }
+        #expect(world.requests.count == 2)
+    }
+
+    @Test func `passes on a file's coding, type, date and age`() async throws {
+        let world = try SourceWorld(.website)
+        let fields = [
+            "Content-Encoding": "gzip", "Content-Type": "image/svg+xml", "Cache-Control": "max-age=600", "Age": "100",
+            "X-Robots-Tag": "noindex",
+        ]
+        try world.write(sample(9), to: "a.svgz", age: 1000, fields: fields)
+        let modified = world.time.second - 1002
+        _ = try await world.read("a.svgz")
+        world.time.advance(by: .seconds(20))
+        let file = try await world.find("a.svgz")
+        #expect(file.fields == ["Content-Encoding": "gzip", "Age": "120", "X-Robots-Tag": "noindex"] && file.isBound)
+        #expect(file.mediaType == "image/svg+xml" && file.lifetime == .seconds(600) && file.modified == modified)
+    }
+
+    @Test(arguments: [nil, Source.Cookies.ignore]) func `shares files with cookies only if the owner says so`(
+        cookies: Source.Cookies?
+    ) async throws {
+        let world = try SourceWorld(.website) { $0.cookies = cookies }
+        try world.write(sample(9), to: "a", fields: ["Set-Cookie": "route=a"])
+        #expect(await world.status(of: "a") == (cookies == nil ? .forbidden : .ok))
+    }
+
+    @Test(
+        arguments: [
+            ("b", "http://blog.example/up/b"), ("https://blog.example/c", "https://blog.example/c"),
+            ("//a.cdn.example/a?key=1", "http://a.cdn.example/a?key=1"), ("//other.example/a", nil),
+            ("//evilcdn.example/a", nil), ("http://blog.example:81/a", nil),
+            ("http://blog.example@other.example/", nil),
+            ("ftp://blog.example/a", nil), ("", nil),
+        ] as [(String, String?)])
+    func `may redirect only within its server, or to a listed host`(location: String, target: String?) {
+        var source = Source()
+        (source.url, source.follow) = ("http://blog.example/up/", ["*.cdn.example"])
+        let client = WebClient(source: source, clock: VirtualClock().clock) { _, _, _ throws(HTTPClientError) in
+            throw .stopped
+        }
+        #expect((try? client.target(of: location, from: "http://blog.example/up/a")) == target)
+    }
+
+    @Test(arguments: [
+        ("/blog/a+b,c=d@e:f", "blog/a+b,c=d@e:f"), ("/blog//./%61%2b%c3%a9", "blog/a%2B%C3%A9"),
+        ("/blog/..;/é", "blog/..%3B/%C3%A9"),
+    ])
+    func `is asked for a path as the reader has written it`(given: String, key: String) {
+        #expect(Library.normal(given) == key)
+    }
+}
