@@ -189,7 +189,7 @@ class Scene:
     def wait_for_id(self, link: str) -> str:
         def tag() -> str:
             response = self.get(link, Range="bytes=0-0").response
-            return response.headers.get("ETag", "").strip('"') if response else ""
+            return response.headers.get("Potluck-File", "") if response else ""
 
         # A short range does not make the node hash the file.
         self.get(link)

@@ -24,12 +24,9 @@ class Site(AbstractContextManager):
     def __init__(self, root: Path, node_port: int, is_unlimited: bool = False) -> None:
         [self.port] = free_ports(1)
         self.url = f"http://127.0.0.1:{self.port}"
-        folder = Path(tempfile.mkdtemp(prefix=self.name, dir=root.parent))
+        folder = self.folder = Path(tempfile.mkdtemp(prefix=self.name, dir=root.parent))
         self.log = folder / "log"
-        block = (ROOT / "deploy" / self.name).read_text().partition("# Old links")[2].partition("\n#\n")[2]
-        lines = re.sub(r"(?m)^#", "", block).replace(":8080", f":{node_port}")
-        if is_unlimited:
-            lines = lines.replace("410 500", "410 429 503 500")
+        lines = self.lines(node_port, is_unlimited)
         (folder / "conf").write_text(self.configuration.format(folder=folder, root=root, port=self.port, lines=lines))
         program, *arguments = [word.format(folder=folder) for word in self.command.split()]
         with self.log.open("ab") as log:
@@ -43,6 +40,11 @@ class Site(AbstractContextManager):
         except BaseException:
             self.__exit__()
             raise
+
+    def lines(self, node_port: int, is_unlimited: bool) -> str:
+        block = (ROOT / "deploy" / self.name).read_text().partition("# Old links")[2].partition("\n#\n")[2]
+        lines = re.sub(r"(?m)^#", "", block).replace(":8080", f":{node_port}")
+        return lines.replace("410 500", "410 429 503 500") if is_unlimited else lines
 
     def __exit__(self, *_) -> None:
         self.process.terminate()

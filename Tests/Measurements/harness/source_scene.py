@@ -115,11 +115,15 @@ class Scene:
         return self.open(url, country, **fields).finish()
 
     def post(self, url: str) -> str:
-        """Reads a file's first byte until it is posted. Returns its ID."""
+        """Reads a file until it is posted. Returns its ID."""
 
         def tag() -> str:
-            return self.get(url, Range="bytes=0-0").response.headers.get("ETag", "").strip('"')
+            reading = self.get(url, Range="bytes=0-0")
+            return reading.response.headers.get("Potluck-File", reading.url.partition("/f/")[2][:52])
 
+        # A short range does not make the node fetch the file.
+        if not tag():
+            self.get(url)
         until(TIMEOUT, lambda: tag() in listed(self.node), f"{url} is posted")
         return tag()
 

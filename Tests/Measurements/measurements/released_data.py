@@ -98,7 +98,7 @@ def read_source(site: Site) -> None:
     """Unpacked files have new inodes, so the source takes them for changed, and posts them when they are read."""
 
     def is_posted() -> bool:
-        tags = {site.get(f"/{SOURCE}/{name}", ROBOT).fields.get("ETag", "").strip('"') for name in site.index(SOURCE)}
+        tags = {site.get(f"/{SOURCE}/{name}", ROBOT).fields.get("Potluck-File") for name in site.index(SOURCE)}
         return tags <= {file["id"] for file in site.posted()}
 
     until(TIMEOUT, is_posted, "the source's files are posted")

@@ -1,6 +1,7 @@
 """Old links of sites that hand their large files to a node."""
 
 import http.client
+import signal
 import subprocess
 import time
 from collections import Counter
@@ -34,8 +35,20 @@ def servers(scene: Scene) -> None:
                 found = senders(scene, site, files)
                 scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
             scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+            hanging(scene, site, files)
         with Origin() as node, kind(root, node.port) as site:
             with_mock_node(scene, site, node, root, files)
+
+
+def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
+    scene.node.process.send_signal(signal.SIGSTOP)
+    try:
+        began = time.monotonic()
+        found = senders(scene, site, {"film.mp4": files["film.mp4"]})
+    finally:
+        scene.node.process.send_signal(signal.SIGCONT)
+    scene.figures.expect("  the node hangs: files from", found, {"site": 1})
+    scene.figures.aim_at_most("    after", time.monotonic() - began, 5, "s")
 
 
 def spent(scene: Scene) -> None:
@@ -86,9 +99,10 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     found.add(scene.get(link, **{"CDN-Loop": "potluck"}).outcome(film))
     expect("  other files and own fetches; requests to the node", (found, node.requests), ({"right"}, []))
     node.files = {"downloads/film.mp4": Resource(b"", {"Location": node.url + "copy"}, 302), "copy": Resource(b"copy")}
+    node.files["-/running"] = Resource()
     reading = scene.get(link + "?key=1", Cookie="a=b", Authorization="Basic YTpi", Forwarded="for=192.0.2.1")
     expect("  the node's redirect", reading.outcome(b"copy"), "right")
-    fields = node.requests[0].fields
+    fields = next(request.fields for request in node.requests if request.method == "GET")
     expect("  private fields", [name for name in ("Cookie", "Authorization", "Forwarded") if name in fields], [])
     expect("  address, protocol", ("X-Forwarded-For" in fields, fields["X-Forwarded-Proto"]), (True, "http"))
     passed = []

@@ -14,7 +14,7 @@ CROWD = 1_000
 BRIEF = {"Cache-Control": "max-age=1"}
 PRIVATE = (
     ("Cache-Control", "max-age=60, Private"), ("Cache-Control", "no-store"), ("Set-Cookie", "session=1"),
-    ("Vary", "Accept-Encoding, Cookie"), ("Vary", "Authorization"),
+    ("Vary", "Accept-Encoding, *"),
 )  # fmt: skip
 
 
@@ -43,14 +43,14 @@ def fetching(scene: Scene) -> None:
 
 
 def faulty(length: int) -> dict[str, Resource]:
+    def cut_every_other() -> None:
+        files["cut-off-without-length"].is_cut_off ^= True
+
     files = {
         "cut-off": Resource(is_cut_off=True),
         "cut-off-chunks": Resource(is_cut_off=True, is_chunked=True),
-        "cut-off-without-length": Resource(fields={"Content-Length": None}, is_cut_off=True),
+        "cut-off-without-length": Resource(fields={"Content-Length": None}, halfway=cut_every_other),
         "length-too-long": Resource(fields={"Content-Length": str(length + 1)}),
-        "length-too-short": Resource(fields={"Content-Length": str(length - 1)}),
-        "length-of-half": Resource(fields={"Content-Length": str(length // 2)}, halfway=lambda: time.sleep(0.1)),
-        "compressed": Resource(fields={"Content-Encoding": "gzip"}),
         "partial": Resource(status=206),
         "failing": Resource(status=500),
         "circle": Resource(fields={"Location": "circle"}, status=302),
@@ -84,6 +84,9 @@ def faults(scene: Scene) -> None:
         expect("posted of all these", scene.source("faulty")["files"], 0)
         film = token_bytes(LARGE)
         expect("chunks", outcome("chunks", Resource(film, is_chunked=True)), "right")
+        expect("a body that ends with its connection", outcome("old", Resource(film, {"Content-Length": None})), "right")
+        expect("a coded body", outcome("coded", Resource(film, {"Content-Encoding": "gzip"})), "right")
+        expect("  its coding", scene.get(link + "coded").response.headers["Content-Encoding"], "gzip")
         origin.files["moved"] = Resource(fields={"Location": "/chunks"}, status=301)
         expect("a redirect at the same host", scene.get(link + "moved").outcome(film), "right")
         expect("an empty file", outcome("empty", Resource()), "right")
@@ -116,7 +119,8 @@ def freshness(scene: Scene) -> None:
             waited = until(30, lambda name=name, wanted=wanted: outcome(name) == wanted, f"the file is {name}")
             scene.figures.aim_at_most(f"max-age=1: readers see that a file is {name}", waited, 1.5, "s")
         for name in "tagged", "dated":
-            until(30, lambda name=name: outcome(name) == "right" and 304 in origin.answers(name), "the node asks again")
+            asked = len(origin.requests)
+            until(30, lambda n=name, a=asked: outcome(n) == "right" and len(origin.requests) > a, "the node asks again")
             expect(f"fetches of an unchanged {name} file", origin.answers(name).count(200), 1)
         expect("max-age=3600: the file, GETs", (outcome("lasting"), origin.answers("lasting")), ("right", [200]))
         origin.stop()

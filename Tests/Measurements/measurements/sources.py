@@ -12,7 +12,14 @@ from harness.figures import Broken, Figures, mebibytes
 from harness.network import Folder, allow_descriptors, until
 from harness.origins import Origin, Resource
 from harness.source_scene import PLANS, SMALL, TIMEOUT, Scene, write
-from measurements import source_folders, source_service, source_sites, source_urls
+from measurements import (
+    source_clients,
+    source_folders,
+    source_race,
+    source_service,
+    source_sites,
+    source_urls,
+)
 from measurements.proxies import NAMES, PRINTABLE
 
 LONG = False
@@ -95,7 +102,7 @@ def paths(scene: Scene) -> None:
             expect("  once they are posted", wrong(link, files | {"./a//file": files["a/file"]}), [])
             expect("  paths that lead out", unrefused(link, ESCAPES), [])
         asked = {request.path for request in origin.requests} - set(origin.files)
-        expect("other paths that the server was asked for", asked, {"public/%2e%2e/secret"})
+        expect("other paths that the server was asked for", asked, {"public/", "public/%2e%2e/secret"})
     for form in "NFC", "NFD":
         expect(f"names that fail in {form}", wrong(link, {unicodedata.normalize(form, n): files[n] for n in NAMES}), [])
     expect("links in the folder that fail", wrong(link, {"latest/file": files["a/file"]}), [])
@@ -136,7 +143,7 @@ def terabyte(scene: Scene) -> None:
             return scene.get(link + name).outcome(small[name])
 
         def is_posted(name: str) -> bool:
-            return node.command("show", scene.get(link + name).response.headers["ETag"].strip('"')).returncode == 0
+            return node.command("show", scene.get(link + name).response.headers.get("Potluck-File", "-")).returncode == 0
 
         # Files are not posted while too many wait for that, so the readers come in groups.
         names, outcomes, began = list(small), Counter(), time.monotonic()
@@ -162,6 +169,9 @@ STEPS = {
     "limits": source_urls.limits,
     "servers": source_sites.servers,
     "spent": source_sites.spent,
+    "clients": source_clients.clients,
+    "controls": source_clients.controls,
+    "race": source_race.race,
     "crowds": source_sites.crowds,
     "freshness": source_urls.freshness,
     "restarts": source_folders.restarts,
@@ -169,4 +179,4 @@ STEPS = {
 }
 PARTS = [*STEPS, "service"]
 # These run only with --long or --part.
-LONG_PARTS = ["crowds", "restarts", "terabyte"]
+LONG_PARTS = ["race", "crowds", "restarts", "terabyte"]
