@@ -45,7 +45,7 @@ extension Bucket {
 
     /// Passes on the names in a folder, page by page, while `take` returns true. Any page may be short or empty. The folder's own
     /// marker has an empty name.
-    /// - Parameter folder: empty, or with a slash at its end.
+    /// - Parameter folder: empty, or with a slash at its end; otherwise the beginning of names, which is left out of them.
     public func list(_ folder: String, pageSize: Int = 1000, take: ([FolderEntry]) -> Bool) async throws {
         let prefix = settings.folder + folder
         guard prefix.utf8.count <= Self.keyLimit else { return }

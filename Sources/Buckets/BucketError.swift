@@ -24,6 +24,8 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
 
     init(_ cause: String, _ kind: Kind = .refused) { (self.cause, self.kind) = (cause, kind) }
 
+    public var isWithoutBucket: Bool { code == "NoSuchBucket" }
+
     public var description: String { "The bucket \(bucket) \(cause)." }
 
     init(_ error: HTTPClientError) {

@@ -13,8 +13,10 @@ public struct BucketStore: ByteStore {
     /// Amazon takes at most this many parts, of 5 MiB to 5 GiB.
     private static let partLimit: Int64 = 10_000
 
+    static let folderPrefix = ".potluck-"
+
     public let bucket: Bucket
-    let folder: String
+    public var folder: String
     /// The part of the allowance that pays.
     public var traffic = TrafficClass.replication
 
@@ -22,7 +24,7 @@ public struct BucketStore: ByteStore {
     public init(_ bucket: Bucket, name: String) {
         // Two URLs may name one bucket. A move between them must not take the old objects for the new ones, and delete them.
         let mark = Base32.encode(Array(SHA256.hash(data: Array((name + bucket.settings.url).utf8)).prefix(10)))
-        (self.bucket, folder) = (bucket, ".potluck-\(mark)/")
+        (self.bucket, folder) = (bucket, "\(Self.folderPrefix)\(mark)/")
     }
 
     /// Whole pieces. A part is in memory while it is sent.
@@ -57,8 +59,7 @@ public struct BucketStore: ByteStore {
                 body: Array("<CompleteMultipartUpload>\(parts)</CompleteMultipartUpload>".utf8))
         } catch {
             // An attempt whose answer was lost may have completed it.
-            if (error as? BucketError)?.kind == .missing, try await bucket.object(folder + "\(file)")?.length == length
-            {
+            if (error as? BucketError)?.kind == .missing, try await self.length(of: file) == length {
                 return
             }
             if !bucket.isDown { try? await abort(upload, of: file) }
@@ -78,6 +79,11 @@ public struct BucketStore: ByteStore {
     public func remove(_ file: FileID) async throws { try await delete(file, [:]) }
 
     public func abort(_ upload: String, of file: FileID) async throws { try await delete(file, ["uploadId": upload]) }
+
+    /// Nil if it lacks the file.
+    public func length(of file: FileID) async throws -> ByteCount? {
+        try await bucket.object(folder + "\(file)")?.length
+    }
 
     /// The lengths of all its files.
     public func files() async throws -> FileTable<ByteCount> {

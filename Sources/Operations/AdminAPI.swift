@@ -42,6 +42,7 @@ public enum AdminAPI {
         public static let reports = "/v1/reports"
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"
+        public static let takeovers = "/v1/takeovers"
         public static let testNotifications = "/v1/test-notifications"
         public static let accounts = "/v1/accounts"
         public static let names = "/v1/names"

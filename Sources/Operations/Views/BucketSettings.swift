@@ -11,6 +11,10 @@ public struct BucketSettings: Codable, Equatable, Sendable {
     public var keys: String?
     public var cache = Source.usualCache
     public var isFree = false
+    /// For how many seconds a store keeps an object that is no longer needed; nil for `usualKeep`.
+    public var keep: Int64?
+
+    public static let usualKeep: Int64 = 30 * 86_400
 
     public init(_ url: String) { self.url = url.utf8.last == UInt8(ascii: "/") ? url : url + "/" }
 

@@ -139,7 +139,11 @@ extension Settings {
 }
 
 extension Database {
-    func storedFiles() throws -> [RemoteRecord] { try remoteFiles().filter { $0.isWanted && !$0.store.isEmpty } }
+    /// Without those that the bucket has lost.
+    func storedFiles() throws -> [RemoteRecord] {
+        let lost = try lostObjects()
+        return try remoteFiles().filter { $0.isWanted && !$0.store.isEmpty && !lost.contains($0.file) }
+    }
 
     /// Leaves out the files of sources and of the store, which a restored node reads from there again.
     func loadWithoutSources() throws -> RestoredState {

@@ -83,6 +83,7 @@ extension LocalNode {
         }
         // These may have become the only copies since the backup.
         try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
+        try StoreKeeper.noteRestored(database)
         try database.checkpoint()
         for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })
         where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {

@@ -11,25 +11,29 @@ import Synchronization
 import Transport
 
 /// Connects the store and the sources with the public server, and runs their periodic work.
-final class BucketService: Service, BucketBackend {
+final class BucketService: Service, BucketBackend, StoreOperations {
     private static let tick = Duration.seconds(1)
     /// How often work is repeated that has succeeded.
     private static let interval = Duration.seconds(6 * 3600)
-    private static let deletedTogether = 64
+    private static let lockedTogether = 64
 
     let store: OwnStore
     let sources: SourceRegistry
     let origins: OriginAccess
     let mover: StoreMover
+    private let keeper: StoreKeeper
+    private let sweeper: StoreSweeper
     private let context: BucketContext
     private let failedDeletion = Mutex<String?>(nil)
     private let failedInspection = Mutex<String?>(nil)
     private let spentOnTorrents = Mutex((period: UInt32(0), bytes: ByteCount.zero))
 
-    init(_ context: BucketContext, _ database: Database, sources: SourceRegistry) throws {
-        (self.context, store, self.sources, origins) = (
-            context, try OwnStore(context, database), sources, OriginAccess(context)
+    init(_ context: BucketContext, _ database: Database, library: Library) throws {
+        (self.context, store, sources, origins) = (
+            context, try OwnStore(context, database), library.sources, OriginAccess(context)
         )
+        keeper = try StoreKeeper(store, database)
+        sweeper = StoreSweeper(store, keeper) { library.deniedFiles }
         sources.open(origins, besideCaches: [OwnStore.cacheName])
         mover = StoreMover(store)
     }
@@ -98,6 +102,9 @@ final class BucketService: Service, BucketBackend {
             },
             Chore(every: Self.tick, longestPause: .seconds(600), trigger: storeState) { [self] in await deleteUnwanted()
             },
+            Chore(every: Self.interval, longestPause: .seconds(60), trigger: { ["\(store.faulty.hashValue)"] }) {
+                await store.saveLosses()
+            },
             Chore(
                 every: Self.interval, longestPause: .seconds(60), trigger: { [self] in identities(withHealth: true) },
                 work: { [self] in await checkBuckets() }),
@@ -131,7 +138,7 @@ final class BucketService: Service, BucketBackend {
         var sentences: [String] = []
         for case let sentence? in [
             mover.problem, failedDeletion.withLock(\.self), failedInspection.withLock(\.self), store.problem,
-            sources.wrongBytes,
+            keeper.problem, sources.wrongBytes,
         ]
             + inUse.map(\.problem)
         where !sentences.contains(where: { $0.hasSuffix(sentence.split(separator: ". ").last ?? "") }) {
@@ -160,60 +167,72 @@ final class BucketService: Service, BucketBackend {
 
     private func inspectStores() async -> Bool {
         var failure: (any Error)?
-        for bucket in storesInUse { do { try await mover.inspect(bucket) } catch { failure = error } }
+        for bucket in storesInUse {
+            do { try await mover.inspect(store.located(bucket) ?? bucket, keeper: keeper) } catch { failure = error }
+        }
         // Other failures pass, and the bucket reports them while they last.
         let refusal = (failure as? BucketError).flatMap { $0.kind == .refused ? $0 : nil }
         failedInspection.withLock { $0 = refusal.map { "Unfinished uploads cannot be removed. \($0)" } }
         return failure == nil
     }
 
+    func takeOver() async throws -> TakeoverView {
+        let urls = keeper.foreign.union(storesInUse.map(\.bucket.settings.url)).sorted()
+        guard !urls.isEmpty else {
+            throw AdminError(.conflict, "This node has no store, so there is nothing to take over.")
+        }
+        for url in urls {
+            do {
+                guard let bucket = try await store.located(store.stores[url]),
+                    try await keeper.check(bucket, takesOver: true) == nil
+                else { continue }
+            } catch { throw AdminError(.failed, "The node has not taken over. \(error)") }
+            throw AdminError(.conflict, "Another copy of this node has just taken over \(url); stop it, and try again.")
+        }
+        return TakeoverView(buckets: urls)
+    }
+
     private func deleteUnwanted() async -> Bool {
         var failure: (any Error)?
         let all = context.remote.takeUnwanted().filter { context.remote[$0.file] != $0.location }
-        for unwanted in Dictionary(grouping: all, by: \.location.store).values {
-            var hasFailed = false
-            for start in stride(from: 0, to: unwanted.count, by: Self.deletedTogether) {
-                let group = Array(unwanted.dropFirst(start).prefix(Self.deletedTogether))
-                // A file that is being written may stay locked for hours.
-                let free = hasFailed ? [] : group.filter { !store.locks.isLocked($0.file) }
-                do { try await store.locks.perform(for: Set(free.map(\.file))) { try await self.delete(free) } } catch {
-                    (failure, hasFailed) = (error, true)
-                }
-                for (file, location) in group where hasFailed || !free.contains(where: { $0.file == file }) {
-                    context.remote.noteUnwanted(location, of: file)
-                }
+        for start in stride(from: 0, to: all.count, by: Self.lockedTogether) {
+            let group = Array(all.dropFirst(start).prefix(Self.lockedTogether))
+            // A file that is being written may stay locked for hours.
+            let free = failure != nil ? [] : group.filter { !store.locks.isLocked($0.file) }
+            do { try await store.locks.perform(for: Set(free.map(\.file))) { try await self.release(free) } } catch {
+                failure = error
+            }
+            for (file, location, _) in group where failure != nil || !free.contains(where: { $0.file == file }) {
+                context.remote.noteUnwanted(location, of: file)
             }
         }
+        do { try await sweeper.sweep() } catch { failure = error }
         failedDeletion.withLock {
             $0 = (failure as? BucketError).map { "Objects that are no longer needed cannot be deleted yet. \($0)" }
         }
         return failure == nil
     }
 
-    private func delete(_ candidates: [(file: FileID, location: RemoteFiles.Location)]) async throws {
-        var found: [RemoteRecord] = []
-        for (file, location) in candidates where context.remote[file] != location {
-            if case .source(let object, let version) = location {
+    /// Empties the caches of these files, and leaves the objects of stores to the sweeper.
+    private func release(_ candidates: [RemoteFiles.Unwanted]) async throws {
+        var (ofSources, ofStores) = ([RemoteRecord](), [RemoteRecord]())
+        for (file, location, since) in candidates where context.remote[file] != location {
+            switch location {
+            case .source(let object, let version):
                 if context.remote.file(withVersion: version) == nil { sources.forget(version, of: object.source) }
                 // Another object with the same content has taken over the record.
                 if case .source = context.remote[file] { continue }
-            } else if context.remote[file]?.store == nil {
-                store.cache.remove(file)
+                ofSources.append(location.record(of: file, isWanted: false))
+            case .store(let url):
+                if context.remote[file]?.store == nil { store.cache.remove(file) }
+                sweeper.note(file, in: url, since: since)
+                if since == nil { ofStores.append(location.record(of: file, isWanted: false)) }
             }
-            found.append(location.record(of: file, isWanted: false))
         }
-        guard case let records = found, !records.isEmpty, !context.isReplaced() else { return }
-        try await context.writeQueue.perform { try $0.write(remoteFiles: records) }
-        let unneeded = records.filter { !context.folder.hasNote(about: $0.file) }
-        try await unneeded.forEach(atOnce: OwnStore.filesAtOnce) { [stores = store.stores] in
-            try await stores[$0.store]?.remove($0.file)
+        guard !(ofSources + ofStores).isEmpty, !context.isReplaced() else { return }
+        try await context.writeQueue.perform { [ofSources, ofStores] in
+            try $0.write(remoteFiles: ofStores)
+            try $0.remove(remoteFiles: ofSources)
         }
-        // Nothing else looks at a former store.
-        for (url, former) in store.stores
-        where url != context.settings.current.store?.url && records.contains(where: { $0.store == url }) {
-            for (file, upload) in (try? await former.unfinishedUploads()) ?? []
-            where records.contains(where: { $0.file == file }) { try await former.abort(upload, of: file) }
-        }
-        try await context.writeQueue.perform { try $0.remove(remoteFiles: records) }
     }
 }

@@ -28,6 +28,14 @@ final class OwnStore: Sendable {
     private struct Saved: Codable {
         var name = Base32.encode((0..<10).map { _ in UInt8.random(in: 0 ... .max) })
         var buckets: [String: BucketSettings] = [:]
+        /// For the URLs at which the node has looked for a copy of its folder.
+        var folders: [String: String]?
+
+        func store(in bucket: Bucket) -> BucketStore {
+            var store = BucketStore(bucket, name: name)
+            store.folder = folders?[bucket.settings.url] ?? store.folder
+            return store
+        }
     }
 
     private struct State {
@@ -61,12 +69,16 @@ final class OwnStore: Sendable {
         }
         self.context = context
         state = Mutex(
-            State(saved: saved, stores: buckets.mapValues { BucketStore(context.bucket($0), name: saved.name) }))
+            State(
+                saved: saved, stores: buckets.mapValues { saved.store(in: context.bucket($0)) },
+                faulty: Dictionary(
+                    uniqueKeysWithValues: try database.lostObjects().map { ($0, .now - Self.faultPause) })))
         cache = PieceCache(
             Self.cacheName, in: context.folder,
             limit: context.settings.current.store?.cache ?? buckets.values.map(\.cache).min() ?? .zero)
     }
 
+    var name: String { state.withLock(\.saved.name) }
     var stores: [String: BucketStore] { state.withLock(\.stores) }
     var faulty: [FileID] { state.withLock { $0.faulty.keys.sorted() }.filter { context.remote[$0] != nil } }
     var lost: Set<FileID> { state.withLock { Set($0.faulty.keys) } }
@@ -79,12 +91,30 @@ final class OwnStore: Sendable {
         if let store = state.withLock({ $0.saved.buckets[settings.url] == settings ? $0.stores[settings.url] : nil }) {
             return store
         }
-        return try await context.writeQueue.perform { [self] database in
+        return try await save(context.bucket(settings)) { $0.buckets[settings.url] = settings }
+    }
+
+    /// Call this before the first write to a bucket, since that may be a copy of an earlier one.
+    func located(_ store: BucketStore?) async throws -> BucketStore? {
+        guard let store else { return nil }
+        let (url, (saved, stores)) = (store.bucket.settings.url, state.withLock { ($0.saved, $0.stores) })
+        guard saved.folders?[url] == nil, stores.count > 1, context.remote.count(in: url) == 0 else {
+            return stores[url]
+        }
+        let folder = try await store.findFolder(of: saved.name, earlier: Set(stores.values.map(\.folder)))
+        return try await save(self.stores[url]?.bucket ?? store.bucket) {
+            $0.folders = ($0.folders ?? [:]).merging([url: folder]) { first, _ in first }
+        }
+    }
+
+    private func save(_ bucket: Bucket, _ change: @escaping @Sendable (inout Saved) -> Void) async throws -> BucketStore
+    {
+        try await context.writeQueue.perform { [self] database in
             var saved = state.withLock(\.saved)
-            saved.buckets[settings.url] = settings
+            change(&saved)
             try database.set(String(decoding: JSONEncoder().encode(saved), as: UTF8.self), for: Self.key)
-            let store = BucketStore(context.bucket(settings), name: saved.name)
-            state.withLock { ($0.saved, $0.stores[settings.url]) = (saved, store) }
+            let store = saved.store(in: bucket)
+            state.withLock { ($0.saved, $0.stores[bucket.settings.url]) = (saved, store) }
             return store
         }
     }
@@ -114,7 +144,7 @@ final class OwnStore: Sendable {
         do {
             try await take(reader(of: id))
         } catch let error where error is DamagedPiece || error is StorageError {
-            noteFaulty(id)
+            await noteFaulty([id])
             try await take(context.folder.reader(of: id))
         }
     }
@@ -128,8 +158,22 @@ final class OwnStore: Sendable {
         return store.reader(of: file)
     }
 
-    func noteFaulty(_ file: FileID) {
-        state.withLock { if $0.faulty.updateValue(.now, forKey: file) == nil { $0.changes += 1 } }
+    func noteFaulty(_ files: [FileID]) async {
+        let hasNew = state.withLock { state in
+            let new = files.count { state.faulty.updateValue(.now, forKey: $0) == nil }
+            state.changes += new
+            return new > 0
+        }
+        if hasNew { await saveLosses() }
+    }
+
+    /// A backup reads them from the database. Returns whether that has them now.
+    @discardableResult
+    func saveLosses() async -> Bool {
+        let write: @Sendable (Database) throws -> Void = { [self] in
+            if try $0.lostObjects() != Set(faulty) { try $0.write(lostObjects: faulty) }
+        }
+        return (try? await context.writeQueue.perform(write)) != nil
     }
 
     // MARK: Writing
@@ -142,9 +186,11 @@ final class OwnStore: Sendable {
         // Empty files have nothing to lose.
         let files = files.filter { $0.manifest.geometry.length > .zero && seen.insert($0.manifest.file).inserted }
         try await locks.perform(for: seen) { [self] in
-            let (target, manifests) = (try await target(), files.map(\.manifest))
-            if let target {
-                do {
+            var target = try await target()
+            let manifests = files.map(\.manifest)
+            do {
+                target = try await located(target)
+                if let target {
                     try checkAllowance(
                         for: manifests.filter { context.remote[$0.file] != target.location }, to: target, leaving: .zero
                     )
@@ -152,12 +198,12 @@ final class OwnStore: Sendable {
                     try await files.forEach(atOnce: Self.filesAtOnce) {
                         try await self.copy($0.manifest, from: [$0.file.reader].compactMap(\.self), to: target)
                     }
-                } catch {
-                    if error is AlteredCopy { state.withLock { $0.alteredAt = .now } }
-                    throw AdminError(
-                        .failed,
-                        "The file was not posted. \(error is CancellationError ? "The node is stopping." : "\(error)")")
                 }
+            } catch {
+                if error is AlteredCopy { state.withLock { $0.alteredAt = .now } }
+                throw AdminError(
+                    .failed,
+                    "The file was not posted. \(error is CancellationError ? "The node is stopping." : "\(error)")")
             }
             try await commit()
             try await settle(manifests, at: target?.location)

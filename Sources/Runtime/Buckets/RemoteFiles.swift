@@ -23,12 +23,15 @@ final class RemoteFiles: Sendable {
         }
     }
 
+    /// `since` is set for an object of a store whose time to be kept has begun.
+    typealias Unwanted = (file: FileID, location: Location, since: Int64?)
+
     private struct State {
         var locations = FileTable<Location>()
         /// The posted file of each version of a source's object.
         var versions: [FileID: FileID] = [:]
         var storedCounts: [String: Int] = [:]
-        var unwanted: [(file: FileID, location: Location)] = []
+        var unwanted: [Unwanted] = []
     }
 
     private let state = Mutex(State())
@@ -49,7 +52,11 @@ final class RemoteFiles: Sendable {
             let location: Location =
                 object.map { .source($0, version: $0.object.version) }
                 ?? .store(urls.insert(record.store).memberAfterInsert)
-            if record.isWanted { set(location, of: record.file) } else { noteUnwanted(location, of: record.file) }
+            if record.isWanted {
+                set(location, of: record.file)
+            } else {
+                state.withLock { $0.unwanted.append((record.file, location, Int64(record.object))) }
+            }
         }
     }
 
@@ -73,12 +80,14 @@ final class RemoteFiles: Sendable {
             if let url = new?.store { state.storedCounts[url, default: 0] += 1 }
             if case .source(_, let version) = old { state.versions[version] = nil }
             if case .source(_, let version) = new { state.versions[version] = file }
-            if let old { state.unwanted.append((file, old)) }
+            if let old { state.unwanted.append((file, old, nil)) }
         }
     }
 
     /// It is cleared away later, unless it is the file's location by then.
-    func noteUnwanted(_ location: Location, of file: FileID) { state.withLock { $0.unwanted.append((file, location)) } }
+    func noteUnwanted(_ location: Location, of file: FileID) {
+        state.withLock { $0.unwanted.append((file, location, nil)) }
+    }
 
-    func takeUnwanted() -> [(file: FileID, location: Location)] { state.withLock { exchange(&$0.unwanted, with: []) } }
+    func takeUnwanted() -> [Unwanted] { state.withLock { exchange(&$0.unwanted, with: []) } }
 }

@@ -78,13 +78,16 @@ final class StoreMover: Sendable {
         }
     }
 
-    /// Removes unfinished uploads, and finds missing objects.
-    func inspect(_ bucket: BucketStore) async throws {
+    /// Finds objects that are missing or have a wrong length, and removes unfinished uploads.
+    func inspect(_ bucket: BucketStore, keeper: StoreKeeper) async throws {
         let expected = context.remote.files(in: bucket.bucket.settings.url)
         let found = try await bucket.files()
-        for file in expected where found[file] == nil && context.remote[file] == bucket.location {
-            store.noteFaulty(file)
-        }
+        await store.noteFaulty(
+            expected.filter { file in
+                context.remote[file] == bucket.location
+                    && context.fileStore.manifests.length(of: file).map { found[file] != $0 } == true
+            })
+        guard try await keeper.check(bucket) != nil else { return }
         for (file, upload) in try await bucket.unfinishedUploads() {
             try await store.locks.perform(for: [file]) { try await bucket.abort(upload, of: file) }
         }
@@ -140,7 +143,7 @@ final class StoreMover: Sendable {
                 ($0.catalogue.isPosted(here: file), $0.catalogue.route(of: file))
             })
         else { return }
-        let (target, name) = (isOwn ? try await store.target() : nil, manifest.posting.name.excerpt)
+        let (target, name) = (isOwn ? try await store.located(store.target()) : nil, manifest.posting.name.excerpt)
         guard target != nil || context.remote[file] != nil else { return }
         guard route?.own ?? .complete == .complete else {
             // A backup may be older than the file's move.
@@ -152,6 +155,12 @@ final class StoreMover: Sendable {
             return context.inbox.post(.file(.checked(file, manifest.pieces.indices, isSound: true)))
         }
         let length = manifest.geometry.length
+        // In a copy of the bucket, an object is trusted like the original: each piece is verified when it is read.
+        if let target, let url = context.remote[file]?.store, target.location != .store(url),
+            store.stores[url]?.folder == target.folder, try await target.length(of: file) == length
+        {
+            return try await store.settle([manifest], at: target.location)
+        }
         try moving.withLock {
             try checkRoom(for: manifest, in: target, beside: $0)
             $0 += length

@@ -75,7 +75,12 @@ struct NestedSettingReader {
     }
 
     static func store(_ reader: Self) throws(SettingsError) -> BucketSettings? {
-        let bucket = try reader.source(among: bucketParts).bucket ?? BucketSettings("")
+        let parts = bucketParts + ["keep"]
+        var bucket = try reader.source(among: parts).bucket ?? BucketSettings("")
+        for (word, value) in try reader.entries(among: parts) where word == "keep" {
+            bucket.keep = try reader.one(
+                value, { $0 == "0" ? 0 : Duration($0)?.components.seconds }, or: "is not a time; write for example 30d")
+        }
         if let complaint = bucket.complaint { throw reader.error(reader.line, complaint) }
         return bucket
     }
@@ -107,9 +112,10 @@ struct NestedSettingReader {
             case "lifetime":
                 source.lifetime = try one(
                     value, { Int64($0) ?? Duration($0)?.components.seconds }, or: "is not a time; write for example 1h")
-            default:
+            case "index":
                 source.index = try one(
                     value, SettingValueParser.flag, or: "is neither yes nor no; write true or false")
+            default: continue
             }
         }
         return source

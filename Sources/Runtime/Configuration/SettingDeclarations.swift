@@ -328,7 +328,8 @@ public struct SettingDeclarations: Sendable {
         "store", example: "{s3: 's3://radio/potluck/', endpoint: 'https://s3.example', region: garage}",
         .parts(NestedSettingReader.store), change: .byReloading,
         "An S3 bucket that keeps the files posted here, of which the disk then has up to 'cache' (2GB). 'keys': a file "
-            + "with the keys, in place of the AWS_ variables. 'free': true if traffic with it is not billed. Default: the disk."
+            + "with the keys, in place of the AWS_ variables. 'free': true if traffic with it is not billed. "
+            + "'keep': how long an object stays after it was last needed (30d). Default: the disk."
     )
 
     public let log: Setting<Logger.Level> = Setting(

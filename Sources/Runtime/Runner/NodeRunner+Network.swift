@@ -88,7 +88,7 @@ extension NodeRunner {
             writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client,
             freeClient: free
         ) { [replacement] in replacement.remaining != nil }
-        return try BucketService(context, database, sources: library.sources)
+        return try BucketService(context, database, library: library)
     }
 
     func executor(_ network: Network) -> ActionExecutor {

@@ -23,7 +23,8 @@ extension NodeRunner {
         try NodeOperations(
             status: status(network), publishing: library, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
-            lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client))
+            lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
+            store: network.buckets)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.

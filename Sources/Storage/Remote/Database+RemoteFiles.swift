@@ -6,6 +6,7 @@ public import Primitives
 public struct RemoteRecord: Hashable, Sendable {
     public let file: FileID
     public let store: String
+    /// Describes an object of a source. For an unwanted one of a store, it is empty, or the second since which that is kept.
     public let object: String
     public var isWanted: Bool
 
@@ -45,5 +46,18 @@ extension Database {
                     "DELETE FROM remote_files WHERE file = ? AND store = ?", [record.file.bytes.data, record.store])
             }
         }
+    }
+}
+
+extension Database {
+    private static let lostKey = "storeLosses"
+
+    /// The files whose objects a store has lost, as far as the node has noticed.
+    public func lostObjects() throws(StorageError) -> Set<FileID> {
+        Set(try setting(Self.lostKey)?.split(separator: " ").compactMap { FileID(String($0)) } ?? [])
+    }
+
+    public func write(lostObjects files: [FileID]) throws(StorageError) {
+        try set(files.isEmpty ? nil : files.map(\.description).joined(separator: " "), for: Self.lostKey)
     }
 }

@@ -84,7 +84,7 @@ struct LeaveCommand: AsyncParsableCommand {
                     + "again.")
         }
         if status.isFounder { Terminal.remark(Self.change) }
-        Terminal.print(Self.sentence(came, files, in: directory))
+        Terminal.print(Self.sentence(came, files, in: directory, store: status.store))
         guard PackagedService.runs(directory) else { return }
         try await PackagedService.waitUntilItRuns(daemon)
         Terminal.remark("The service has started the node again, in a private network of its own.")
@@ -182,7 +182,9 @@ struct LeaveCommand: AsyncParsableCommand {
     }
 
     /// - Parameter files: the files that the node knew before it left.
-    static func sentence(_ view: LeavingView, _ files: [FileView] = [], in directory: String = "") -> String {
+    static func sentence(
+        _ view: LeavingView, _ files: [FileView] = [], in directory: String = "", store: StoreView? = nil
+    ) -> String {
         let done = view.elsewhere ?? view.of - view.left
         let onlyHere = view.onlyHere ?? 0
         let lost = view.of - done - onlyHere
@@ -193,11 +195,13 @@ struct LeaveCommand: AsyncParsableCommand {
                 ? "\(HumanReadable.count(done, "file it held is", "files it held are")) still served by others"
                 : "\(done) of \(HumanReadable.count(view.of, "file", "files")) it held \(done == 1 ? "is" : "are") still served by others"
                     + rest(view, lost, files)
-        return "This node has left and stopped; \(handed)." + kept(onlyHere, view, files, directory)
+        return "This node has left and stopped; \(handed)." + kept(onlyHere, view, files, directory, store)
     }
 
-    /// Names the files that exist only in this node's data directory.
-    private static func kept(_ count: Int, _ view: LeavingView, _ files: [FileView], _ directory: String) -> String {
+    /// Names the files that exist only in this node's data directory, or in its bucket.
+    private static func kept(
+        _ count: Int, _ view: LeavingView, _ files: [FileView], _ directory: String, _ store: StoreView?
+    ) -> String {
         guard count > 0 else { return "" }
         let named = names(of: view.onlyHereFiles ?? [], files)
         let what =
@@ -205,6 +209,11 @@ struct LeaveCommand: AsyncParsableCommand {
             ? HumanReadable.count(count, "file posted here", "files posted here")
             : HumanReadable.list(named, of: count)
         let (are, remain) = count == 1 ? ("is", "remains") : ("are", "remain")
+        if let store, store.files > 0 {
+            return
+                " No other node has \(what). Keep both \(store.bucket ?? "the bucket") and the data directory, \(directory), "
+                + "which has the names of the bucket's objects."
+        }
         return " \(what) \(are) only on this node, and \(remain) in its data directory, \(directory); do not delete it."
     }
 

@@ -134,6 +134,10 @@ class Scene:
             "keys": str(self.keys), **parts,
         }  # fmt: skip
 
+    def store(self, folder: str = "store", **parts: object) -> dict[str, object]:
+        """The same as a store, which deletes at once what it no longer needs."""
+        return self.place(folder, **{"keep": 0} | parts)
+
     def add_source(self, node: Node, name: str = "archive", **parts: object) -> str:
         """Returns the source's link."""
         place = self.place(name, **parts)
@@ -141,7 +145,7 @@ class Scene:
         return node.succeed("source", "add", name, url, *(f"--{part}={value}" for part, value in place.items()))
 
     def set_store(self, node: BucketNode, folder: str = "store", **parts: object) -> None:
-        node.configure(store=self.place(folder, **parts))
+        node.configure(store=self.store(folder, **parts))
         until(TIMEOUT, lambda: node.has_moved(folder), "the files are in the store")
 
     def put(self, key: str, length: int) -> bytes:

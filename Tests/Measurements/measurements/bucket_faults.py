@@ -144,7 +144,7 @@ def mistakes(scene: Scene) -> None:
     files = scene.post(node, LARGE)
     scene.write_keys(secrets.token_hex(32))
     node.stop()
-    node.configure(sources=None, store=scene.place("store"))
+    node.configure(sources=None, store=scene.store("store"))
     node.restart()
     scene.expect_served("a store with a wrong secret: earlier files", files)
     scene.expect_cause(node, "key|signature")
@@ -178,7 +178,7 @@ def kills(scene: Scene) -> None:
     files = scene.post(node, *[PART + MB, LARGE] * len(moments))
     abandoned = 0
     node.stop()
-    node.configure(store=scene.place("store", cache="2MB"))
+    node.configure(store=scene.store("store", cache="2MB"))
     for moment in moments:
         is_due = after_requests(scene, moment + 2)
         node.start()

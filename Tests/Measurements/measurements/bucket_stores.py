@@ -61,7 +61,7 @@ def moves(scene: Scene) -> None:
     with repeating(lambda: failures.update(scene.failures(files))):
         paused = [scene.open(large).begin(1)]
         scene.proxy.set(Fault.HANGING)
-        node.configure(store=scene.place("store", cache="2MB"))
+        node.configure(store=scene.store("store", cache="2MB"))
         wanted = {"filesToMove": len(files), "bytesToMove": total}.items()
         scene.expect_soon(
             "`status` shows what has to move", lambda: wanted <= node.ask("status").get("store", {}).items()
@@ -83,7 +83,7 @@ def moves(scene: Scene) -> None:
     expect("  those who paused at each change", [each.finish().outcome(files[large]) for each in paused], ["right"] * 3)
 
     node.stop()
-    node.configure(store=scene.place("store", cache="2MB"))
+    node.configure(store=scene.store("store", cache="2MB"))
     node.restart()
     scene.expect_soon("`store` is set with a restart: the files move", node.has_moved)
     keys = scene.stored()
@@ -100,7 +100,7 @@ def copies(scene: Scene) -> None:
     copied = scene.post(node, 3 * MB, 3 * MB, options=("--replicas=1",))
     [(link, content)] = scene.post(node, 3 * MB).items()
     node.restart(is_cold=True)
-    member.configure(store=scene.place("member"))
+    member.configure(store=scene.store("member"))
     member.restart()
     scene.expect_soon("a member copies cold files", lambda: all(len(node.holders(each)) == 2 for each in copied))
     expect("  copies in the member's own store", scene.stored("member"), {})
@@ -143,6 +143,7 @@ def restricted_after_backup(scene: Scene) -> None:
     note = node.data / "files" / "orphans" / f"{scene.file_id(link)}.txt"
     scene.expect_soon("after `restore`, a note leads to its object", note.exists)
     node.restart()
+    node.succeed("take-over")
     node.succeed("unpost", ended)
     scene.expect_soon("  a withdrawn file's object is deleted", lambda: scene.file_id(ended) not in scene.stored())
     expect("  the restricted file is lost", scene.not_stored({link: path.read_bytes()}), [])
@@ -186,7 +187,7 @@ def limits(scene: Scene) -> None:
     node.restart()
     files = scene.post(node, *[20 * MB] * 6)
     node.succeed("allowance", "--share", "100MB")
-    node.configure(store=scene.place("store", cache="2MB"))
+    node.configure(store=scene.store("store", cache="2MB"))
     scene.expect_cause(node, "of the allowance")
     scene.expect_at_most("a move takes of a share of 100 MB", scene.proxy.counts["bytes"] / MB, 75, "MB")
     node.succeed("allowance", "--share", "5GB")

@@ -14,7 +14,7 @@ from harness.geography import CountryTable
 from harness.network import ENVIRONMENT, Folder, allow_descriptors
 from harness.s3 import SERVE
 from harness.source_scene import COUNTRIES, NEIGHBOURHOODS
-from measurements import bucket_archives, bucket_faults, bucket_sources, bucket_stores
+from measurements import bucket_archives, bucket_faults, bucket_keepers, bucket_sources, bucket_stores
 
 LONG = False
 # These mostly wait, so they run side by side, the slowest first.
@@ -27,6 +27,9 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "objects": bucket_sources.objects,
     "siblings": bucket_sources.siblings,
     "kills": bucket_faults.kills,
+    "node_copies": bucket_keepers.copies_of_node,
+    "retention": bucket_keepers.retention,
+    "bucket_copy": bucket_keepers.copy_of_bucket,
     "moves": bucket_stores.moves,
     "store": bucket_stores.store,
     "restricted": bucket_stores.restricted_after_backup,
@@ -37,6 +40,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
 LANES = 6
 # These run alone, and only with --long or --part.
 LONG_STEPS = {
+    "mixtures": bucket_keepers.mixtures,
     "limits": bucket_stores.limits,
     "source_archive": bucket_archives.in_source,
     "store_archive": bucket_archives.in_store,
