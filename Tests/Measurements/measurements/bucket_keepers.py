@@ -130,7 +130,8 @@ def try_out(scene: Scene, origin: Path | BucketNode, places: list[dict[str, obje
         time.sleep(2)
         for file in copy.ask("list"):
             if chance.random() < 0.5:
-                copy.succeed("unpost", file["id"])
+                # The list also has files that are withdrawn already.
+                copy.command("unpost", file["id"])
         time.sleep(PATIENCE)
 
 
