@@ -129,9 +129,8 @@ def try_out(scene: Scene, origin: Path | BucketNode, places: list[dict[str, obje
         copy.configure(store=chance.choice(places))
         time.sleep(2)
         for file in copy.ask("list"):
-            if chance.random() < 0.5:
-                # The list also has files that are withdrawn already.
-                copy.command("unpost", file["id"])
+            if chance.random() < 0.5 and file["standing"] == "offered":
+                copy.succeed("unpost", file["id"])
         time.sleep(PATIENCE)
 
 
