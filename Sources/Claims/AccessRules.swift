@@ -1,3 +1,5 @@
+import Synchronization
+
 /// What an `.htaccess` file of Apache keeps from strangers. Rules that let some of them in again are not followed.
 public struct AccessRules: Equatable, Sendable {
     public static let fileName = ".htaccess"
@@ -18,6 +20,10 @@ public struct AccessRules: Equatable, Sendable {
 
     /// A rewrite that depends on one of these treats strangers differently.
     private static let credentials = ["cookie", "remote_addr", "remote_user", "authorization"]
+
+    /// Compiling an expression takes far longer than a request. Beyond `expressionLimit`, all are forgotten.
+    private static let expressions = Mutex<[String: Regex<AnyRegexOutput>?]>([:])
+    private static let expressionLimit = 1000
 
     private let depth: Int
     private var closed: [Closed] = []
@@ -76,7 +82,7 @@ public struct AccessRules: Equatable, Sendable {
         guard !isFolder else { return closed.contains(.names("")) }
         return closed.contains { rule in
             switch rule {
-            case .names(let pattern): Self.matches(pattern, path.suffix(1))
+            case .names(let pattern): Self.matches(pattern, Array(path.suffix(1)))
             case .paths(let pattern, let isNegated):
                 Self.matches(pattern, [path.dropFirst(depth).joined(separator: "/")], isNegated: isNegated)
             case .links(let pattern):
@@ -87,9 +93,16 @@ public struct AccessRules: Equatable, Sendable {
     }
 
     /// An expression that cannot be read may mean any file.
-    private static func matches(_ pattern: String, _ texts: some Sequence<String>, isNegated: Bool = false) -> Bool {
-        guard !pattern.isEmpty, let expression = try? Regex(pattern) else { return true }
-        return texts.contains { $0.contains(expression) != isNegated }
+    private static func matches(_ pattern: String, _ texts: [String], isNegated: Bool = false) -> Bool {
+        pattern.isEmpty
+            || expressions.withLock { known in
+                if known[pattern] == nil {
+                    if known.count >= expressionLimit { known = [:] }
+                    known[pattern] = .some(try? Regex(pattern))
+                }
+                guard case let expression?? = known[pattern] else { return true }
+                return texts.contains { $0.contains(expression) != isNegated }
+            }
     }
 
     /// Other conditions, such as those on the referrer or the user agent, let most strangers in.

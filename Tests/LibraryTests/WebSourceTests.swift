@@ -39,6 +39,46 @@ import Transport
         #expect(world.claims.ended == [] && world.fetched <= count * 900_000)
     }
 
+    @Test func `may make up a tag for each response`() async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(5_000_000), to: "a.bin", age: 1000)
+        world.server.state.withLock { $0.backends = .max }
+        #expect(try await world.read("a.bin") == id && world.posted == ["blog/a.bin": id])
+    }
+
+    @Test(arguments: [1, 2]) func `is asked again before a partly cached file is continued`(backends: Int) async throws
+    {
+        let world = try SourceWorld(.website)
+        world.server.state.withLock { $0.backends = backends }
+        try world.write(sample(5_000_000), to: "a.bin", age: 1000, fields: ["Cache-Control": "max-age=3600"])
+        let first = try await world.find("a.bin")
+        _ = try await world.take(0..<1000, of: first)
+        for _ in 0..<3 {
+            world.time.advance(by: .seconds(2))
+            #expect(try await world.find("a.bin").tag == first.tag)
+        }
+        world.time.advance(by: .seconds(2))
+        let id = try world.write(sample(5_000_000, seed: 2), to: "a.bin", age: 500)
+        #expect(try await world.read("a.bin") == id)
+    }
+
+    @Test(arguments: [false, true]) func `never has two versions with one validator posted as one`(changes: Bool)
+        async throws
+    {
+        let world = try SourceWorld(.website)
+        var id = try world.write(sample(5_000_000), to: "a.bin", age: 1000)
+        _ = try await world.take(0..<1000, of: try await world.find("a.bin"))
+        world.time.advance(by: .seconds(3))
+        if changes {
+            id = try world.write(sample(5_000_000, seed: 2), to: "a.bin", age: 1003)
+            #expect(await world.status(of: "a.bin") == .unavailable && world.posted == [:])
+            try await world.until { await world.paths.paths["blog/a.bin"]?.version == nil }
+            world.time.advance(by: .seconds(1))
+        }
+        #expect(try await world.read("a.bin") == id && world.posted == ["blog/a.bin": id])
+        #expect(changes || world.fetched < 5_100_000)
+    }
+
     @Test(arguments: [302, 200, 503]) func `does not replace a file with a page about maintenance`(status: Int)
         async throws
     {

@@ -128,6 +128,12 @@ actor SourcePaths {
             path.lack = .success(.missing(.notFound))
             path.phase.forgetFile()
         }
+        // After a change, the cached part could not be continued, and its reader would be cut off.
+        if habits.isEager, wish.wantsBytes, now - (path.phase.askedAt ?? .zero) > WebOrigin.trustedTime,
+            isPartlyCached(path)
+        {
+            path.phase.doubtFile()
+        }
         let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, habits.timing, at: now)
         if case .ask = step, habits.isRemote { try wish.admit() }
         path.usedAt = now
@@ -139,6 +145,13 @@ actor SourcePaths {
             return try await wait(for: wish, until: deadline)
         case .wait(let deadline): return try await wait(for: wish, until: deadline)
         }
+    }
+
+    /// Whether ranges of the known file would have to be fetched.
+    private func isPartlyCached(_ path: Path?) -> Bool {
+        guard let file = path?.version?.reading.file ?? path?.posted?.record.origin else { return false }
+        return file.isWhole != true
+            && !pieces.cache.contains(0..<file.length.bytes, of: file.version, hasArrived: false)
     }
 
     private func wait(for wish: Wish, until deadline: Instant) async throws -> PathPhase.Step {
@@ -192,7 +205,7 @@ actor SourcePaths {
         let question = OriginQuestion(
             segments: Self.segments(of: key), encoded: String(key.drop { $0 != "/" }.dropFirst()),
             known: isDistrusted ? nil : paths[key]?.version?.reading.file ?? record?.origin, device: record?.device,
-            wantsBytes: wantsBytes)
+            wantsBytes: wantsBytes, isContinued: origin.habits.isEager && isPartlyCached(paths[key]))
         var result: Result<Finding, OriginFailure>
         do {
             let finding = try await origin.lookUp(question)

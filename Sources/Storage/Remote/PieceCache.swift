@@ -106,7 +106,7 @@ public final class PieceCache: Sendable {
         }
     }
 
-    func contains(_ bytes: Range<Int64>, of file: FileID, hasArrived: Bool = true) -> Bool {
+    public func contains(_ bytes: Range<Int64>, of file: FileID, hasArrived: Bool = true) -> Bool {
         state.withLock { $0.index.firstMissing(bytes, of: file, hasArrived: hasArrived) == nil }
     }
 

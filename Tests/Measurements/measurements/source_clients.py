@@ -92,6 +92,9 @@ def documents(scene: Scene, root: Path, link: str) -> None:
     expect, app, own = scene.figures.expect, write(root / "app.zip"), write(root / "app.zip.meta4", SMALL)
     first = scene.get(link + "app.zip", Range="bytes=0-9").response.headers
     expect("a checksum at a path", scene.get(link + "app.zip.sha256").body.decode(), f"{hashlib.sha256(app).hexdigest()}  app.zip\n")
+    write(root / "new.zip")
+    checked = [Visitor(scene.node).request("HEAD", f"/mirror/new.zip.{ending}").status for ending in ("sha256", "torrent")]
+    expect("  a link checker at documents of an unread file", checked, [200, 200])
     expect("  a torrent", b"7:app.zip" in scene.get(link + "app.zip.torrent").body, True)
     expect("  a real file of such a name", scene.get(link + "app.zip.meta4").outcome(own), "right")
     expect("  one of a missing file", scene.get(link + "none.zip.sha256").status, 404)
@@ -126,6 +129,7 @@ def controls(scene: Scene) -> None:
         expect("pages that embed it", [scene.get(link + "a/file", Referer=site).status for site in sites], [200, 403])
         for name, purge in (
             ("the command", lambda: node.ask("source", "purge", link + "a/")),
+            ("a link with escapes", lambda: node.ask("source", "purge", link + "%61/fil%65")),
             ("a token", lambda: json.loads(program.request("POST", "/-/sources/purge?path=zone/a/file", b"").body)),
         ):
             file.body = token_bytes(LARGE)
@@ -138,6 +142,8 @@ def controls(scene: Scene) -> None:
         found = Reading(site.url + "/admin/dump").finish().status, scene.get(link + "admin/dump").status
         expect("what a site gives only to localhost: there, and at the source", found, (200, 403))
         expect("  its other files", scene.get(link + "file").outcome(public), "right")
+        link = scene.add("six", site.url.replace("127.0.0.1", "[::1]"))
+        expect("  the same at [::1]", [scene.get(link + path).status for path in ("admin/dump", "file")], [403, 200])
     expect("robots.txt keeps crawlers off archives", b"Disallow: /*.zip$" in scene.get(node.url + "/robots.txt").body, True)
     for path in "/keeper/a/b.bin", "/keeper/b.bin":
         conditions(scene, program, path)

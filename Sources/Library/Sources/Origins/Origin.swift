@@ -47,6 +47,8 @@ struct OriginQuestion: Sendable {
     var device: UInt64?
     /// False if nobody needs more than the head.
     var wantsBytes = true
+    /// Whether the known file is only partly cached, and would be lost by an answer with another validator.
+    var isContinued = false
 }
 
 enum Finding: Sendable {
@@ -119,6 +121,11 @@ final class OriginReading: Sendable {
         var validator: String??
         var responses = 0
         var ignoresRanges = false
+        /// Whether the server has turned out to make up a validator for each response.
+        var isUnsteady = false
+        /// The earliest first.
+        var witnesses: [Witness] = []
+        var lastResponseAt = Instant.zero
     }
 
     let file: OriginFile
@@ -139,6 +146,17 @@ final class OriginReading: Sendable {
     }
 
     var isWhole: Bool { file.isWhole == true || state.withLock(\.ignoresRanges) }
+
+    /// Call this after each response.
+    func keep(_ witness: Witness) {
+        state.withLock {
+            $0.lastResponseAt = max($0.lastResponseAt, witness.fetchedAt)
+            guard !witness.bytes.isEmpty else { return }
+            // A change shows in all that were fetched before it, so the early ones stay.
+            if $0.witnesses.count == Witness.limit { $0.witnesses.removeLast() }
+            $0.witnesses.append(witness)
+        }
+    }
 
     func salted() -> OriginReading {
         var file = file

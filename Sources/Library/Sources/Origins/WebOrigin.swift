@@ -14,6 +14,8 @@ final class WebOrigin: Origin {
     private static let validatorAttempts = 12
     /// For this long after a look-up, the first bytes may come with another validator.
     static let bindingTime = Duration.seconds(5)
+    /// Responses within this time are taken to be of one version if their validators are the same.
+    static let trustedTime = Duration.seconds(1)
     /// Beyond this many URLs with unsteady validators, all are forgotten.
     private static let unsteadyLimit = 2000
 
@@ -47,6 +49,11 @@ final class WebOrigin: Origin {
         let url = source.place + question.encoded
         var answer = try await settledHead(of: url, confirmsAbsence: question.known != nil)
         if let status = try absence(in: answer, to: question) { return .missing(status) }
+        if question.isContinued, let known = question.known, answer.fields.validator != known.tag,
+            answer.fields.extent?.length == known.length.bytes
+        {
+            answer = try await head(of: url, with: known.tag) ?? answer
+        }
         var (length, spool) = (answer.fields.extent?.length, Spool?.none)
         if length == nil, let known = question.known, known.tag == answer.fields.validator {
             length = known.length.bytes
@@ -124,15 +131,23 @@ final class WebOrigin: Origin {
 
     func read(_ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) async throws {
         if let spool = reading.spool { return try await spool.read(bytes, into: sink) }
-        var (rest, attempts) = (bytes, 0)
+        try await fetch(bytes, of: reading, into: sink, reading.keep)
+    }
+
+    private func fetch(
+        _ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink,
+        _ keep: (Witness) -> Void = { _ in }
+    ) async throws {
+        var (rest, attempts, validators) = (bytes, 0, Set<String?>())
         while !rest.isEmpty {
-            let transfer = RangeTransfer(rest, into: sink)
+            let (transfer, began) = (RangeTransfer(rest, of: reading, into: sink), clock.now())
             let answer = try await client.send("GET", reading.file.key, range: reading.isWhole ? nil : rest) { [self] in
                 mismatch(of: $0, in: reading, from: transfer.wanted.lowerBound) == nil
                     && transfer.begin($0, of: reading)
             } into: {
                 transfer.take($0)
             }
+            keep(transfer.witness(at: began))
             guard !transfer.isDeclined else { throw CancellationError() }
             attempts = transfer.rest == rest ? attempts + 1 : 0
             rest = transfer.rest
@@ -144,7 +159,11 @@ final class WebOrigin: Origin {
             } else if let failure = mismatch(of: answer, in: reading, from: rest.lowerBound) {
                 let hasOtherValidator = failure == .changed && answer.fields.extent?.length == reading.file.length.bytes
                 guard hasOtherValidator, !reading.isWhole else { throw failure }
-                guard attempts < Self.validatorAttempts else { throw try await change(of: reading) }
+                validators.insert(answer.fields.validator)
+                guard attempts >= Self.validatorAttempts else { continue }
+                guard noteIfUnsteady(reading.file.key, with: validators) else { throw failure }
+                reading.state.withLock { $0.isUnsteady = true }
+                (attempts, validators) = (0, [])
             } else {
                 throw answer.failure ?? OriginFailure(.failing, "it has sent fewer bytes than it announced")
             }
@@ -164,7 +183,7 @@ final class WebOrigin: Origin {
             return OriginFailure(.failing, "it sends another part of the file than it was asked for")
         }
         guard length ?? file.length.bytes == file.length.bytes, fields.coding == file.coding else { return .changed }
-        guard !reading.isVerified else { return nil }
+        guard !reading.isVerified, !reading.state.withLock(\.isUnsteady) else { return nil }
         guard let bound = reading.state.withLock(\.validator) else {
             let isSoon = clock.now() - reading.foundAt < Self.bindingTime * 2
             return isSoon || fields.validator == nil || fields.validator == file.tag ? nil : .changed
@@ -172,20 +191,26 @@ final class WebOrigin: Origin {
         return bound != nil && bound == fields.validator ? nil : .changed
     }
 
-    /// Tells a new version from a server that makes up a validator for each response.
-    private func change(of reading: OriginReading) async throws -> OriginFailure {
-        var seen: Set<String?> = []
-        for _ in 0..<4 {
-            seen.insert(try await client.head(of: reading.file.key, confirmsAbsence: false).fields.validator)
-        }
-        guard seen.count == 4 else { return .changed }
-        state.withLock {
-            $0.unsteady = ($0.unsteady.count < Self.unsteadyLimit ? $0.unsteady : []).union([reading.file.key])
-        }
-        return OriginFailure(.changed, Self.unsteady)
+    /// Tells a server that makes up a validator for each response from one that has a new version.
+    private func noteIfUnsteady(_ url: String, with validators: Set<String?>) -> Bool {
+        guard validators.count >= Self.validatorAttempts else { return false }
+        state.withLock { $0.unsteady = ($0.unsteady.count < Self.unsteadyLimit ? $0.unsteady : []).union([url]) }
+        return true
     }
 
-    private static let unsteady = "it has another validator in each response"
+    /// Nil if no server behind this name has the file with this validator.
+    private func head(of url: String, with validator: String) async throws -> WebClient.Answer? {
+        var seen: Set<String?> = []
+        for _ in 0..<Self.validatorAttempts where !state.withLock({ $0.unsteady.contains(url) }) {
+            let answer = try await client.head(of: url, confirmsAbsence: true)
+            if [404, 410].contains(answer.status) { return nil }
+            if let failure = client.failure(in: answer) { throw failure }
+            if answer.fields.validator == validator { return answer }
+            seen.insert(answer.fields.validator)
+        }
+        _ = noteIfUnsteady(url, with: seen)
+        return nil
+    }
 
     func list(_ folder: [String], limit: Int) -> [FolderEntry]? { nil }
 
@@ -194,17 +219,29 @@ final class WebOrigin: Origin {
     func inspection(of reading: OriginReading) -> any Inspection { Confirmation(origin: self, reading: reading) }
 
     /// A file may be overwritten while the server sends it, which only a later response shows.
-    fileprivate func confirm(_ reading: OriginReading) async throws {
+    fileprivate func confirm(_ reading: OriginReading, as content: FileID) async throws {
         let (url, known) = (reading.file.key, reading.state.withLock(\.self))
-        guard case let validator?? = known.validator, !state.withLock({ $0.unsteady.contains(url) }) else { return }
-        for _ in 0..<Self.validatorAttempts {
-            let answer = try await client.head(of: url, confirmsAbsence: true)
-            if [404, 410].contains(answer.status) { throw OriginFailure.changed }
-            if let failure = client.failure(in: answer) { throw failure }
-            if answer.fields.validator == validator { return }
+        guard case let validator?? = known.validator else { return }
+        if try await head(of: url, with: validator) != nil {
+            for witness in known.witnesses where known.lastResponseAt - witness.fetchedAt > Self.trustedTime {
+                let hasher = Mutex(Hasher())
+                try await fetch(witness.bytes, of: reading) { bytes in
+                    hasher.withLock { $0.combine(bytes: bytes) }
+                    return true
+                }
+                guard hasher.withLock({ $0.finalize() }) == witness.digest else { throw OriginFailure.changed }
+            }
+            return
         }
-        let failure = try await change(of: reading)
-        if failure.reason != Self.unsteady || known.responses > 1 { throw failure }
+        guard state.withLock({ $0.unsteady.contains(url) }) else { throw OriginFailure.changed }
+        guard known.responses > 1 else { return }
+        // No validator ties the ranges together, so one response has to show the same bytes.
+        let hasher = Mutex(FileHasher())
+        try await fetch(0..<reading.file.length.bytes, of: OriginReading(reading.file, isVerified: true)) { bytes in
+            hasher.withLock { $0.update(bytes) }
+            return true
+        }
+        guard hasher.withLock({ $0.finish().fileID }) == content else { throw OriginFailure.changed }
     }
 
     func remarks() async -> [String] {
@@ -235,44 +272,5 @@ private struct Confirmation: Inspection {
     let reading: OriginReading
 
     func update(_ bytes: [UInt8]) {}
-    func finish(as content: FileID) async throws { try await origin.confirm(reading) }
-}
-
-/// Passes on the wanted part of one response's body.
-private final class RangeTransfer: Sendable {
-    let wanted: Range<Int64>
-    private let sink: ByteSink
-    /// The offset of the next byte that arrives; nil until the response is accepted.
-    private let state = Mutex<(offset: Int64?, isDeclined: Bool)>((nil, false))
-
-    init(_ wanted: Range<Int64>, into sink: @escaping ByteSink) { (self.wanted, self.sink) = (wanted, sink) }
-
-    var hasBegun: Bool { state.withLock { $0.offset != nil } }
-    var isDeclined: Bool { state.withLock(\.isDeclined) }
-    var rest: Range<Int64> { ((state.withLock(\.offset) ?? 0)..<Int64.max).clamped(to: wanted) }
-
-    func begin(_ answer: WebClient.Answer, of reading: OriginReading) -> Bool {
-        state.withLock { $0.offset = answer.fields.extent?.start }
-        return reading.state.withLock { known in
-            // Several ranges may begin together, and only those like the first count.
-            if !reading.isVerified, let bound = known.validator, bound != answer.fields.validator {
-                state.withLock { $0.offset = nil }
-                return false
-            }
-            (known.validator, known.responses) = (.some(answer.fields.validator), known.responses + 1)
-            if answer.status == 200, wanted.count < reading.file.length.bytes { known.ignoresRanges = true }
-            return true
-        }
-    }
-
-    func take(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        state.withLock { state in
-            guard let start = state.offset else { return false }
-            let part = wanted.clamped(to: start..<start + Int64(bytes.count))
-            let slice = bytes[Int(part.lowerBound - start)..<Int(part.upperBound - start)]
-            state.isDeclined = !part.isEmpty && !sink(UnsafeRawBufferPointer(rebasing: slice))
-            state.offset = start + Int64(bytes.count)
-            return !state.isDeclined && start + Int64(bytes.count) <= wanted.upperBound
-        }
-    }
+    func finish(as content: FileID) async throws { try await origin.confirm(reading, as: content) }
 }
