@@ -20,6 +20,7 @@ let collections: [Target.Dependency] = [
     .product(name: "OrderedCollections", package: "swift-collections"),
 ]
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
+let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
 let nio: [Target.Dependency] = [
     .product(name: "NIOCore", package: "swift-nio"),
     .product(name: "NIOPosix", package: "swift-nio"),
@@ -111,13 +112,17 @@ let package = Package(
         core("Overlay", ["Primitives", "Membership", "Allowance", "Catalogue", "Routing"] + collections),
         core("Drawing", ["Primitives"]),
         core("Claims", ["Catalogue"]),
+        core("Indexes", ["Primitives", crypto, cryptoExtras]),
         core("Torrent", ["Catalogue", crypto] + collections),
         core("Simulation", ["Overlay", "Drawing", yams, .product(name: "HeapModule", package: "swift-collections")]),
 
         // Disk, network and the operator's API.
         module(
             "Storage",
-            ["Overlay", "Claims", "CLeaves", "CLinux", crypto, .product(name: "GRDB", package: "GRDB.swift")]),
+            [
+                "Overlay", "Claims", "Indexes", "CLeaves", "CLinux", crypto,
+                .product(name: "GRDB", package: "GRDB.swift"),
+            ]),
         module(
             "Transport",
             [
@@ -145,10 +150,7 @@ let package = Package(
 
         .target(
             name: "Website",
-            dependencies: [
-                "Library", "Drawing", "XMLTree", "CZlib", crypto,
-                .product(name: "CryptoExtras", package: "swift-crypto"),
-            ],
+            dependencies: ["Library", "Drawing", "XMLTree", "CZlib", crypto, cryptoExtras],
             resources: ["site.css", "site.js", "download.js", "download-worker.js", "player.js", "icon.svg"].map {
                 .embedInCode("Assets/" + $0)
             },
@@ -191,6 +193,7 @@ let package = Package(
         tests("Catalogue", ["Catalogue", "TestSupport", crypto]),
         tests("Routing", ["Routing"]),
         tests("Claims", ["Claims"]),
+        tests("Indexes", ["Indexes"]),
         tests("Torrent", ["Torrent"]),
         tests("Overlay", ["Overlay", "Simulation"]),
         tests("Simulation", ["Simulation"]),

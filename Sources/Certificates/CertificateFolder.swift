@@ -1,5 +1,6 @@
 internal import Foundation
 internal import Glibc
+internal import Primitives
 
 /// The folder in which a node keeps its certificates, and the key of its account with the authority (`account.key`).
 /// Files are named after their host: `potluck.example.org.pem` contains the certificate chain,
@@ -42,6 +43,16 @@ public struct CertificateFolder: Sendable {
             return nil
         }
         return certificate
+    }
+
+    /// The hosts for which a certificate was saved, the one that lasts longest first.
+    public func subjects() -> [CertificateSubject] {
+        let hosts = ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).filter { $0.hasSuffix(".pem") }
+            .map { String($0.dropLast(4)) }
+        let quiet = CertificateFolder(path: path)
+        return hosts.map { IPAddress($0).map(CertificateSubject.address) ?? .name($0) }
+            .compactMap { subject in quiet.certificate(for: subject).map { (subject, $0.notAfter) } }
+            .sorted { $0.1 > $1.1 }.map(\.0)
     }
 
     /// Saves a certificate, and replaces an earlier one.

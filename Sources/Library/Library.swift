@@ -14,6 +14,7 @@ public final class Library: Sendable {
     public let allowances: AccountAllowances
     public let trees = Trees()
     public let sources: SourceRegistry
+    public let names: NetworkNames
     public let background: BackgroundWork
     public let now: @Sendable () -> WallTime
 
@@ -43,6 +44,7 @@ public final class Library: Sendable {
     ) throws {
         (self.own, self.now) = (own, now)
         sources = SourceRegistry(clock: .real(wallTime: now))
+        names = NetworkNames(own: own)
         background = BackgroundWork(report: report)
         store = try RecordStore(reading: database, through: access, trees: trees, now: now)
         contents = Contents(try database.keptPrivateLinks(), denials: denials)
@@ -54,6 +56,7 @@ public final class Library: Sendable {
     }
 
     public var database: any DatabaseAccess { store.database }
+    public var gate: CatchUpGate { store.gate }
     public var records: Records { store.current }
     /// The links to the private files that were posted here, by the IDs that nodes use. No other node knows them.
     public var privateLinks: [FileID: PrivateLink] { contents.privateLinks }
@@ -85,6 +88,7 @@ public final class Library: Sendable {
 
     /// Does what has become due, and what a crash or a failure has left undone. Call it every few seconds.
     public func maintain() async {
+        guard gate.isOpen else { return }
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
         await background.attempt("record denied files") { try await saveDeniedContents() }

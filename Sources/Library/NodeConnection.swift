@@ -56,9 +56,17 @@ public final class NodeConnection: Sendable {
 }
 
 extension NodeSnapshot {
-    /// The URL that the links to pages, feeds and stable names begin with. Only this node knows them, so the network's
-    /// name cannot be used.
+    /// The URL of the pages that only this node has.
     public var siteURL: String { facts.secureURL ?? facts.url }
+
+    /// The URL that the links to the pages, feeds and paths of an account or a source begin with. It has the network's name
+    /// if all nodes there answer for them.
+    public func siteURL(of name: String) -> String {
+        guard let names = facts.names, names.notAnswering.isEmpty, !facts.namesOfMembers.contains(name) else {
+            return siteURL
+        }
+        return facts.networkURL ?? siteURL
+    }
 
     /// The URL at which people can sign in.
     public var signInURL: String {

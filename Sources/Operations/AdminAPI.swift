@@ -43,6 +43,8 @@ public enum AdminAPI {
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"
         public static let takeovers = "/v1/takeovers"
+        /// POST: returns a `RecoveryKeyView`.
+        public static let recoveryKey = "/v1/recovery-key"
         public static let testNotifications = "/v1/test-notifications"
         public static let accounts = "/v1/accounts"
         public static let names = "/v1/names"

@@ -9,15 +9,15 @@ public struct NodeOperations: Sendable {
     public let routes: any RouteOperations
     public let lifecycle: any LifecycleOperations
     let notifications: (any NotificationOperations)?
-    let store: (any StoreOperations)?
+    let vault: (any RecoveryOperations)?
 
     public init(
         status: any StatusOperations, publishing: any PublishingOperations, members: any MemberOperations,
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
         lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil,
-        store: (any StoreOperations)? = nil
+        recovery: (any RecoveryOperations)? = nil
     ) {
-        self.store = store
+        vault = recovery
         self.notifications = notifications
         self.status = status
         self.publishing = publishing

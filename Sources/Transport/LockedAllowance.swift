@@ -96,6 +96,14 @@ public final class LockedAllowance: Sendable {
         state.withLock { $0.meter.admitAsReplication(PeerClient.headSize + size) } ? .replication : .overlay
     }
 
+    /// The class that pays for a message about an index: that of copies, or else what redirects can spare. Accounts cause
+    /// these messages, so they never take of what keeps the node in its network.
+    public func trafficClass(ofIndex size: ByteCount) -> TrafficClass? {
+        let (usage, size) = (usage, PeerClient.headSize * 4 + size.percent(110))
+        return usage.remaining(for: .replication) >= size
+            ? .replication : usage.spareForAnswers >= size ? .answers : nil
+    }
+
     /// Whether the overlay's part of the allowance still covers answers to other nodes' requests. Answers have a lower
     /// limit than this node's own requests.
     public var canAnswerRequests: Bool { state.withLock(\.meter.canAnswerRequests) }

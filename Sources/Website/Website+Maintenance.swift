@@ -34,7 +34,7 @@ extension Website {
         while (try? await Task.sleep(for: interval)) != nil {
             // An old snapshot keeps the memory of all that has changed since.
             node.forgetSnapshot()
-            let isTidying = limits.now >= nextTidying
+            let isTidying = limits.now >= nextTidying && library.gate.isOpen
             await library.maintain()
             await background.attempt(Self.saving) { try await save(withTraffic: isTidying) }
             await background.attempt("report downloads to their publishers") { try await report(&schedule, deliver) }
@@ -54,6 +54,7 @@ extension Website {
     ///   disk busy.
     private func save(withTraffic: Bool) async throws {
         try await saveDownloads()
+        guard library.gate.isOpen else { return }
         let snapshot = try await node.current()
         let usage = library.allowances.usage(inPeriodFrom: snapshot.facts.period.starts)
         let sample = withTraffic ? TrafficSample(snapshot.allowance()) : nil

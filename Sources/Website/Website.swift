@@ -34,6 +34,7 @@ public final class Website: Sendable {
     let limits = RequestLimits()
     let cache = PageCache()
     let feeds = RecentValues<(feed: Feed, body: [UInt8])>(limit: .megabytes(32))
+    let memberListings = RecentValues<(version: Int, listing: Listing)>(limit: .megabytes(32))
     let delivery = Delivery()
     /// The latest import of each account.
     let imports = Mutex<[String: (job: ShowImport, task: Task<Void, Never>)]>([:])

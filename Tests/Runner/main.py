@@ -22,7 +22,7 @@ RELEASED = Path("../shared/released/95bd057/node.xz")
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 # These tests never wait for a clock, so they can take whatever processor time the others leave.
 VIRTUAL_TIME = re.compile(
-    r"(Primitives|Membership|Allowance|Catalogue|Claims|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b"
+    r"(Primitives|Membership|Allowance|Catalogue|Claims|Indexes|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b"
 )
 MEASUREMENTS = (
     "publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files", "trees", "sources",

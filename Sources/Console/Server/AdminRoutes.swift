@@ -90,7 +90,8 @@ struct AdminRoutes: Sendable {
             try await node.sendTestNotification()
             return try await answer(node.reading().status())
         }
-        router.post(RouterPath(AdminAPI.Path.takeovers)) { _, _ in try await answer(node.takeOverStore()) }
+        router.post(RouterPath(AdminAPI.Path.takeovers)) { _, _ in try await answer(node.recovery.takeOver()) }
+        router.post(RouterPath(AdminAPI.Path.recoveryKey)) { _, _ in try await answer(node.recovery.recoveryKey()) }
         router.post(RouterPath(AdminAPI.Path.identity)) { _, _ in try await answer(node.lifecycle.renewIdentity()) }
         if let statistics {
             router.get(RouterPath(AdminAPI.Path.exchange)) { request, _ in

@@ -33,3 +33,9 @@ public protocol EdgeBackend: Sendable {
 extension EdgeBackend {
     public func redirecting(to holders: [NodeID], _ size: ByteCount) {}
 }
+
+/// Answers the requests about indexes.
+public protocol IndexBackend: Sendable {
+    /// - Parameter name: `PeerProtocol.indexName` or `vaultName`.
+    func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8]
+}

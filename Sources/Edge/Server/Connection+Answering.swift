@@ -157,6 +157,11 @@ extension Connection {
             return wait(for: link)
         }
         noteProxy()
+        if current.path?.isOfMember == true,
+            let reason = services.downloads?.access(to: file, name: link.name, account: linkAccount).refusal
+        {
+            return refuse(HTTPError(reason))
+        }
         if let format = current.path?.format { return answer(format, of: file, at: link) }
         guard current.path == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
         guard signer != nil || !followNeighbour(of: file, at: link) else { return }

@@ -43,7 +43,7 @@ extension Connection {
         let isStranger = isStranger(signed.signer)
         let isAnswered =
             services.allowance.canAnswerRequests || name == PeerProtocol.fileBudgetName
-            || name == PeerProtocol.torrentName
+            || [PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName].contains(name)
         let mayWithdraw =
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
@@ -165,11 +165,14 @@ extension Connection {
                 isStranger
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
-                    PeerProtocol.bucketsName,
+                    PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
                 ].contains(
                     body.name)
             var traffic: TrafficClass = isOptional ? .answers : .overlay
-            if response.isAboutCopies, !isOptional {
+            if response.isCopy {
+                traffic =
+                    connection.services.allowance.trafficClass(ofIndex: ByteCount(response.body.count)) ?? .answers
+            } else if response.isAboutCopies, !isOptional {
                 traffic = connection.services.allowance.trafficClass(
                     ofAnswerAboutCopies: ByteCount(response.body.count))
             }
@@ -224,6 +227,11 @@ extension Connection {
         if body.name == PeerProtocol.bucketsName, let buckets = services.buckets {
             try checkMembership(of: signer, services)
             return PeerResponse(status: .ok, body: buckets.answer(proofs: bytes, of: signer))
+        }
+        if [PeerProtocol.indexName, PeerProtocol.vaultName].contains(body.name), let indexes = services.indexes {
+            try checkMembership(of: signer, services)
+            return PeerResponse(
+                status: .ok, body: try await indexes.answer(body.name, bytes, from: signer), isCopy: true)
         }
         let decoded: PeerRequest
         do throws(WireError) {
@@ -313,6 +321,8 @@ private struct PeerResponse: Sendable {
     /// The body is a sentence for people.
     var isRefusal = false
     var isAboutCopies = false
+    /// It belongs to the copying of an index.
+    var isCopy = false
 }
 
 extension HTTPRequestHead {

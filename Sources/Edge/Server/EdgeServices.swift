@@ -25,7 +25,9 @@ public final class RoutingTable: Sendable {
     }
 
     /// Where readers reach a member; nil if it is unknown.
-    func url(of node: NodeID, isSecure: Bool) -> String? { router.withLock { $0.url(of: node, isSecure: isSecure) } }
+    public func url(of node: NodeID, isSecure: Bool) -> String? {
+        router.withLock { $0.url(of: node, isSecure: isSecure) }
+    }
 
     var ownSpeed: LineSpeed { router.withLock { $0.ownSpeed } }
 
@@ -141,6 +143,7 @@ public struct EdgeServices: Sendable {
     public var operatorDetails = OperatorDetails()
     /// Without a website, browsers get the same plain texts as other programs.
     public var website: (any WebsiteBackend)?
+    public var indexes: (any IndexBackend)?
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?
     public var budgets: FileBudgets?

@@ -9,6 +9,7 @@ extension Connection {
         guard segments.count > 1, head.bytes[head.path].last != UInt8(ascii: "/"), !head.isSignedByNode,
             [.get, .head, .options].contains(head.method), let paths = services.paths,
             paths.hasPaths(below: segments[0]) || PathFile.isBound(segments[segments.count - 1])
+                || isOfMember(segments[0])
         else { return pass(to: website, segments: segments) }
         guard head.method != .options else { return answerPreflight() }
         noteProxy()
@@ -24,6 +25,10 @@ extension Connection {
             case .failure(let error): connection.refuse(error)
             }
         }
+    }
+
+    func isOfMember(_ segment: String) -> Bool {
+        services.networkNameAnswers != nil && services.paths?.isOfMember(segment, at: head) == true
     }
 
     private func answer(_ file: PathFile, named name: [UInt8]) {
@@ -57,7 +62,7 @@ extension Connection {
     func followNeighbour(of file: RoutingFile, at link: RequestedLink) -> Bool {
         guard let path = head.decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
             name.count > link.name.count, name.starts(with: link.name),
-            let url = file.publisher == services.own ? "" : services.routing.url(of: file.publisher, isSecure: isSecure)
+            let url = url(of: path, by: file.publisher)
         else { return false }
         respond(bare: .found, contentLength: 0) {
             $0.writeStaticString("Location: ")
@@ -66,6 +71,13 @@ extension Connection {
             $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
         }
         return true
+    }
+
+    private func url(of path: [UInt8], by publisher: NodeID) -> String? {
+        guard publisher != services.own else { return "" }
+        let name = String(decoding: path.split(separator: UInt8(ascii: "/")).first ?? [], as: UTF8.self)
+        return services.paths?.networkURL(ofName: name, of: publisher)
+            ?? services.routing.url(of: publisher, isSecure: isSecure)
     }
 
     /// The `ETag` and the date of the source's path that the reader has asked for, here or before a redirect.

@@ -38,8 +38,8 @@ extension Connection {
     private var namedFile: NamedFile? {
         let slash = UInt8(ascii: "/")
         guard let middle = decodedPath.firstIndex(of: slash), head.bytes[head.path].last != slash else { return nil }
-        return services.website?.file(
-            named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self),
-            of: String(decoding: decodedPath[..<middle], as: UTF8.self))
+        let account = String(decoding: decodedPath[..<middle], as: UTF8.self)
+        guard !isOfMember(account) else { return nil }
+        return services.website?.file(named: String(decoding: decodedPath[(middle + 1)...], as: UTF8.self), of: account)
     }
 }

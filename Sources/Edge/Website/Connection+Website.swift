@@ -9,7 +9,7 @@ extension Connection {
     /// The website and the path's segments, if the website answers this path.
     var websiteTarget: (website: any WebsiteBackend, segments: [String])? {
         guard let website = services.website, let segments = try? head.segments(), let first = segments.first,
-            website.answers(below: first)
+            website.answers(below: first) || isOfMember(first)
         else { return nil }
         return (website, segments)
     }

@@ -21,6 +21,10 @@ public protocol PathBackend: Sendable {
     func hasPaths(below segment: String) -> Bool
     /// Nil if the website has to answer, for example for a folder.
     func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
+    /// Whether a request for this account or source has to be answered by a member's index. Called on the event loop.
+    func isOfMember(_ segment: String, at head: HTTPRequestHead) -> Bool
+    /// The URL with the network's name, if the publisher has this account or source there. Called on the event loop.
+    func networkURL(ofName name: String, of publisher: NodeID) -> String?
 }
 
 /// What a path of a tree or a source leads to.
@@ -54,6 +58,9 @@ public struct PathFile: Sendable {
     public var source: String?
     /// The parameter `by` for redirects and for counting, if another owner has the plain link.
     public var ownerInLinks: String?
+
+    /// Whether another node has named the file. It may name any, so the file's own claims decide who gets it.
+    public var isOfMember = false
 
     /// Its `ETag`. If this is set, `modified` is its date, whenever it was posted.
     public var tag: FileID?

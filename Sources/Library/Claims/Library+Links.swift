@@ -158,7 +158,8 @@ extension ClaimView {
         let whole = (claim.owner.name.map { $0 + "/" } ?? "") + name
         let link =
             [.path, .source].contains(kind)
-            ? "\(snapshot.siteURL)/\(TreePath.encoded(whole))" : claim.link(in: snapshot)?.description
+            ? "\(snapshot.siteURL(of: claim.owner.name ?? ""))/\(TreePath.encoded(whole))"
+            : claim.link(in: snapshot)?.description
         self.init(kind, account: claim.owner.name, name: whole, link: link ?? "")
         isReplaced = records.publications[claim.key]?.replacedIn == nil ? nil : true
         postedAs = claim.postedName == claim.name ? nil : claim.postedName

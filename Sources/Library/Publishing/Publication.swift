@@ -92,6 +92,15 @@ public struct Publication: StoredRecord {
         terms = claim.terms
     }
 
+    /// One that a member has listed.
+    init(
+        id: String, account: String, file: FileID, name: String, mediaType: String, length: ByteCount,
+        postedAt: WallTime
+    ) {
+        (self.id, self.account, self.file, self.name, postedName) = (id, account, file, name, name)
+        (self.mediaType, self.length, self.postedAt, role) = (mediaType, length, postedAt, .listed)
+    }
+
     var terms: Terms {
         get { Terms(copies: copies, list: list, expires: endsAt, budget: budget) }
         set { (copies, list, endsAt, budget) = (newValue.copies, newValue.list, newValue.expires, newValue.budget) }

@@ -127,7 +127,7 @@ public final class UploadReceiver: Sendable {
         let unfinished = Set(store.current.uploads.all.filter { $0.publication == nil }.map(\.id))
         for id in files.subtracting(unfinished) { try await removeBytes(of: id) }
         turns.withLock { $0 = $0.filter { unfinished.contains($0.key) } }
-        guard isStarting else { return }
+        guard isStarting, !unfinished.isSubset(of: files) else { return }
         try await store.change { $0.uploads.removeAll { $0.publication == nil && !files.contains($0.id) } }
     }
 }

@@ -21,6 +21,7 @@ final class RecordStore: Sendable {
     }
 
     let database: any DatabaseAccess
+    let gate = CatchUpGate()
     private let trees: Trees
     private let now: @Sendable () -> WallTime
     private let records: Mutex<Records>
@@ -55,7 +56,8 @@ final class RecordStore: Sendable {
     func change<Value: Sendable>(_ body: @escaping @Sendable (inout Records) throws -> Value) async throws -> (
         value: Value, files: Set<FileID>
     ) {
-        try await database.perform { database in
+        try await gate.pass()
+        return try await database.perform { database in
             var changed = self.current
             let value = try body(&changed)
             return (value, changed.hasChanges ? try self.commit(in: database) { $0.records = changed }.files : [])
@@ -66,7 +68,8 @@ final class RecordStore: Sendable {
     func transact<Value: Sendable>(
         changingPaths: Bool = false, _ body: @escaping @Sendable (inout Transaction) throws -> Value
     ) async throws -> (value: Value, files: Set<FileID>) {
-        try await database.perform { database in
+        try await gate.pass()
+        return try await database.perform { database in
             try changingPaths
                 ? self.trees.change { try self.commit(in: database, body) } : self.commit(in: database, body)
         }

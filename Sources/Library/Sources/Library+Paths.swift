@@ -45,6 +45,7 @@ extension Library: PathBackend {
 
     private func find(_ request: PathRequest, mustBePosted: Bool) async throws -> PathFile? {
         let name = request.segments[0]
+        if let shelf = shelf(named: name, at: request.head) { return try await shelf.file(at: request) }
         guard let source = sources.settings[name] else { return try await file(inTreeAt: request) }
         let wish = try wish(for: request, in: source, mustBePosted: mustBePosted)
         let paths = try await sources.paths(of: name)

@@ -48,7 +48,7 @@ extension Library {
     /// - Returns: its view without the downloads, and the IDs under which these are counted.
     public func view(of source: Source, as name: String, isNew: Bool) async throws -> (SourceView, [FileID]) {
         let snapshot = try await node.recent()
-        var view = SourceView(name: name, source: source, link: "\(snapshot.siteURL)/\(name)/")
+        var view = SourceView(name: name, source: source, link: "\(snapshot.siteURL(of: name))/\(name)/")
         guard sources.settings[name] != nil else { return (view, []) }
         let paths = try await sources.paths(of: name)
         let (origin, bucket, end) = (paths.pieces.origin, paths.pieces.bucket, ContinuousClock.now + .seconds(3))

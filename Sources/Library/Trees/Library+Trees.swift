@@ -96,7 +96,7 @@ extension Library {
                         == .blocked
             }.map(\.path))
         let wanted = tree.files.filter { !same.contains($0.key) }
-        var view = TreeView(link: "\(snapshot.siteURL)/\(TreePath.encoded("\(tree.folder)"))/")
+        var view = TreeView(link: "\(snapshot.siteURL(of: name))/\(TreePath.encoded("\(tree.folder)"))/")
         var sent: [FileID: Claim] = [:]
         for file in Set(wanted.values).subtracting(lost) {
             sent[file] = try change.liveClaims(on: file).first { $0.kind == .path && $0.owner.account == name }

@@ -30,10 +30,11 @@ public final class Trees: Sendable {
     /// Beyond this many files, all are forgotten.
     private static let cacheLimit = 8192
     /// The most files of one path that readers with an old index can get.
-    private static let versionLimit = 100
+    static let versionLimit = 100
 
     private struct State {
         var reader: TreeReader?
+        var database: Database?
         var cache: [StableName: (files: [TreeFile], version: Int)] = [:]
         var cached = 0
         /// Odd while a tree changes.
@@ -51,8 +52,13 @@ public final class Trees: Sendable {
 
     func open(_ database: Database) throws {
         let reader = try TreeReader(database)
-        state.withLock { $0.reader = reader }
+        state.withLock { ($0.reader, $0.database) = (reader, database) }
+    }
 
+    /// A connection for long work, for which readers must not wait.
+    func spareReader() throws -> TreeReader {
+        guard let database = state.withLock(\.database) else { throw HTTPError.starting }
+        return try TreeReader(database)
     }
 
     /// All changes of paths happen in such a call, one at a time.
@@ -66,8 +72,13 @@ public final class Trees: Sendable {
         let found = try await files(
             at: StableName(account: request.segments[0], name: TreePath.composed(request.segments.dropFirst())))
         guard let latest = found.files.first, latest.keptUntil > now else { return nil }
-        let version = state.withLock { $0.indexReaders.version(for: request, current: found.version, at: now) }
+        let version = version(for: request, current: found.version, at: now)
         return found.files.first { $0.versions.contains(version) && $0.keptUntil > now } ?? latest
+    }
+
+    /// The version of a tree that answers a request.
+    func version(for request: PathRequest, current: Int, at now: WallTime) -> Int {
+        state.withLock { $0.indexReaders.version(for: request, current: current, at: now) }
     }
 
     func files(at name: StableName) async throws -> (files: [TreeFile], version: Int) {

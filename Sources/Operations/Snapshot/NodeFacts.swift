@@ -74,6 +74,11 @@ public struct NodeFacts: Equatable, Sendable {
     /// Files whose objects the store has lost.
     public var lostFiles: Set<FileID> = []
     public var offersTorrents = false
+    public var recovery: RecoveryView?
+    /// Nil if the network has no name.
+    public var names: NamesView?
+    /// The accounts and sources that other nodes have at the network's name.
+    public var namesOfMembers: Set<String> = []
 
     public init(
         id: NodeID, name: String, url: String, listen: String, dataDirectory: String, software: String, place: Place?,

@@ -31,7 +31,7 @@ public struct NodeSnapshot: Sendable {
             }, outlook: allowance.outlook, today: allowance.today, rateBitsPerSecond: allowance.rateBitsPerSecond,
             silentMembers: silentMembers, roomForOthers: roomForOthers, secureURL: facts.secureURL,
             networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings,
-            store: facts.store, sources: facts.sources, line: line)
+            store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer

@@ -59,6 +59,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case certificate
         /// There is no valid certificate for the network's name, or it cannot be renewed.
         case networkNameCertificate
+        /// The certificate for a host that earlier links have cannot be renewed.
+        case earlierCertificate
         /// Links with the network's name fail for some readers, or depend on a single node.
         case networkName
         /// Lines are missing in the access log.
@@ -93,6 +95,10 @@ public struct Alert: Codable, Hashable, Sendable {
         case bucket
         /// Files of a restored backup are deleted, because their postings were withdrawn after it was made.
         case endedSinceBackup
+        /// The node was restored, and cannot find out whether its records are the newest.
+        case outdated
+        /// Its records or its names cannot be given to other nodes.
+        case indexes
     }
 
     public var kind: Kind
@@ -141,6 +147,7 @@ extension Alert.Kind {
         case .locations: "The location data for IP addresses can be read again."
         case .certificate: "There is a valid certificate for https."
         case .networkNameCertificate: "There is a valid certificate for the network's name."
+        case .earlierCertificate: "There is a valid certificate for the node's earlier host."
         case .networkName: "Several nodes answer to the network's name."
         case .readersRefused: "Readers of the files posted here are no longer turned away."
         case .budget: "No file is at the end of its budget any more."
@@ -154,6 +161,8 @@ extension Alert.Kind {
         case .bill: "The machine's traffic is counted again."
         case .background: "Work in the background no longer fails."
         case .endedSinceBackup: "No file of the backup has been deleted lately."
+        case .outdated: "This node's records are the newest."
+        case .indexes: "This node's records and names can be copied again."
         case .sources: "All sources can be read again."
         case .bucket: "All buckets work again."
         case .notify: "Notifications no longer fail."

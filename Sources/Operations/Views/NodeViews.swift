@@ -58,6 +58,9 @@ public struct StatusView: Codable, Equatable, Sendable {
     /// By their names; nil without sources.
     public var sources: [String: SourceCounts]?
     public var line: LineView?
+    public var recovery: RecoveryView?
+    /// Nil if the network has no name.
+    public var names: NamesView?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

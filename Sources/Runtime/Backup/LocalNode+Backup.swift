@@ -94,7 +94,7 @@ extension LocalNode {
     }
 
     /// The settings, the certificates, and the files in the data directory that the settings refer to.
-    private static func settingsFiles(in directory: DataDirectory, _ backup: inout Backup) -> [String] {
+    static func settingsFiles(in directory: DataDirectory, _ backup: inout Backup) -> [String] {
         let (data, files) = (directory.path, FileManager.default)
         func content(of folder: String) -> [String]? { try? files.contentsOfDirectory(atPath: "\(data)/\(folder)") }
         var names = (content(of: "") ?? []).filter {

@@ -2,6 +2,7 @@ import Allowance
 import Catalogue
 public import Foundation
 import Glibc
+import Indexes
 import Operations
 import Overlay
 public import Primitives
@@ -16,7 +17,17 @@ extension LocalNode {
         public let used: ByteCount
         public let periodEnds: WallTime
         /// A sentence for each thing that has not come back.
-        public let gaps: [String]
+        public internal(set) var gaps: [String]
+        /// Whether members or a store had its records, with which it can catch up.
+        public let hasVault: Bool
+    }
+
+    /// Where the records of a restored node come from.
+    enum Origin {
+        /// - Parameter catchesUp: false if the backup counts even if a vault is newer.
+        case backup(catchesUp: Bool)
+        /// - Parameter traffic: what fetching it has cost.
+        case vault(VaultNote, traffic: ByteCount)
     }
 
     /// Creates a node from a backup.
@@ -26,14 +37,26 @@ extension LocalNode {
     /// - Parameter used: how much the node has sent in the current period. If the backup records a larger amount, the
     ///   larger amount counts.
     public static func restore(
-        _ file: FileHandle, to data: String, used: ByteCount?, environment: [String: String]
+        _ file: FileHandle, to data: String, used: ByteCount?, catchesUp: Bool = true, environment: [String: String]
     ) throws -> RestoredNode {
-        guard !exists(in: data) else {
-            throw AdminError(
-                .conflict,
-                "There is already a node in \(data); stop it, and move the content of this "
-                    + "directory away first.")
+        try restore(.backup(catchesUp: catchesUp), to: data, used: used, environment) {
+            try Archive(file: file).extract(into: $0)
         }
+    }
+
+    static func refuseNode(in data: String) throws(AdminError) {
+        guard exists(in: data) else { return }
+        throw AdminError(
+            .conflict, "There is already a node in \(data); stop it, and move the content of this directory away first."
+        )
+    }
+
+    /// - Parameter unpack: writes the node's files into a folder, and returns their paths.
+    static func restore(
+        _ origin: Origin, to data: String, used: ByteCount?, _ environment: [String: String],
+        unpack: (String) throws -> [String]
+    ) throws -> RestoredNode {
+        try refuseNode(in: data)
         let rollback = InitRollback(at: data)
         let directory = try DataDirectory(creating: data)
         let lock = try directory.lock()
@@ -43,10 +66,11 @@ extension LocalNode {
             let folder = try PieceFolder(at: directory.filesPath)
             // The posted files are unpacked on the disk where they stay, which may not be that of the rest.
             return try withPrivateFolder(at: folder.path + "/restoring") { unpacked in
-                let entries = try Archive(file: file).extract(into: unpacked).filter { !$0.hasPrefix("files/") }
+                let entries = try unpack(unpacked).filter { !$0.hasPrefix("files/") }
                 return try withPrivateFolder(at: data + "/restoring") { draft in
                     for name in entries { try move("\(unpacked)/\(name)", to: "\(draft)/\(name)") }
-                    let node = try prepare(DataDirectory(existing: draft), for: directory, unpacked, used, environment)
+                    let node = try prepare(
+                        DataDirectory(existing: draft), from: origin, for: directory, unpacked, used, environment)
                     try install(entries, from: draft, in: data)
                     return node
                 }
@@ -59,17 +83,53 @@ extension LocalNode {
 
     /// Puts the posted files in their place, and makes the draft's records true.
     private static func prepare(
-        _ draft: DataDirectory, for directory: DataDirectory, _ unpacked: String, _ used: ByteCount?,
+        _ draft: DataDirectory, from origin: Origin, for directory: DataDirectory, _ unpacked: String,
+        _ used: ByteCount?,
         _ environment: [String: String]
     ) throws -> RestoredNode {
         let identity = try Identity(draft.identity())
         let settings = try settings(of: draft, for: directory, environment)
         let database = try Database(at: draft.databasePath)
         var gaps = try database.setDamagedAside().sentence(path: directory.databasePath).map { [$0] } ?? []
+        let missing = try placeFiles(from: unpacked, in: directory, database)
+        var (vault, used) = (try VaultState(in: database), used)
+        switch origin {
+        case .backup(let catchesUp):
+            gaps += missing.map { $0.gap + " The node fetches it if a member has a copy; otherwise post it again." }
+            vault.isRestored = catchesUp
+            if !catchesUp { vault.readAt = max(vault.readAt, SystemClock.wallTime.milliseconds) }
+        case .vault(let note, let traffic):
+            gaps += sentences(onMissing: missing.map(\.posting), of: identity.nodeID)
+            (vault.readAt, vault.isRestored) = (note.readAt.milliseconds, true)
+            let bound = note.bound.spent(
+                inPeriodUntil: settings.period(containing: SystemClock.wallTime).ends, of: settings.strictestLimit)
+            used = max(used ?? .zero, bound) + traffic
+        }
+        vault.home = nil
+        vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
+        try vault.save(in: database)
         let ledger = try count(used, in: database, settings)
+        // These may have become the only copies since the backup.
+        if case .backup = origin { try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted }) }
+        try StoreKeeper.noteRestored(database)
+        try database.checkpoint()
+        for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })
+        where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {
+            gaps.append("The settings refer to \(path), which cannot be read here.")
+        }
+        return RestoredNode(
+            id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, gaps: gaps,
+            hasVault: vault.isKeptElsewhere)
+    }
+
+    /// - Returns: the files that are not whole.
+    private static func placeFiles(from unpacked: String, in directory: DataDirectory, _ database: Database) throws
+        -> [(posting: Posting, gap: String)]
+    {
         let (saved, folder) = (
             PieceFolder(reading: unpacked + "/files"), try PieceFolder(at: directory.filesPath, holding: [], database)
         )
+        var (missing, changes) = ([(posting: Posting, gap: String)](), [StoredChange]())
         for manifest in try database.loadWithoutSources().offered {
             // The disk with the files may have outlasted the rest of the node.
             var sound = try folder.soundPieces(of: manifest)
@@ -77,19 +137,11 @@ extension LocalNode {
                 try move(saved.path(of: manifest.file), to: folder.path(of: manifest.file))
                 sound = restored
             }
-            guard let gap = manifest.gap(sound) else { continue }
-            gaps.append(gap + " The node fetches it if a member has a copy; otherwise post it again.")
-            try database.write([.holding(.pieces(manifest.file, sound ?? Bitfield(count: manifest.geometry.count)))])
+            changes.append(.holding(.pieces(manifest.file, sound ?? Bitfield(count: manifest.geometry.count))))
+            if let gap = manifest.gap(sound) { missing.append((manifest.posting, gap)) }
         }
-        // These may have become the only copies since the backup.
-        try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
-        try StoreKeeper.noteRestored(database)
-        try database.checkpoint()
-        for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })
-        where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {
-            gaps.append("The settings refer to \(path), which cannot be read here.")
-        }
-        return RestoredNode(id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, gaps: gaps)
+        try database.write(changes)
+        return missing
     }
 
     /// The backup's settings, or those that the operator has put into the directory in place of invalid ones.
@@ -115,6 +167,7 @@ extension LocalNode {
     /// restore that was interrupted can be repeated.
     private static func install(_ entries: [String], from draft: String, in data: String) throws {
         for ending in ["-wal", "-shm"] { unlink("\(data)/potluck.sqlite\(ending)") }
+        for ending in ["", "-wal", "-shm"] { unlink(DataDirectory(named: data).indexesPath + ending) }
         for name in entries + ["potluck.sqlite-account"] where name != "identity.key" {
             try move("\(draft)/\(name)", to: "\(data)/\(name)")
         }
@@ -144,12 +197,22 @@ extension LocalNode {
         throw AdminError(.failed, "\(target) cannot be written: \(reason).")
     }
 
+    /// Counts as spent what a vault says may have been.
+    static func raiseSpent(to bound: SpendingBound, in database: Database, _ limits: Settings) throws {
+        let now = SystemClock.wallTime
+        let most = bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit)
+        let stored = try database.load(withHoldings: false).ledger
+        if Ledger(limits, stored, at: now, isCertain: true).state.leased.sum < most {
+            _ = try count(most, in: database, limits)
+        }
+    }
+
     /// Records how much was sent in the current period.
     private static func count(
         _ used: ByteCount?, in database: Database, _ limits: Settings
     ) throws -> LedgerState {
         let now = SystemClock.wallTime
-        let (current, stored) = (limits.period(containing: now), try database.load().ledger)
+        let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
         let last = Ledger(limits, stored, at: now, isCertain: true).state
         let (period, recorded) = last.period.ends == current.ends ? (last.period, last.leased) : (current, .zero)
         let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
@@ -161,5 +224,4 @@ extension LocalNode {
         try database.write([.ledger(state)])
         return state
     }
-
 }

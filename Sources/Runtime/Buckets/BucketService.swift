@@ -11,7 +11,7 @@ import Synchronization
 import Transport
 
 /// Connects the store and the sources with the public server, and runs their periodic work.
-final class BucketService: Service, BucketBackend, StoreOperations {
+final class BucketService: Service, BucketBackend {
     private static let tick = Duration.seconds(1)
     /// How often work is repeated that has succeeded.
     private static let interval = Duration.seconds(6 * 3600)
@@ -21,7 +21,7 @@ final class BucketService: Service, BucketBackend, StoreOperations {
     let sources: SourceRegistry
     let origins: OriginAccess
     let mover: StoreMover
-    private let keeper: StoreKeeper
+    let keeper: StoreKeeper
     private let sweeper: StoreSweeper
     private let context: BucketContext
     private let failedDeletion = Mutex<String?>(nil)
@@ -34,7 +34,7 @@ final class BucketService: Service, BucketBackend, StoreOperations {
         )
         keeper = try StoreKeeper(store, database)
         sweeper = StoreSweeper(store, keeper) { library.deniedFiles }
-        sources.open(origins, besideCaches: [OwnStore.cacheName])
+        sources.open(origins, besideCaches: [OwnStore.cacheName, MemberFiles.cacheName])
         mover = StoreMover(store)
     }
 
@@ -176,11 +176,9 @@ final class BucketService: Service, BucketBackend, StoreOperations {
         return failure == nil
     }
 
-    func takeOver() async throws -> TakeoverView {
+    /// - Returns: the URLs of the stores.
+    func takeOver() async throws -> [String] {
         let urls = keeper.foreign.union(storesInUse.map(\.bucket.settings.url)).sorted()
-        guard !urls.isEmpty else {
-            throw AdminError(.conflict, "This node has no store, so there is nothing to take over.")
-        }
         for url in urls {
             do {
                 guard let bucket = try await store.located(store.stores[url]),
@@ -189,7 +187,7 @@ final class BucketService: Service, BucketBackend, StoreOperations {
             } catch { throw AdminError(.failed, "The node has not taken over. \(error)") }
             throw AdminError(.conflict, "Another copy of this node has just taken over \(url); stop it, and try again.")
         }
-        return TakeoverView(buckets: urls)
+        return urls
     }
 
     private func deleteUnwanted() async -> Bool {

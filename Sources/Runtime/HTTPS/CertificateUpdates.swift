@@ -10,6 +10,8 @@ import Transport
 /// when its file changes. Otherwise, the service obtains a certificate from an authority and renews it in time. The
 /// certificate for the network's name comes from an authority, unless the operator's certificate covers that name.
 ///
+/// A host that the node has had before keeps its certificate while it leads here, since earlier links have it.
+///
 /// If there is a problem, the present certificates stay in use, and `node status` explains the problem.
 struct CertificateUpdates: Service {
     let settings: Settings
@@ -27,6 +29,9 @@ struct CertificateUpdates: Service {
 
     /// How often the operator's files and the node's address are checked for changes.
     private static let interval = Duration.seconds(10)
+
+    /// The most earlier hosts that keep their certificates, and how often the node checks that they lead here.
+    private static let earlierHosts = (limit: 8, checkedEvery: Duration.seconds(3600))
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
@@ -88,6 +93,7 @@ struct CertificateUpdates: Service {
             // The last check of the network's name predates the new certificate, so its result is out of date.
             networkName?.report = nil
             await checkNetworkName()
+        case .earlier: return alerts.clear(purpose.alert)
         }
         let hosts = certificate.subjects.map(\.description)
         if certificate.notAfter <= SystemClock.wallTime {
@@ -128,15 +134,43 @@ struct CertificateUpdates: Service {
             // certificates they issue per week for the same set of hosts. Adding this node's own host makes the set
             // unique.
             return [.name(host)] + (ownHost.map { [$0] } ?? [])
+        case .earlier(let host):
+            let operators = settings.tls == nil ? nil : certificates[.ownHost]
+            let isCurrent = host == ownHost && settings.tls == nil || networkName?.isFor(host) == true
+            return isCurrent || operators?.subjects.contains { $0.covers("\(host)") } == true ? nil : [host]
         }
+    }
+
+    /// Whether links with this host still reach this machine.
+    private func leadsHere(_ host: CertificateSubject) async -> Bool {
+        let addresses =
+            await AdvertisedAddresses.onOtherThread(within: 10) { AdvertisedAddresses.all(of: "\(host)") } ?? nil
+        let own = card.endpoints.map(\.address) + AdvertisedAddresses.interfaceAddresses()
+        return addresses?.contains(where: own.contains) == true
     }
 
     private func renew() async {
         guard settings.acme.isAgreed else { return }
         var renewals: [CertificatesInUse.Purpose: CertificateRenewal] = [:]
+        var earlier: (hosts: [CertificateSubject], until: ContinuousClock.Instant, beside: CertificateSubject?) = (
+            [], .now, nil
+        )
         repeat {
+            if earlier.until <= .now || earlier.beside != ownHost {
+                earlier = ([], .now + Self.earlierHosts.checkedEvery, ownHost)
+                for host in requests.folder.subjects().filter({ hosts(for: .earlier($0)) != nil }).prefix(
+                    Self.earlierHosts.limit)
+                {
+                    // The name may only fail to resolve now, so a valid certificate stays in use.
+                    if await leadsHere(host) {
+                        earlier.hosts.append(host)
+                    } else if case .name = host, let stored = requests.folder.certificate(for: host) {
+                        try? await use(stored, for: .earlier(host))
+                    }
+                }
+            }
             // The certificates are renewed one after the other, since both need the same ports and the same account.
-            for purpose in CertificatesInUse.Purpose.allCases {
+            for purpose in [.ownHost, .networkName] + earlier.hosts.map(CertificatesInUse.Purpose.earlier) {
                 guard let hosts = hosts(for: purpose) else { continue }
                 let known = renewals[purpose].flatMap { $0.hosts[0] == hosts[0] ? $0 : nil }
                 var renewal =
@@ -195,6 +229,7 @@ extension CertificatesInUse.Purpose {
         switch self {
         case .ownHost: .certificate
         case .networkName: .networkNameCertificate
+        case .earlier: .earlierCertificate
         }
     }
 }

@@ -1,14 +1,17 @@
 import Certificates
 import Edge
+import Primitives
 import Synchronization
 
 /// The certificates with which the public server answers.
 final class CertificatesInUse: Sendable {
-    enum Purpose: CaseIterable {
+    enum Purpose: Hashable {
         /// For the host in this node's own URL.
         case ownHost
         /// For the network's domain name, which several members share.
         case networkName
+        /// For a host that earlier links have.
+        case earlier(CertificateSubject)
     }
 
     private let server: ServerCertificates
@@ -26,13 +29,21 @@ final class CertificatesInUse: Sendable {
         try state.withLock { state in
             var changed = state
             changed[purpose] = certificate
-            // The certificate for the node's own host comes first, since the server uses the first one for clients that
-            // name no host.
+            // The server uses the first certificate for clients that name no host, as they do for an IP address.
+            let earlier = changed.filter { ![.ownHost, .networkName].contains($0.key) }.values.sorted {
+                $0.notAfter > $1.notAfter
+            }
+            let all = [Purpose.ownHost, .networkName].compactMap { changed[$0] } + earlier
+            let first = changed[.ownHost]?.isForAddress == true ? nil : earlier.first(where: \.isForAddress)
             try server.replace(
-                with: Purpose.allCases.compactMap { changed[$0] }.map {
+                with: ([first].compactMap(\.self) + all).map {
                     ServerCertificate(chain: $0.shortestChain, key: $0.key, hosts: $0.subjects.map(\.description))
                 })
             state = changed
         }
     }
+}
+
+extension IssuedCertificate {
+    fileprivate var isForAddress: Bool { subjects.contains { if case .address = $0 { true } else { false } } }
 }

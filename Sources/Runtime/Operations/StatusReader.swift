@@ -34,6 +34,8 @@ struct StatusReader: StatusOperations {
     let bill: BillService
     let savings: @Sendable () -> SavingsView?
     let buckets: BucketService
+    let recovery: Recovery
+    let names: NameService?
     let parked: ParkedOverlay
     private let startedAt = SystemClock.wallTime
 
@@ -75,6 +77,8 @@ struct StatusReader: StatusOperations {
         facts.sources = library.sources.counts
         facts.lostFiles = buckets.store.lost
         facts.offersTorrents = settings.torrents
+        (facts.recovery, facts.names) = (await recovery.view(of: overlay.catalogue), names?.view)
+        facts.namesOfMembers = library.names.ofMembers.union(facts.names?.taken ?? [])
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
 

@@ -3,6 +3,7 @@ import Library
 import Operations
 import Overlay
 import Primitives
+import ServiceLifecycle
 import Storage
 import Transport
 
@@ -19,6 +20,12 @@ extension NodeRunner {
         let budgets: FileBudgetService
         let bill: BillService
         let liveSettings: LiveSettings
+        let vault: VaultService
+        /// Nil if the network has no name.
+        let names: NameService?
+        let recovery: Recovery
+
+        var services: [any Service] { [buckets, vault] + (names.map { [$0] } ?? []) }
     }
 
     var cardUpdater: ContactCardUpdater {
@@ -41,7 +48,14 @@ extension NodeRunner {
             reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)
-        let server = try await server(peerRequests, client, buckets)
+        let indexes = try IndexContext(of: self, client: client)
+        let networkName = settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) }
+        let vault = VaultService(indexes, vaultState, in: database, data, buckets: buckets)
+        let names = networkName.map {
+            NameService(
+                indexes, name: $0, vault: vault, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
+        }
+        let server = try await server(peerRequests, client, buckets, IndexReceiver(indexes))
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -63,7 +77,7 @@ extension NodeRunner {
         return Network(
             httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,
             datagrams: datagrams,
-            networkName: settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) },
+            networkName: networkName,
             budgets: FileBudgetService(
                 budgets: budgets, identity: identity, library: library, inbox: inbox, routing: routing, client: client,
                 writeQueue: writeQueue,
@@ -72,7 +86,8 @@ extension NodeRunner {
             liveSettings: LiveSettings(
                 settings, limits: limits, bill: bill, inbox: inbox, allowance: allowance, server: server,
                 cardUpdater: cardUpdater,
-                alerts: alerts, logger: logger))
+                alerts: alerts, logger: logger), vault: vault, names: names,
+            recovery: try Recovery(vault, buckets, database))
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {

@@ -24,7 +24,7 @@ extension NodeRunner {
             status: status(network), publishing: library, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
             lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
-            store: network.buckets)
+            recovery: network.recovery)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -55,7 +55,7 @@ extension NodeRunner {
             withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, library: library,
             leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
             bill: network.bill, savings: { [website] in website.savings },
-            buckets: network.buckets, parked: overlay)
+            buckets: network.buckets, recovery: network.recovery, names: network.names, parked: overlay)
     }
 
     func publishing(_ network: Network) -> FilePublisher {

@@ -14,7 +14,9 @@ import Website
 
 /// Starts the server that readers and other nodes reach.
 extension NodeRunner {
-    func server(_ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService) async throws
+    func server(
+        _ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService, _ indexes: IndexReceiver
+    ) async throws
         -> PublicServer
     {
         var limits = EdgeSettings()
@@ -69,6 +71,7 @@ extension NodeRunner {
         services.downloads = website
         services.budgets = budgets
         services.buckets = buckets
+        services.indexes = indexes
         services.torrents = TorrentService(
             isOn: settings.torrents,
             library: TorrentLibrary(

@@ -25,6 +25,8 @@ struct NodeRunner {
     let logger: Logger
     let clock = SystemClock()
     let database: Database
+    let indexes: IndexStore
+    let vaultState: VaultState
     let folder: PieceFolder
     let identity: Identity
     let currentNetwork: CurrentNetwork
@@ -85,6 +87,8 @@ struct NodeRunner {
                     + "and post again the files that '\(program) list' does not show.")
         }
         identity = try Identity(in: data, database)
+        indexes = IndexStore(at: data.indexesPath)
+        vaultState = try VaultState.opened(of: identity, in: database, data, indexes, settings, logger: logger)
         let restored = try database.load(withHoldings: false)
         let remote = try RemoteFiles(in: database)
         var samples: [FileID] = []
@@ -162,6 +166,7 @@ struct NodeRunner {
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,
             uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime },
             report: { [alerts] in alerts.update(.background, $0) })
+        if vaultState.isRestored { library.gate.state = .asking }
         fileStore = FileStore(
             folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,
             logger: logger,
@@ -186,11 +191,21 @@ struct NodeRunner {
         defer { library.node.detach() }
         let checks = try machineChecks(network) + memberChecks(network) + httpsServices(network)
         try await serve(
-            operations, network, checks + [network.buckets] + adapters(operations, network, publisher), signals)
+            operations, network, checks + network.services + adapters(operations, network, publisher), signals)
         await network.datagrams.close()
         network.httpClient.stop()
         network.buckets.close()
-        return try await finish(with: network.liveSettings.current)
+        let settings = network.liveSettings.current
+        if let next = try await finish(with: settings) { return next }
+        return network.vault.wantsRestart ? await restart(after: settings) : nil
+    }
+
+    /// The settings with which the node goes on after it has fetched a newer vault.
+    private func restart(after settings: Settings) async -> Settings {
+        await writeQueue.flush()
+        let options = settings.launchOptions
+        return (try? Settings(overrides: options.overrides, environment: options.environment, data: settings.data))
+            ?? settings
     }
 
     /// Does what has to wait until all services have stopped. Returns what `run` returns.
@@ -260,6 +275,7 @@ struct NodeRunner {
         signCharter()
         replacement.begin { Task { await group.triggerGracefulShutdown() } }
         pendingRenewal.begin { Task { await group.triggerGracefulShutdown() } }
+        network.vault.begin { Task { await group.triggerGracefulShutdown() } }
         signals.begin(
             stop: { Task { await group.triggerGracefulShutdown() } },
             reload: { Task { await network.liveSettings.reload() } })

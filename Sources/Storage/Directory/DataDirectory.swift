@@ -1,7 +1,7 @@
 import Glibc
 
 /// The directory in which a node keeps all its data: `node.yaml`, `identity.key`, `node.sock`, `potluck.sqlite`,
-/// `files/`, `certificates/`, `uploads/`.
+/// `indexes.sqlite`, `files/`, `certificates/`, `uploads/`.
 ///
 /// Other users can access the directory, since commands and the daemon can run as different users. Only the owner can
 /// read the secrets in the directory.
@@ -12,6 +12,7 @@ public struct DataDirectory: Hashable, Sendable {
     public var configurationPath: String { path + "/node.yaml" }
     public var identityPath: String { path + "/identity.key" }
     public var databasePath: String { path + "/potluck.sqlite" }
+    public var indexesPath: String { path + "/indexes.sqlite" }
     public var filesPath: String { path + "/files" }
     public var certificatesPath: String { path + "/certificates" }
     public var uploadsPath: String { path + "/uploads" }

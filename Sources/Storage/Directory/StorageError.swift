@@ -111,7 +111,7 @@ extension StorageError: CustomStringConvertible {
     }
 
     /// The error for a failed system call on `path`; `code` is its `errno`.
-    init(code: Int32, path: String) {
+    public init(code: Int32, path: String) {
         switch code {
         case ENOSPC, EDQUOT: self = .full(path: path)
         case EFBIG: self = .fileTooLarge(path: path)

@@ -17,6 +17,13 @@ public struct TreeFile: Equatable, Sendable {
         (self.path, self.file, self.length) = (path, file, length)
     }
 
+    init(_ row: Row) throws {
+        self.init(path: row[0], file: FileID(try row.bytes32(at: 1)), length: ByteCount(row[2] as Int64))
+        let (began, ended): (Int, Int) = (row[3], row[4])
+        versions = began..<(ended == 0 ? .max : max(began, ended))
+        (modified, keptUntil) = (row[5], WallTime(milliseconds: row[6]))
+    }
+
     public var isCurrent: Bool { versions.upperBound == .max }
 }
 
@@ -155,15 +162,7 @@ extension GRDB::Database {
     /// - Parameter clauses: the query after `WHERE`.
     func treeFiles(_ clauses: String, _ arguments: StatementArguments) throws -> [TreeFile] {
         let sql = "SELECT path, file, length, began, ended, modified, kept_until FROM tree_files WHERE \(clauses)"
-        return try Array(
-            Row.fetchCursor(cachedStatement(sql: sql), arguments: arguments).map { row in
-                var file = TreeFile(
-                    path: row[0], file: FileID(try row.bytes32(at: 1)), length: ByteCount(row[2] as Int64))
-                let (began, ended): (Int, Int) = (row[3], row[4])
-                file.versions = began..<(ended == 0 ? .max : Swift.max(began, ended))
-                (file.modified, file.keptUntil) = (row[5], WallTime(milliseconds: row[6]))
-                return file
-            })
+        return try Array(Row.fetchCursor(cachedStatement(sql: sql), arguments: arguments).map(TreeFile.init))
     }
 
     @discardableResult

@@ -15,6 +15,20 @@ public struct FolderEntry: Equatable, Sendable {
     }
 }
 
+/// What other nodes need to know of a path's claim.
+public struct PathClaim: Sendable {
+    public let isWithdrawn: Bool
+    public let expires: WallTime?
+    public let namesOwner: Bool
+    /// Whether only some nodes may learn of the file.
+    public let isRestricted: Bool
+
+    fileprivate init(_ row: Row) {
+        (isWithdrawn, expires) = (row[7], (row[8] as Int64?).map(WallTime.init(milliseconds:)))
+        (namesOwner, isRestricted) = (row[9] ?? false, row[10] ?? false)
+    }
+}
+
 /// Finds the files of trees. It has a connection of its own, so readers never wait for a write. Calls wait for the disk.
 public struct TreeReader: Sendable {
     private let path: String
@@ -63,6 +77,37 @@ public struct TreeReader: Sendable {
                 next = isFile ? file.path + "\u{1}" : pathBounds(below: prefix + name).end
             }
             return entries
+        }
+    }
+
+    /// Visits the paths of a tree as they are at one moment, in the order of their bytes.
+    /// - Parameter visit: gets the files that are kept for one path, the latest first, each with the path's claim on it.
+    /// - Returns: the tree's version.
+    public func visitPaths(of account: String, _ visit: ([(file: TreeFile, claim: PathClaim)]) throws -> Void) throws
+        -> Int
+    {
+        let sql = """
+            SELECT path, t.file, length, began, ended, modified, kept_until, ifnull(is_withdrawn, 1), expires, names_owner,
+                list NOT NULL OR is_unreleased
+            FROM tree_files t LEFT JOIN claims c
+                ON c.file = t.file AND kind = \(Claim.Kind.path.rawValue) AND owner = account AND key = path
+            WHERE account = ? AND path <> '' ORDER BY path
+            """
+        return try queue.read { database in
+            var same: [(file: TreeFile, claim: PathClaim)] = []
+            func endPath() throws {
+                guard !same.isEmpty else { return }
+                try visit(
+                    exchange(&same, with: []).sorted { $0.file.versions.lowerBound > $1.file.versions.lowerBound })
+            }
+            let rows = try Row.fetchCursor(database.cachedStatement(sql: sql), arguments: [account])
+            while let row = try rows.next() {
+                let file = try TreeFile(row)
+                if same.first?.file.path.utf8.elementsEqual(file.path.utf8) == false { try endPath() }
+                same.append((file, PathClaim(row)))
+            }
+            try endPath()
+            return try database.treeVersion(of: account)
         }
     }
 

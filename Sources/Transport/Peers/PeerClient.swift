@@ -211,6 +211,22 @@ public struct PeerClient: Sendable {
         return await ask(proofs, as: PeerProtocol.bucketsName, to: card, within: .seconds(5), paying: .answers)
     }
 
+    /// Sends a request about an index, and returns the body of the answer.
+    /// - Parameters:
+    ///   - member: nil if only its URL is known.
+    ///   - isEssential: whether it is paid like a redirect if nothing else is left.
+    public func exchange(
+        _ message: some WireCodable, as name: String, with member: NodeID?, at url: String, within limit: Duration,
+        isEssential: Bool = false
+    ) async -> Result<[UInt8], CallFailure> {
+        let body = message.wireBytes
+        guard let traffic = allowance.trafficClass(ofIndex: ByteCount(body.count)) ?? (isEssential ? .answers : nil)
+        else {
+            return .failure(.untried)
+        }
+        return await ask(body, as: name, to: member, at: url, within: limit, paying: traffic)
+    }
+
     /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know
     /// its name.
     private func tell(
@@ -224,8 +240,14 @@ public struct PeerClient: Sendable {
         _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration,
         paying traffic: TrafficClass
     ) async -> Result<[UInt8], CallFailure> {
-        let path = PeerProtocol.prefix + name
-        let result = await post(message.wireBytes, to: path, at: card.url, receiver: card.nodeID, paying: traffic) {
+        await ask(message.wireBytes, as: name, to: card.nodeID, at: card.url, within: limit, paying: traffic)
+    }
+
+    private func ask(
+        _ body: [UInt8], as name: String, to member: NodeID?, at url: String, within limit: Duration,
+        paying traffic: TrafficClass
+    ) async -> Result<[UInt8], CallFailure> {
+        let result = await post(body, to: PeerProtocol.prefix + name, at: url, receiver: member, paying: traffic) {
             $0.timeLimit = limit
             $0.refusesPrivate = refusesPrivate
         }

@@ -23,10 +23,16 @@ public enum PeerProtocol {
     public static let torrentName = "torrent"
     /// Asks a member which buckets it shares with this node. Older nodes refuse it.
     public static let bucketsName = "buckets"
+    /// Gives a member an index (`IndexOffer`). Older nodes refuse it.
+    public static let indexName = "index"
+    /// Asks a member for the signer's vault (`VaultRequest`). Older nodes refuse it.
+    public static let vaultName = "vault"
     /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
-    /// that member.
-    public static let requestsFromUnknownNodes: Set<String> = [joinName, PeerRequest.introduction, PeerRequest.proof]
+    /// that member. A node that asks for its vault may not know whom it asks.
+    public static let requestsFromUnknownNodes: Set<String> = [
+        joinName, PeerRequest.introduction, PeerRequest.proof, vaultName,
+    ]
     /// The requests that this node accepts even from banned members, so that they learn when they are banned and when
     /// the ban is lifted.
     public static let requestsFromBannedMembers: Set<String> = [PeerRequest.proof, PeerRequest.rules]

@@ -98,7 +98,7 @@ extension Visit {
 
     /// - Returns: the secret of a new session.
     private func admit() async throws -> String {
-        let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL)
+        let (secret, now, url) = (parameters.first, site.now(), try await site.node.recent().siteURL(of:))
         let name = try Self.accessLink(secret, in: records, at: now)?.account ?? StableName.account(typed: form["name"])
         if records.accounts[name] == nil { try site.refuseSourceName(name) }
         let forgive = try site.limits.admitGuess(of: name, request, proof: secret.map(Secret.hash))
@@ -112,7 +112,7 @@ extension Visit {
                     throw AdminError(.conflict, "The name “\(name)” was in use before; choose another.", field: "name")
                 }
                 let limits = link?.limits ?? records.registration.limits
-                try records.add(Account(name: name, role: .publisher, limits: limits), typedAs: typed, at: url)
+                try records.add(Account(name: name, role: .publisher, limits: limits), typedAs: typed, at: url(name))
             }
             if let link { records.accessLinks[link.key] = nil }
             records.accounts[name]?.password = password

@@ -25,7 +25,7 @@ extension Website: AccountAdministration {
                     name: try StableName.account(typed: request.name),
                     role: request.role ?? (hasOwner ? .publisher : .owner), limits: request.limits ?? AccountLimits())
                 try self.refuseSourceName(account.name)
-                try records.add(account, typedAs: request.name, at: snapshot.siteURL)
+                try records.add(account, typedAs: request.name, at: snapshot.siteURL(of: account.name))
             } else {
                 account = try records.account(named: request.name)
                 (account.role, account.password) = (request.role ?? account.role, nil)
@@ -41,16 +41,17 @@ extension Website: AccountAdministration {
     }
 
     public func stableNames() async throws -> [StableNameView] {
-        let site = try await node.current().siteURL
+        let site = try await node.current().siteURL(of:)
         return library.records.index.byName
-            .map { StableNameView(name: "\($0.key)", link: site + $0.key.path, file: $0.value.file) }
+            .map { StableNameView(name: "\($0.key)", link: site($0.key.account) + $0.key.path, file: $0.value.file) }
             .sorted { $0.name < $1.name }
     }
 
     public func assign(_ request: StableNameRequest) async throws -> StableNameView {
         let (name, snapshot) = (try StableName(checking: request.name), try await node.current())
         guard snapshot.posting(here: request.file) != nil else { throw AdminError.notPosted }
-        var view = StableNameView(name: "\(name)", link: snapshot.siteURL + name.path, file: request.file)
+        var view = StableNameView(
+            name: "\(name)", link: snapshot.siteURL(of: name.account) + name.path, file: request.file)
         view.isNewAccount = try await addAccountIfMissing(name.account) ? true : nil
         try await library.assign(name, request)
         return view
@@ -70,7 +71,7 @@ extension Website: AccountAdministration {
     /// - Returns: whether the account is new.
     @discardableResult
     func addAccountIfMissing(_ name: String) async throws -> Bool {
-        let site = try await node.recent().siteURL
+        let site = try await node.recent().siteURL(of: name)
         try refuseSourceName(name)
         return try await library.change { records in
             guard records.accounts[name] == nil else { return false }

@@ -40,6 +40,17 @@ struct ForeignFeed {
         self.url = url ?? Self.link("self", in: channel).flatMap { URL(web: $0) }
     }
 
+    /// Of elements that a member passes on, those that an import here would have kept.
+    static func checked(extras: String) -> String {
+        let prefixes = Feed.namespaces.map { " xmlns:\($0)=\"\($1)\"" }.joined()
+        let root =
+            extras.isEmpty ? nil : try? Element(xml: Array("<item\(prefixes)>\(extras)</item>".utf8), isUTF8: true)
+        return (root?.children ?? []).filter {
+            passedOnInItems.contains($0.usualName) || $0.usualName == "itunes:category"
+        }
+        .map { $0.xml + "\n" }.joined()
+    }
+
     private static let notRSS = AdminError(
         .unusable, "This is not an RSS feed; give the address that podcast apps use, and not the show's page.")
 

@@ -25,7 +25,7 @@ final class ShowImport: Sendable {
     /// The publication of each image; nil if it has failed.
     private let images = Mutex<[URL: String?]>([:])
 
-    init(_ request: ImportRequest, to site: Website, at siteURL: String) throws(AdminError) {
+    init(_ request: ImportRequest, to site: Website, at siteURL: (String) -> String) throws(AdminError) {
         let parts = request.target.split(separator: "/", maxSplits: 1).map(String.init)
         let (account, title) = (try StableName.account(typed: parts.first ?? ""), parts.dropFirst().first)
         let existing = site.library.records.collections(of: account).first {
@@ -36,7 +36,8 @@ final class ShowImport: Sendable {
         state = Mutex(
             ImportView(
                 account: account,
-                feed: "\(siteURL)/\(Channel.key(account: account, collection: collection))/\(StableName.feed)"))
+                feed: "\(siteURL(account))/\(Channel.key(account: account, collection: collection))/\(StableName.feed)")
+        )
         watchedAt = Mutex(request.isWatched ? .now : nil)
     }
 
@@ -146,10 +147,12 @@ final class ShowImport: Sendable {
         }
         let channel = try await site.library.change { [self] records in
             if let collectionTitle, records.channels[key] == nil {
-                _ = try records.addCollection(collectionTitle, to: account, at: snapshot.siteURL)
+                _ = try records.addCollection(collectionTitle, to: account, at: snapshot.siteURL(of: account))
             }
             guard var channel = records.channels[key] else { throw HTTPError.notFound }
-            if channel.extras == nil, !FeedItem.all(in: channel, records, snapshot).contains(where: \.isEpisode) {
+            if channel.extras == nil,
+                !FeedItem.all(in: records.listing(of: channel, snapshot)).contains(where: \.isEpisode)
+            {
                 feed.describe(&channel)
                 channel.lacksImage = true
             }

@@ -6,7 +6,7 @@ import Synchronization
 
 extension Website: ShowImporting {
     public func begin(_ request: ImportRequest) async throws -> ImportView {
-        let job = try ShowImport(request, to: self, at: await node.recent().siteURL)
+        let job = try ShowImport(request, to: self, at: await node.recent().siteURL(of:))
         guard let host = oldHosts.withLock(\.self) else { throw HTTPError.starting }
         let view = job.view
         try imports.withLock { imports in

@@ -80,7 +80,11 @@ extension Visit {
             LiveSection(id: "health", content: Self.health(status, lasts: allowance.verdict.isGood)),
             LiveSection(
                 id: "figures",
-                content: "\(markup: summary.markup)\(markup: .figures(figures + (allowance.isUnlimited ? [] : [kept])))"
+                content: """
+                    \(markup: summary.markup)\(markup: .figures(figures + (allowance.isUnlimited ? [] : [kept])))\
+                    \(markup: status.recovery.map { "<p>If this disk died now, \($0.sentence()).</p>" })\
+                    \(markup: status.names?.sentence(at: snapshot.siteURL).map { "<p>Names: \($0).</p>" })
+                    """
             ),
             LiveSection(id: "forecast", content: plots.forecast), LiveSection(id: "days", content: plots.days),
             LiveSection(id: "marks", content: Self.marks(of: peers)),

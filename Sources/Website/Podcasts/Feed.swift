@@ -18,10 +18,9 @@ struct Feed: Equatable, Sendable {
     /// The newest first.
     var items: [FeedItem]
 
-    init(of channel: Channel, _ records: Records, _ snapshot: NodeSnapshot) {
-        (self.channel, site, image) = (channel, snapshot.siteURL, records.imageLink(channel.image, snapshot))
-        offersTorrents = channel.offersTorrents == true && snapshot.facts.offersTorrents
-        items = FeedItem.all(in: channel, records, snapshot)
+    init(_ listing: Listing) {
+        (channel, site, image, offersTorrents) = (listing.channel, listing.site, listing.cover, listing.offersTorrents)
+        items = FeedItem.all(in: listing)
     }
 
     var xml: [UInt8] {

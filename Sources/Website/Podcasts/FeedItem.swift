@@ -19,12 +19,11 @@ struct FeedItem: Equatable, Sendable {
     private var transcripts: [FeedItem] = []
 
     /// The newest first.
-    static func all(in channel: Channel, _ records: Records, _ snapshot: NodeSnapshot) -> [FeedItem] {
-        let files: [FeedItem] = records.listed(in: channel, snapshot).compactMap {
-            guard let link = $0.link(in: snapshot) else { return nil }
-            return FeedItem(
-                publication: $0, link: link, type: $0.shownType,
-                image: records.imageLink($0.image, snapshot), date: $0.shownDate)
+    static func all(in listing: Listing) -> [FeedItem] {
+        let files = listing.items.map {
+            FeedItem(
+                publication: $0.publication, link: $0.link, type: $0.publication.shownType, image: $0.image,
+                date: $0.publication.shownDate)
         }
         let isShow = files.contains(where: \.isEpisode)
 

@@ -33,7 +33,7 @@ extension Visit {
 
     func addCollection() async throws -> WebResponse {
         let (account, title) = (account.name, try Self.title(in: form))
-        let url = try await site.node.recent().siteURL
+        let url = try await site.node.recent().siteURL(of: account)
         let name = try await site.library.change { try $0.addCollection(title, to: account, at: url) }
         return .redirect(to: "/-/feeds/\(name)", .saved)
     }
@@ -42,8 +42,8 @@ extension Visit {
         let (channel, snapshot) = (try ownChannel(), try await site.node.recent())
         let (path, fields) = ("/-/feeds/\(parameters[0])", fields(of: channel, snapshot))
         let links: Markup = """
-            \(markup: .mainLink("Feed", snapshot.siteURL + channel.feedPath))\
-            \(markup: .copyable("Page for readers", snapshot.siteURL + channel.path))
+            \(markup: .mainLink("Feed", snapshot.siteURL(of: channel.account) + channel.feedPath))\
+            \(markup: .copyable("Page for readers", snapshot.siteURL(of: channel.account) + channel.path))
             """
         let removal = Markup.section(
             "Remove", "Its page and feed end. Its files stay published.",
@@ -60,7 +60,7 @@ extension Visit {
     }
 
     private func warnings(about channel: Channel, _ snapshot: NodeSnapshot) -> [Markup] {
-        let episodes = FeedItem.all(in: channel, records, snapshot).filter(\.isEpisode).map {
+        let episodes = FeedItem.all(in: records.listing(of: channel, snapshot)).filter(\.isEpisode).map {
             $0.publication.episode ?? EpisodeDetails()
         }
         let unnumbered = channel.isSerial == true ? episodes.count { $0.kind == .full && $0.number == nil } : 0
@@ -123,10 +123,11 @@ extension Visit {
 
     private func change(_ old: Channel, by form: Form, _ files: [Upload]) async throws -> WebResponse {
         let changed = try Self.channel(old, changedBy: form)
-        let hosts = [URL(web: try await site.node.recent().siteURL)?.host()?.lowercased(), request.head.hostName]
+        let own = URL(web: try await site.node.recent().siteURL)
+        let hosts = [own?.host()?.lowercased(), request.head.hostName]
         if let new = changed.movedTo.flatMap({ URL(web: $0) }), new.path().lowercased() == old.feedPath,
-            hosts.contains(new.host()?.lowercased()),
-            try await new.port == URL(web: site.node.recent().siteURL)?.port
+            hosts.contains(new.host()?.lowercased()) && new.port == own?.port
+                || new.host()?.lowercased() == site.settings.networkName?.lowercased() && new.port == nil
         {
             throw AdminError(
                 .unusable, "This is the feed's present address; give the one at its new host.", field: "movedTo")

@@ -155,7 +155,8 @@ extension Visit {
         if player != nil { links = [links[1], ("Link to the file itself", "\(link)")] }
         var snippets = [Markup.copyable(links[1].0, links[1].1)]
         if let name = publication.stableName, records.index.byName[name]?.id == publication.id {
-            snippets.append(.copyable("Link to the latest file of this name", snapshot.siteURL + name.path))
+            snippets.append(
+                .copyable("Link to the latest file of this name", snapshot.siteURL(of: name.account) + name.path))
         }
         snippets.append(.copyable("HTML link", (#"<a href="\#(link)">\#(title)</a>"# as Markup).text))
         if let player {

@@ -16,11 +16,12 @@ extension Visit {
     ]
 
     func feed() async throws -> WebResponse {
-        let channel = try requestedChannel()
+        let shelf = shelf
+        guard let channel = try await requestedChannel() else { throw HTTPError.notFound }
         let target = channel.onlyAnnouncesMove == true ? nil : channel.movedTo
         guard target != nil || !isFromPerson else { return try await subscribingPage(of: channel) }
-        return try await site.cache.response(for: channel.feedPath, version: records.version) {
-            var feed = Feed(of: channel, records, try await site.node.recent())
+        return try await site.cache.response(for: shelf.cacheKey + channel.feedPath, version: shelf.version) {
+            var feed = Feed(try await shelf.listing(of: channel))
             if let target {
                 feed.items = []
                 return WebResponse(
@@ -42,8 +43,9 @@ extension Visit {
     }
 
     private func subscribingPage(of channel: Channel) async throws -> WebResponse {
-        var response = try await respondToVisitor { snapshot in
-            let (text, url) = (language, channel.movedTo ?? snapshot.siteURL + channel.feedPath)
+        var response = try await respond(caching: request.head.pathText) {
+            let listing = try await shelf.listing(of: channel)
+            let (text, url) = (language, channel.movedTo ?? listing.site + channel.feedPath)
             let bare = url.drop { $0 != "/" }.dropFirst(2)
             let apps: [Markup] = [
                 ("Apple Podcasts", "podcast://\(bare)"), ("AntennaPod", "antennapod-subscribe://\(url)"),
@@ -60,8 +62,8 @@ extension Visit {
                 title: channel.title,
                 lead: "\(channel.summary.isEmpty ? text.word(.feed) : Notes(channel.summary).excerpt)",
                 content: .section(text.word(.subscribe), text.word(.subscribeAdvice), ways), language: text,
-                head: head(of: channel, snapshot), hasScript: true,
-                cover: records.imageLink(channel.image, snapshot)?.path)
+                head: head(of: listing), hasScript: true,
+                cover: listing.cover?.path)
         }
         response.replace(["Vary": Self.feedVariants + ", Accept-Language"])
         return response

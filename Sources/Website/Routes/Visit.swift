@@ -33,6 +33,8 @@ struct Visit {
     /// The rest of a form with files, after its token.
     var parts: MultipartReader?
     let user: User?
+    /// Set if the path's account or source is another node's.
+    var member: MemberShelf?
     /// Set if a form is shown again, with what was entered.
     var refusal: (error: AdminError, entered: Form)?
 

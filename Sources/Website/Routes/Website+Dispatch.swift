@@ -18,13 +18,19 @@ extension Website {
             })
         else { return .methodNotAllowed(allowing: matches.map(\.0.method)) }
 
-        await library.releaseScheduled()
+        // A restored node may have passwords and tokens that were revoked.
+        if route.access != .anyone { try await library.gate.pass() }
+        let isCurrent = library.gate.isOpen
+        if isCurrent { await library.releaseScheduled() }
         let records = library.records
         var visit = Visit(
             site: self, request: request, records: records, parameters: parameters,
             form: try Form(encoded: request.head.queryText ?? ""),
             user: try (route.access == .program ? program(sending: request, in: records) : nil)
-                ?? user(of: request, in: records))
+                ?? (isCurrent ? user(of: request, in: records) : nil))
+        if route.path.hasPrefix("/:account"), route.access == .anyone {
+            visit.member = library.shelf(named: parameters[0], at: request.head)
+        }
         let account = visit.user?.account.name
         if route.path == "/:account/:name" {
             try limits.admitStableName(from: request.household)
@@ -65,7 +71,7 @@ extension Website {
             return try limits.admitBeyondAllowance(size, by: account.name)
         }
         let name = route.path.hasPrefix("/:account") ? visit.parameters[0] : visit.linkedPublication?.account
-        guard length > 0, let account = name.flatMap({ visit.records.accounts[$0] }),
+        guard length > 0, visit.member == nil, let account = name.flatMap({ visit.records.accounts[$0] }),
             !library.allowances.take(
                 size, of: size, for: account.name, limit: account.limits.allowance, by: request.household)
         else { return }
@@ -82,6 +88,7 @@ extension Website {
             if route.method == "GET", route.path.hasPrefix("/:account"), let redirect = visit.redirectToAccount {
                 return redirect
             }
+            if let member = visit.member { return try await visit.respond(by: member, at: route) }
             return try await route.respond(visit)
         } catch let error as AdminError where visit.user != nil && visit.request.head.acceptsHTML {
             return visit.respond(HTTPStatus(error.kind), Page(failure: error.sentence))

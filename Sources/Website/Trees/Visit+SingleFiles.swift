@@ -24,7 +24,7 @@ extension Visit {
                 throw AdminError(.conflict, "The file was withdrawn at the same moment; send it again.")
             }
         }
-        let link = try await site.node.recent().siteURL + name.path
+        let link = try await site.node.recent().siteURL(of: name.account) + name.path
         return WebResponse(
             .created, contentType: "text/plain; charset=utf-8", body: Array("\(link)\n".utf8),
             fields: [("Location", link)])

@@ -40,7 +40,7 @@ struct NodeCommand: AsyncParsableCommand {
                 subcommands: [
                     InitCommand.self, RunCommand.self, JoinCommand.self, InviteCommand.self, NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
-                    TakeOverCommand.self, RenewIdentityCommand.self,
+                    RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self,
                 ]),
             CommandGroup(
                 name: "SHARING FILES",

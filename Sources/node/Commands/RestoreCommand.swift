@@ -8,27 +8,46 @@ import Runtime
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Make a node from a file that `\(program) backup` has written.",
+        abstract: "Make a node again from a backup, or with its recovery key.",
         discussion: """
             The restored node has the same identity, links and allowance as the old one. Never run both at once, or neither \
             serves files. On another machine, correct the addresses in node.yaml before you start it.
 
-            The old node may have sent data after the backup. To stay within its limits, the restored node sends nothing \
+            With --from, the node comes from a member or from its store. The command asks for the key that \
+            `\(program) recovery-key` has printed, or reads it from standard input.
+
+            A node from a backup catches up with what has changed since, if its members or its store have that. The old node may \
+            have sent data after the backup. To stay within its limits, the restored node sends nothing \
             until the next period. To avoid the wait, use --used to say how much was sent in this period. \
             `\(program) allowance` on the old machine shows that, and so do your provider's statistics.
 
-            Example:
+            Examples:
+              \(program) restore --from https://ben.example
+              \(program) restore --from s3://radio/potluck/ --endpoint https://s3.example --keys /etc/potluck/s3.keys
               \(program) restore --used 3.2GB /media/usb/attic.tar
             """)
 
     @OptionGroup var data: DataOption
 
     @Option(
-        help: ArgumentHelp("How much the node has sent in this period. Default: its whole share.", valueName: "bytes"))
+        help: ArgumentHelp(
+            "How much the node has sent in this period. Default for a backup: its whole share.", valueName: "bytes"))
     var used: String?
 
-    @Argument(help: "The file to read, or - for standard input. It may be compressed.", completion: .file())
-    var file: String
+    @Flag(help: "Keep the backup's state, although members have a newer one.")
+    var noCatchUp = false
+
+    @OptionGroup(title: "Without a backup") var vault: VaultOptions
+
+    @Argument(help: "The backup, or - for standard input. It may be compressed.", completion: .file())
+    var file: String?
+
+    func validate() throws {
+        guard (file == nil) != (vault.from == nil) else {
+            throw ValidationError("Give either a backup, or --from with the URL of a member or of the store.")
+        }
+        guard file != nil || !noCatchUp else { throw ValidationError("--no-catch-up is only for a backup.") }
+    }
 
     func run() async throws {
         let directory = try data.directory()
@@ -39,25 +58,19 @@ struct RestoreCommand: AsyncParsableCommand {
             }
             return used
         }
-        // The file is opened before this process switches to the service's user, because that user may lack permission
-        // to read it.
-        let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            throw CommandError("\(file) cannot be read: \(String(cString: strerror(errno))).")
-        }
-        let source = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        // Files are opened before this process switches to the service's user, because that user may lack permission
+        // to read them.
+        let restore = try file.map(restoring(backup:)) ?? vault.restoring()
         try PackagedService.becomeUser(of: directory)
         _ = InterruptHandler {
             LocalNode.exists(in: directory)
                 ? "The node is in \(directory)." : "The node is not restored; run this again."
         }
-        let node = try await data.addingOptionToErrors {
-            try LocalNode.restore(source, to: directory, used: used, environment: ProcessInfo.processInfo.environment)
-        }
+        let (node, remarks) = try await data.addingOptionToErrors { try await restore(directory, used) }
         Terminal.print("Node \(node.id) is in \(directory).")
         Terminal.remark(
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
-        for sentence in node.gaps { Terminal.remark(sentence) }
+        for sentence in remarks + node.gaps { Terminal.remark(sentence) }
         guard !PackagedService.runs(directory) else {
             try await PackagedService.waitUntilItRuns(try data.daemon())
             return Terminal.remark(
@@ -67,5 +80,26 @@ struct RestoreCommand: AsyncParsableCommand {
         Terminal.remark(
             "Check the addresses in \(directory)/node.yaml, then start the node with `\(program) run\(try data.option())`."
         )
+    }
+
+    typealias Restoring =
+        @Sendable (_ directory: String, _ used: ByteCount?) async throws -> (LocalNode.RestoredNode, remarks: [String])
+
+    private func restoring(backup file: String) throws -> Restoring {
+        let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            throw CommandError("\(file) cannot be read: \(String(cString: strerror(errno))).")
+        }
+        let source = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        return { [noCatchUp] directory, used in
+            let node = try LocalNode.restore(
+                source, to: directory, used: used, catchesUp: !noCatchUp,
+                environment: ProcessInfo.processInfo.environment)
+            let remark =
+                node.hasVault && !noCatchUp
+                ? "When it starts, it catches up with what has changed since the backup."
+                : "Tokens that were revoked after the backup may work again, and so may old passwords; `\(program) account list` shows them."
+            return (node, [remark])
+        }
     }
 }

@@ -73,6 +73,7 @@ struct StatusCommand: AsyncParsableCommand {
         sheet.append(
             "Reached at", Set([status.url, status.secureURL].compactMap(\.self)).sorted().joined(separator: " and "))
         if let name = status.networkName { sheet.append("Links begin with", links(name)) }
+        if let names = status.names?.sentence(at: status.secureURL ?? status.url) { sheet.append("Names", names) }
         sheet.append("Listens on", status.listen)
         sheet.append("Place", status.place?.description ?? unknownPlace(status))
         sheet.append("Network", network(status))
@@ -82,6 +83,7 @@ struct StatusCommand: AsyncParsableCommand {
             "Disk",
             "\(status.stored) stored\(status.store == nil ? "" : " here or in a bucket"), \(status.freeDisk) free")
         if let store = status.store { sheet.append("Store", store.summary) }
+        if let recovery = status.recovery { sheet.append("If the disk died", recovery.sentence(option: option)) }
         for (name, counts) in (status.sources ?? [:]).sorted(by: { $0.key < $1.key }) {
             sheet.append("Source", "\(name): \(counts.summary)")
         }

@@ -24,6 +24,8 @@ public struct FileSummary: Sendable {
     public private(set) var length = ByteCount.zero
     public private(set) var postedAt = WallTime(milliseconds: 0)
     public private(set) var nameDigest: UInt32 = 0
+    /// Whether another node is known to have all of it.
+    public private(set) var hasCopy = false
     public let state: State
 
     init(_ entry: FileEntry, _ availability: FileAvailability?, own: NodeID) {
@@ -34,6 +36,7 @@ public struct FileSummary: Sendable {
             (length, postedAt, nameDigest) = (
                 route.posting.length, route.posting.postedAt, Self.digest(of: route.posting.name)
             )
+            hasCopy = route.holders.contains { $0.isComplete && $0.id != own }
             state =
                 switch route.own {
                 case .none: .known

@@ -1,0 +1,188 @@
+public import Primitives
+
+/// Gives a member a version of an index. The sender repeats it with the blocks that the member lacks.
+public struct IndexOffer: WireCodable, Equatable, Sendable {
+    /// The most bytes of blocks in one message.
+    public static let sizeLimit = 200_000
+    /// The most blocks that one message has or asks for.
+    public static let blockLimit = 100
+
+    public var pointer: IndexPointer
+    /// Whether the sender has just started, and may have missed changes.
+    public var isFirst: Bool
+    public var blocks: [[UInt8]]
+
+    public init(_ pointer: IndexPointer, isFirst: Bool = false, blocks: [[UInt8]] = []) {
+        (self.pointer, self.isFirst, self.blocks) = (pointer, isFirst, blocks)
+    }
+
+    public func encode(into writer: inout WireWriter) {
+        writer.writeVersion()
+        writer.write(pointer)
+        writer.write(isFirst)
+        writer.write(blocks: blocks)
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        try reader.checkVersion()
+        try self.init(reader.value(), isFirst: reader.bool(), blocks: reader.blocks())
+    }
+}
+
+/// The answer to an `IndexOffer`.
+public enum IndexReceipt: WireCodable, Equatable, Sendable {
+    /// - Parameter taken: those of its names that belong to another publisher.
+    case complete(taken: [String])
+    case missing([IndexBlock.ID])
+    /// The member has this later version.
+    case superseded(by: IndexPointer)
+    /// It does not answer for that name of a network, or not for that publisher.
+    case unwanted
+    case noRoom
+
+    public func encode(into writer: inout WireWriter) {
+        writer.writeVersion()
+        switch self {
+        case .complete(let taken):
+            writer.write(UInt8(1))
+            writer.write(UInt16(taken.count))
+            for name in taken { writer.write(name) }
+        case .missing(let ids):
+            writer.write(UInt8(2))
+            writer.write(ids: ids)
+        case .superseded(let pointer):
+            writer.write(UInt8(3))
+            writer.write(pointer)
+        case .unwanted: writer.write(UInt8(4))
+        case .noRoom: writer.write(UInt8(5))
+        }
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        try reader.checkVersion()
+        switch try reader.uint8() {
+        case 1:
+            var taken: [String] = []
+            for _ in 0..<(try reader.uint16()) { taken.append(try reader.text(limit: 64, what: "a name")) }
+            self = .complete(taken: taken)
+        case 2: self = .missing(try reader.ids())
+        case 3: self = .superseded(by: try reader.value())
+        case 4: self = .unwanted
+        case 5: self = .noRoom
+        default: throw .malformed("an unknown answer")
+        }
+    }
+}
+
+/// Asks a member for the signer's own vault.
+public enum VaultRequest: WireCodable, Equatable, Sendable {
+    /// - Parameter withReferrals: whether to name the members that should hold the vault too.
+    case pointer(withReferrals: Bool)
+    case blocks([IndexBlock.ID])
+
+    public func encode(into writer: inout WireWriter) {
+        writer.writeVersion()
+        switch self {
+        case .pointer(let withReferrals): writer.write(UInt8(withReferrals ? 2 : 1))
+        case .blocks(let ids):
+            writer.write(UInt8(3))
+            writer.write(ids: ids)
+        }
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        try reader.checkVersion()
+        switch try reader.uint8() {
+        case 1: self = .pointer(withReferrals: false)
+        case 2: self = .pointer(withReferrals: true)
+        case 3: self = .blocks(try reader.ids())
+        default: throw .malformed("an unknown request")
+        }
+    }
+}
+
+/// The answer to a `VaultRequest`.
+public struct VaultAnswer: WireCodable, Equatable, Sendable {
+    public struct Referral: WireCodable, Hashable, Sendable {
+        public let id: NodeID
+        public let url: String
+
+        public init(_ id: NodeID, at url: String) { (self.id, self.url) = (id, url) }
+
+        public func encode(into writer: inout WireWriter) {
+            writer.write(id)
+            writer.write(url)
+        }
+
+        public init(from reader: inout WireReader) throws(WireError) {
+            try self.init(reader.nodeID(), at: reader.text(limit: 500, what: "a URL"))
+        }
+    }
+
+    /// How many members, in the order of their rank, are asked to hold a vault, and are searched for it.
+    public static let referralLimit = 16
+
+    /// The member that answers.
+    public let member: NodeID
+    public var pointer: IndexPointer?
+    public var referrals: [Referral] = []
+    /// The first of those that were asked for.
+    public var blocks: [[UInt8]] = []
+
+    public init(of member: NodeID) { self.member = member }
+
+    public func encode(into writer: inout WireWriter) {
+        writer.writeVersion()
+        writer.write(member)
+        writer.write(optional: pointer)
+        writer.write(shortList: referrals)
+        writer.write(blocks: blocks)
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        try reader.checkVersion()
+        (member, pointer) = try (reader.nodeID(), reader.optional())
+        (referrals, blocks) = try (reader.shortList(limit: Self.referralLimit, what: "members"), reader.blocks())
+    }
+}
+
+extension WireWriter {
+    fileprivate mutating func writeVersion() { write(UInt8(1)) }
+
+    fileprivate mutating func write(blocks: [[UInt8]]) {
+        write(UInt8(blocks.count))
+        for block in blocks { write(counted: block) }
+    }
+
+    fileprivate mutating func write(ids: [IndexBlock.ID]) {
+        write(UInt8(ids.count))
+        for id in ids { write(id) }
+    }
+}
+
+extension WireReader {
+    fileprivate mutating func checkVersion() throws(WireError) {
+        let version = try uint8()
+        guard version == 1 else { throw .unknownVersion(version) }
+    }
+
+    fileprivate mutating func blocks() throws(WireError) -> [[UInt8]] {
+        var blocks: [[UInt8]] = []
+        for _ in 0..<(try blockCount()) { blocks.append(try counted(limit: IndexBlock.sizeLimit, what: "a block")) }
+        return blocks
+    }
+
+    fileprivate mutating func ids() throws(WireError) -> [IndexBlock.ID] {
+        var ids: [IndexBlock.ID] = []
+        for _ in 0..<(try blockCount()) { ids.append(try bytes32()) }
+        return ids
+    }
+
+    private mutating func blockCount() throws(WireError) -> Int {
+        let count = Int(try uint8())
+        guard count <= IndexOffer.blockLimit else {
+            throw .tooLong(what: "blocks", count: count, limit: IndexOffer.blockLimit)
+        }
+        return count
+    }
+}

@@ -1,0 +1,35 @@
+public import Operations
+
+/// All that a channel's page and feed show. It is made from this node's records, or from a member's index.
+public struct Listing: Equatable, Sendable {
+    public struct Item: Equatable, Sendable {
+        public var publication: Publication
+        /// The link to this version of the file.
+        public let link: FileLink
+        public let image: FileLink?
+    }
+
+    public var channel: Channel
+    /// Ordered by title; empty for a collection.
+    public var collections: [Channel]
+    public var cover: FileLink?
+    /// The URL that the links to its pages begin with.
+    public let site: String
+    public let offersTorrents: Bool
+    /// The newest first.
+    public var items: [Item]
+}
+
+extension Records {
+    public func listing(of channel: Channel, _ snapshot: NodeSnapshot) -> Listing {
+        Listing(
+            channel: channel, collections: channel.collection == nil ? collections(of: channel.account) : [],
+            cover: imageLink(channel.image, snapshot), site: snapshot.siteURL(of: channel.account),
+            offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents,
+            items: listed(in: channel, snapshot).compactMap { publication in
+                publication.link(in: snapshot).map {
+                    Listing.Item(publication: publication, link: $0, image: imageLink(publication.image, snapshot))
+                }
+            })
+    }
+}

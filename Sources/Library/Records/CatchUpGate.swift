@@ -1,0 +1,37 @@
+import Operations
+import Synchronization
+
+/// Keeps a restored node from changing anything, and from trusting its passwords and tokens, until it knows that its records
+/// are the newest.
+public final class CatchUpGate: Sendable {
+    public enum State: Equatable, Sendable {
+        case open
+        /// The node is asking for newer records. Changes wait for the result.
+        case asking
+        /// With the reason, as a sentence.
+        case closed(String)
+    }
+
+    private static let patience = Duration.seconds(15)
+
+    private let current = Mutex(State.open)
+
+    public var state: State {
+        get { current.withLock(\.self) }
+        set { current.withLock { $0 = newValue } }
+    }
+
+    public var isOpen: Bool { state == .open }
+
+    public func pass() async throws {
+        let end = ContinuousClock.now + Self.patience
+        while state == .asking, .now < end { try await Task.sleep(for: .milliseconds(50)) }
+        switch state {
+        case .open: return
+        case .asking:
+            throw AdminError(
+                .conflict, "This node was restored, and is still asking for newer records; try again soon.")
+        case .closed(let reason): throw AdminError(.conflict, reason)
+        }
+    }
+}

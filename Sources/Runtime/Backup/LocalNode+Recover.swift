@@ -1,0 +1,143 @@
+import Allowance
+import Buckets
+import Catalogue
+import Foundation
+public import Indexes
+public import Operations
+import Overlay
+public import Primitives
+import Storage
+import Transport
+
+extension LocalNode {
+    /// Where a node's vault is looked for.
+    public enum VaultPlace: Sendable {
+        /// The URL of any member.
+        case member(String)
+        case bucket(BucketSettings)
+    }
+
+    /// The most missing files that are named.
+    private static let namedLimit = 20
+
+    /// Creates a node from its vault. The node fetches its files when it runs.
+    /// - Parameters:
+    ///   - used: counts if it is more than the vault says.
+    ///   - authority: the path of a file with further certificate authorities.
+    ///   - progress: gets the bytes so far, and those of all.
+    /// - Returns: also the time of the records.
+    public static func restore(
+        from place: VaultPlace, with key: RecoveryKey, to data: String, used: ByteCount?, authority: String?,
+        environment: [String: String], progress: (ByteCount, ByteCount) -> Void
+    ) async throws -> (node: RestoredNode, savedAt: WallTime) {
+        try refuseNode(in: data)
+        // The other key is in the vault, and no request needs it.
+        let identity = Identity(signingSecret: key.seed, agreementSecret: key.seed)
+        let unlimited = ByteCount.gigabytes(10_000)
+        let allowance = LockedAllowance(
+            AllowanceMeter(
+                limits: AllowanceLimits(share: unlimited), spent: .zero,
+                durable: ClassTotals(serving: unlimited, replication: unlimited, overlay: unlimited, answers: unlimited)
+            )
+        ) { _ in }
+        let client = PeerClient(
+            httpClient: try HTTPClient(), identity: identity,
+            statementVerifier: StatementVerifier(founder: identity.nodeID),
+            allowance: allowance, authority: authority, now: { SystemClock.wallTime })
+        defer { client.httpClient.stop() }
+        let search = try await search(place, for: identity, client, environment)
+
+        let rollback = InitRollback(at: data)
+        let folder = try DataDirectory(creating: data).path + "/fetching"
+        try? FileManager.default.createDirectory(
+            atPath: folder, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        do {
+            let store = IndexStore(at: DataDirectory(named: folder).indexesPath)
+            let found = try await search.fetch(into: store, progress: progress)
+            let traffic = allowance.usage.spent.sum + found.pointer.size
+            var node = try restore(.vault(found.note, traffic: traffic), to: data, used: used, environment) {
+                unpacked in
+                let files = try store.read(found.pointer.key, sealedWith: key, atMost: .max) { index, _ in
+                    try Database.make(at: DataDirectory(named: unpacked).databasePath, from: index)
+                }
+                for (name, bytes) in files ?? [:] { try VaultFiles.write(bytes, to: "\(unpacked)/\(name)") }
+                return ["potluck.sqlite"] + (files ?? [:]).keys
+            }
+            if !search.isConclusive {
+                node.gaps.append(
+                    "Most of the members that should have its records do not answer. If theirs are newer, the node takes them when they do."
+                )
+            }
+            return (node, found.note.readAt)
+        } catch {
+            try? FileManager.default.removeItem(atPath: folder)
+            if !exists(in: data) { rollback.erase() }
+            throw error
+        }
+    }
+
+    private static func search(
+        _ place: VaultPlace, for identity: Identity, _ client: PeerClient, _ environment: [String: String]
+    )
+        async throws -> VaultSearch
+    {
+        var search = VaultSearch(for: identity, client: client)
+        let (name, advice): (String, String)
+        switch place {
+        case .member(let url):
+            do { try await search.ask(at: url) } catch { throw AdminError(.failed, sentence(on: error, at: url)) }
+            let silent = search.answers.count { !$0.value }
+            name = "Neither \(url) nor the members that it knows have"
+            advice =
+                silent == 0
+                ? "restore a backup, or try the node's store"
+                : "\(HumanReadable.count(silent, "member does", "members do")) not answer, so try again later"
+        case .bucket(let settings):
+            if let complaint = settings.complaint {
+                throw AdminError(.unusable, "This bucket cannot be used: \(complaint).")
+            }
+            let bucket = Bucket(settings, environment: environment) {
+                request, traffic, accepting, sink throws(HTTPClientError) in
+                try await client.download(request, paying: traffic, accepting: accepting, into: sink)
+            }
+            await bucket.check()
+            if let problem = bucket.problem { throw AdminError(.failed, problem) }
+            try await search.ask(BucketVault(bucket, of: identity.nodeID))
+            (name, advice) = (
+                "\(settings.url) does not have",
+                "give the bucket and the folder as the setting “store” had them, and the node's latest key"
+            )
+        }
+        guard search.findings.isEmpty else { return search }
+        throw AdminError(
+            .unknown, "\(name) the records of the node with this key (\(identity.nodeID.short)); \(advice).")
+    }
+
+    private static func sentence(on failure: CallFailure, at url: String) -> String {
+        switch failure {
+        case .refused(status: 403):
+            "The node at \(url) does not take this key for a member's; check that it is in the same network, and that the key is the node's latest."
+        case .refused(status: 429), .refused(status: 503): "The node at \(url) cannot answer now; try another member."
+        case .refused, .malformed:
+            "No node of version 0.4 or later answers at \(url), or this machine's clock is wrong; check both, or try another member."
+        case .unreachable, .timedOut, .untried: "\(url) does not answer; check the address, or try another member."
+        }
+    }
+
+    static func sentences(onMissing postings: [Posting], of own: NodeID) -> [String] {
+        let lost = postings.filter { $0.audience.limit(Int($0.replicas), beside: own) == 0 }
+        var sentences = lost.prefix(namedLimit).map {
+            "“\($0.name)” (\($0.file.description.prefix(8))) had no copies; post it again."
+        }
+        if lost.count > namedLimit {
+            sentences.append("So had \(HumanReadable.count(lost.count - namedLimit, "more file", "more files")).")
+        }
+        guard postings.count > lost.count else { return sentences }
+        let size = postings.reduce(ByteCount.zero) { $0 + $1.length } - lost.reduce(.zero) { $0 + $1.length }
+        return sentences + [
+            "When it runs, the node fetches \(HumanReadable.count(postings.count - lost.count, "posted file", "posted files")) (\(size)) from the members; "
+                + "`\(program) status` names those that have not come back."
+        ]
+    }
+}

@@ -1,0 +1,130 @@
+import Indexes
+import Library
+import Membership
+import Operations
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// What the services for names and vaults share. See Sources/Decisions/0062-Indexes.md.
+final class IndexContext: Sendable {
+    /// The largest index that a member holds.
+    static let sizeLimit = ByteCount.megabytes(400)
+
+    let identity: Identity
+    let store: IndexStore
+    let sender: IndexSender
+    let changes: ChangeCounts
+    let library: Library
+    let client: PeerClient
+    let inbox: Inbox
+    let statementVerifier: StatementVerifier
+    let writeQueue: DurableWriteQueue
+    let allowance: LockedAllowance
+    let settings: SendingLimits
+    let folder: PieceFolder
+    let alerts: ActiveAlerts
+    /// The network's name.
+    let host: String?
+    private let pointers: Mutex<[IndexPointer.Key: IndexPointer]>
+    private let problems = Mutex<[IndexPointer.Kind: String]>([:])
+
+    init(of runner: NodeRunner, client: PeerClient) throws {
+        (identity, store, library, self.client) = (runner.identity, runner.indexes, runner.library, client)
+        (inbox, statementVerifier, writeQueue) = (runner.inbox, runner.statementVerifier, runner.writeQueue)
+        (allowance, settings, folder, alerts) = (runner.allowance, runner.limits, runner.folder, runner.alerts)
+        (sender, changes) = (IndexSender(store, client: client), try ChangeCounts(in: runner.database))
+        host = runner.settings.networkName?.lowercased()
+        try? store.removeAll { $1 == nil }
+        pointers = Mutex(Dictionary(uniqueKeysWithValues: ((try? store.pointers()) ?? []).map { ($0.key, $0) }))
+    }
+
+    var own: NodeID { identity.nodeID }
+    /// The indexes that are complete here.
+    var held: [IndexPointer.Key: IndexPointer] { pointers.withLock(\.self) }
+
+    func noteHeld(_ pointer: IndexPointer) {
+        pointers.withLock { if $0[pointer.key].map({ $0.time < pointer.time }) ?? true { $0[pointer.key] = pointer } }
+    }
+
+    func remove(_ keys: Set<IndexPointer.Key>) async {
+        guard !keys.isEmpty, (try? await store.perform({ try $0.removeAll { key, _ in keys.contains(key) } })) != nil
+        else { return }
+        pointers.withLock { $0 = $0.filter { !keys.contains($0.key) } }
+    }
+
+    /// Signs a version of one of this node's indexes, and makes it the current one.
+    /// - Parameter last: a time that a member has already.
+    func publish(_ kind: IndexPointer.Kind, root: IndexBlock.ID, size: ByteCount, note: [UInt8], after last: WallTime?)
+        async throws -> IndexPointer
+    {
+        let key = IndexPointer.Key(kind, of: own)
+        let times = [last, held[key]?.time].compactMap { $0.map { min($0 + .milliseconds(1), .latest) } }
+        let pointer = identity.sign(
+            IndexPointer(key, time: times.reduce(SystemClock.wallTime, max), root: root, size: size, note: note)
+        ).value
+        guard case .complete = try await store.perform({ try $0.take(pointer) }) else { throw CancellationError() }
+        noteHeld(pointer)
+        return pointer
+    }
+
+    /// A dead member still is one, even after it has been forgotten.
+    func isMember(_ node: NodeID, in membership: MembershipProtocol) -> Bool {
+        statementVerifier.isAdmitted(node) && statementVerifier.ban(of: node) == nil
+            && membership[node]?.condition != .left
+    }
+
+    /// The members that may have a node's vault, in the order in which they are asked to.
+    func ranked(forVaultOf node: NodeID, among members: some Sequence<Member>) -> [Member] {
+        let candidates = members.filter { $0.id != node && ![.left, .banned].contains($0.condition) }
+        return candidates.map { ($0.id.rank(forVaultOf: node), $0) }.sorted { $0.0 < $1.0 }.prefix(
+            VaultAnswer.referralLimit
+        ).map(\.1)
+    }
+
+    /// - Parameter error: nil after a success.
+    func report(_ error: (any Error)?, making kind: IndexPointer.Kind) {
+        let isKnown = alerts.current.contains { [.diskFull, .diskReadOnly, .diskFailing].contains($0.kind) }
+        problems.withLock { problems in
+            let what =
+                kind == .vault ? "keep its records current at other nodes" : "tell other nodes of its feeds and paths"
+            problems[kind] =
+                error is CancellationError || isKnown
+                ? nil : error.map { "This node cannot \(what), and keeps trying: \($0)" }
+            alerts.update(.indexes, problems.isEmpty ? nil : problems.values.sorted().joined(separator: " "))
+        }
+    }
+}
+
+/// Decides when an index is made again. That reads all its records, so it waits for a burst of changes to end, and rests
+/// after it has taken long.
+struct RebuildTimer {
+    private let longestWait: Duration
+    private let rests: ClosedRange<Duration>
+    private var seen = 0
+    private var built: Int?
+    private var restsUntil = ContinuousClock.now
+    private var waitsSince: ContinuousClock.Instant?
+
+    init(waitingAtMost longestWait: Duration, resting rests: ClosedRange<Duration>) {
+        (self.longestWait, self.rests) = (longestWait, rests)
+    }
+
+    /// - Parameter changes: differs after each change.
+    mutating func isDue(after changes: Int) -> Bool {
+        let isQuiet = exchange(&seen, with: changes) == changes
+        guard built != changes else { return false }
+        let since = waitsSince ?? .now
+        waitsSince = since
+        return restsUntil <= .now && (isQuiet || built == nil || .now - since >= longestWait)
+    }
+
+    mutating func force() { built = nil }
+
+    /// - Parameter changes: nil after a failure.
+    mutating func note(built changes: Int?, since start: ContinuousClock.Instant) {
+        let rest = changes == nil ? .seconds(10) : min(max((.now - start) * 10, rests.lowerBound), rests.upperBound)
+        (built, waitsSince, restsUntil) = (changes, nil, .now + rest)
+    }
+}

@@ -1,0 +1,88 @@
+import Edge
+import Indexes
+import Library
+import Membership
+import Overlay
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// Takes the indexes that members offer, and gives them their own vaults back.
+final class IndexReceiver: IndexBackend {
+    /// A disk with less than this takes no index of another node.
+    private static let leastFreeDisk = ByteCount.megabytes(200)
+    /// How often a member may fetch its vault in an hour.
+    private static let fetchesPerHour: Int64 = 3
+
+    private let context: IndexContext
+    private let fetched = Mutex<(since: ContinuousClock.Instant, bytes: [NodeID: ByteCount])>((.now, [:]))
+
+    init(_ context: IndexContext) { self.context = context }
+
+    func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8] {
+        do {
+            return name == PeerProtocol.indexName
+                ? try await take(IndexOffer(wireBytes: body), from: member).wireBytes
+                : try await answer(VaultRequest(wireBytes: body), of: member).wireBytes
+        } catch let error as WireError {
+            throw HTTPError(.badRequest, "The request cannot be read (\(error)); update the older of the two nodes.")
+        } catch let error as VerificationError {
+            throw HTTPError(.forbidden, "The request has an invalid statement (\(error)); send only valid ones.")
+        } catch {
+            throw error as? HTTPError ?? HTTPError(.unavailable, "This node cannot use its indexes now.")
+        }
+    }
+
+    private func take(_ offer: IndexOffer, from sender: NodeID) async throws -> IndexReceipt {
+        let (pointer, names) = (try context.statementVerifier.verify(offer.pointer).value, context.library.names)
+        let (key, own) = (pointer.key, context.own)
+        if offer.isFirst { context.sender.noteStart(of: sender) }
+        let isWanted =
+            key.kind == .vault ? key.publisher == sender : context.host.map { pointer.note == Array($0.utf8) } == true
+        guard isWanted, key.publisher != own, let membership = await context.inbox.ask({ $0.membership }),
+            context.isMember(key.publisher, in: membership)
+        else { return .unwanted }
+        let receipt = try await context.store.perform { [room = room(for: key.kind)] store in
+            let receipt = try store.take(pointer, blocks: offer.blocks, room: room, beside: own)
+            guard key.kind == .names, case .complete = receipt else { return receipt }
+            names.reload(key.publisher)
+            return .complete(taken: names.taken(from: key.publisher))
+        }
+        if case .complete = receipt { context.noteHeld(pointer) }
+        return receipt
+    }
+
+    /// A fifth of the setting `disk`. Vaults leave a quarter of that for names, which readers depend on.
+    private func room(for kind: IndexPointer.Kind) -> IndexStore.Room {
+        guard let free = try? context.folder.freeDisk(), free > Self.leastFreeDisk else { return (.zero, .zero) }
+        let all = min(max((context.settings.current.disk ?? free) / 5, .megabytes(16)), .gigabytes(2))
+        return (kind == .vault ? all.percent(75) : all, min(all / 2, IndexContext.sizeLimit))
+    }
+
+    private func answer(_ request: VaultRequest, of member: NodeID) async throws -> VaultAnswer {
+        let key = IndexPointer.Key(.vault, of: member)
+        var answer = VaultAnswer(of: context.own)
+        let pointer = try await context.store.perform { try $0.pointer(of: key) }
+        switch request {
+        case .pointer(let withReferrals):
+            answer.pointer = pointer
+            guard withReferrals, let membership = await context.inbox.ask({ $0.membership }) else { break }
+            answer.referrals = context.ranked(forVaultOf: member, among: [membership.own] + membership.members).map {
+                VaultAnswer.Referral($0.id, at: $0.card.value.url)
+            }
+        case .blocks(let ids):
+            guard pointer != nil else { break }
+            answer.blocks = try await context.store.perform { try $0.blocks(ids, of: key) }
+        }
+        let total = fetched.withLock { [size = ByteCount(2000 + answer.wireCount)] fetched in
+            if .now - fetched.since > .seconds(3600) { fetched = (.now, [:]) }
+            fetched.bytes[member, default: .zero] += size
+            return fetched.bytes[member] ?? size
+        }
+        guard total <= (pointer?.size ?? .zero) * Self.fetchesPerHour + .megabytes(2) else {
+            throw HTTPError(.tooManyRequests, "Your node has asked for its vault too often in this hour.")
+        }
+        return answer
+    }
+}

@@ -1,0 +1,140 @@
+import Indexes
+import Membership
+import Overlay
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// Gives indexes to members, and remembers which version each of them has. Nothing is sent while nothing changes.
+final class IndexSender: Sendable {
+    /// What a member has last said of an index.
+    enum Outcome: Equatable {
+        case unknown
+        /// It has the version of this time.
+        case has(WallTime, taken: [String])
+        case superseded(by: WallTime)
+        /// It is too old, does not want the index, or has no room for it.
+        case declined
+        case failing
+    }
+
+    /// After this many failures in a row, another member is asked instead.
+    private static let attemptLimit = 4
+    private static let longestPause = Duration.seconds(900)
+    /// A new version is offered this soon, whatever has failed before.
+    private static let pauseBeforeNew = Duration.seconds(5)
+    /// How often a member is asked again that has declined, or that has a vault.
+    private static let recheck = Duration.seconds(86_400)
+
+    private struct Delivery {
+        /// A member signs a new card at each start, after which it may have lost or may want what it did not.
+        var card: UInt64
+        var outcome = Outcome.unknown
+        var offered = WallTime(milliseconds: 0)
+        var failures = 0
+        var endedAt = ContinuousClock.now
+    }
+
+    private struct State {
+        var deliveries: [NodeID: [IndexPointer.Key: Delivery]] = [:]
+        /// Each member gets one index at a time.
+        var tasks: [NodeID: Task<Void, Never>] = [:]
+        var greeted: Set<NodeID> = []
+    }
+
+    private let store: IndexStore
+    private let client: PeerClient
+    private let state = Mutex(State())
+
+    init(_ store: IndexStore, client: PeerClient) { (self.store, self.client) = (store, client) }
+
+    /// Begins to send this version, if that is due. Call it again until the member has it.
+    /// - Parameter new: blocks that the version before lacks.
+    func deliver(_ pointer: IndexPointer, new: [IndexBlock.ID] = [], to card: ContactCard) -> Outcome {
+        let member = card.nodeID
+        return state.withLock { state in
+            var delivery = state.deliveries[member]?[pointer.key] ?? Delivery(card: card.version)
+            guard state.tasks[member] == nil, delivery.card != card.version || isDue(delivery, pointer) else {
+                return delivery.outcome
+            }
+            let isFollowing = if case .has(let time, _) = delivery.outcome { time < pointer.time } else { false }
+            let isFirst = !state.greeted.contains(member)
+            (delivery.card, delivery.offered) = (card.version, pointer.time)
+            state.deliveries[member, default: [:]][pointer.key] = delivery
+            state.tasks[member] = Task {
+                let outcome = await send(IndexOffer(pointer, isFirst: isFirst), with: isFollowing ? new : [], to: card)
+                note(outcome, of: pointer.key, at: member)
+            }
+            return delivery.outcome
+        }
+    }
+
+    /// Offers a member everything again.
+    func noteStart(of member: NodeID) {
+        state.withLock { state in
+            state.deliveries[member] = state.deliveries[member]?.mapValues { Delivery(card: 0, outcome: $0.outcome) }
+        }
+    }
+
+    func forgetAll(where isGone: (NodeID) -> Bool) {
+        state.withLock { $0.deliveries = $0.deliveries.filter { !isGone($0.key) } }
+    }
+
+    func cancel() { for task in state.withLock(\.tasks).values { task.cancel() } }
+
+    private func isDue(_ delivery: Delivery, _ pointer: IndexPointer) -> Bool {
+        let (waited, isNew) = (ContinuousClock.now - delivery.endedAt, delivery.offered != pointer.time)
+        if delivery.failures > 0 {
+            let pause = min(
+                .milliseconds(500 << min(delivery.failures, 12)), isNew ? Self.pauseBeforeNew : Self.longestPause)
+            return waited >= pause
+        }
+        switch delivery.outcome {
+        case .unknown, .failing: return true
+        case .has: return isNew || pointer.key.kind == .vault && waited >= Self.recheck
+        case .superseded: return isNew
+        case .declined: return waited >= Self.recheck
+        }
+    }
+
+    private func note(_ outcome: Outcome, of key: IndexPointer.Key, at member: NodeID) {
+        state.withLock { state in
+            state.tasks[member] = nil
+            if outcome != .failing { state.greeted.insert(member) }
+            guard var delivery = state.deliveries[member]?[key] else { return }
+            (delivery.failures, delivery.endedAt) = (outcome == .failing ? delivery.failures + 1 : 0, .now)
+            if outcome != .failing || delivery.failures >= Self.attemptLimit { delivery.outcome = outcome }
+            state.deliveries[member]?[key] = delivery
+        }
+    }
+
+    private func send(_ first: IndexOffer, with blocks: [IndexBlock.ID], to card: ContactCard) async -> Outcome {
+        var (offer, wanted) = (first, blocks)
+        // A member could ask for the same blocks for ever.
+        var left = 2 * Int(offer.pointer.size.bytes) + IndexOffer.sizeLimit
+        while left > 0, !Task.isCancelled {
+            offer.blocks = (try? await store.perform { [wanted] in try $0.blocks(wanted, of: first.pointer.key) }) ?? []
+            // A later version has replaced them.
+            guard !offer.blocks.isEmpty || wanted.isEmpty else { break }
+            left -= offer.blocks.reduce(2000) { $0 + $1.count }
+            let result = await client.exchange(
+                offer, as: PeerProtocol.indexName, with: card.nodeID, at: card.url, within: .seconds(30))
+            if result == .failure(.refused(status: 400)) { return .declined }
+            switch try? IndexReceipt(wireBytes: result.get()) {
+            case .complete(let taken): return .has(offer.pointer.time, taken: taken)
+            case .superseded(let later):
+                return later.key == offer.pointer.key && later.isSigned ? .superseded(by: later.time) : .declined
+            case .unwanted, .noRoom: return .declined
+            case .missing(let ids) where !ids.isEmpty: (wanted, offer.isFirst) = (ids, false)
+            case .missing, nil: return .failing
+            }
+        }
+        return left > 0 ? .failing : .declined
+    }
+}
+
+extension IndexPointer {
+    /// Whether its publisher has signed it, be that a member or not.
+    var isSigned: Bool { (try? StatementVerifier(founder: key.publisher).verify(self)) != nil }
+}

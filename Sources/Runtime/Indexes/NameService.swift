@@ -1,0 +1,198 @@
+import Catalogue
+import Dispatch
+import Foundation
+import Indexes
+import Library
+import Membership
+import Operations
+import Overlay
+import Primitives
+import ServiceLifecycle
+import Storage
+import Synchronization
+import Transport
+
+/// Keeps this node's index of names current at the nodes that answer for the network's name, and passes on those of
+/// publishers that are away.
+final class NameService: Service {
+    private static let tick = Duration.milliseconds(500)
+    /// The most members that get an index. Those at the name's addresses come first.
+    private static let receiverLimit = 32
+    private static let sinceKey = "owner.names"
+    /// About what a small change costs for each member, and how many that readers cause may come at once.
+    private static let lazyChanges = (cost: ByteCount(15_000), burst: 20)
+
+    /// When each name was first in the index. A network or a name that is new to this node has older claims.
+    private struct Seniority: Codable, Equatable {
+        let network: NodeID
+        let host: String
+        var milliseconds: [String: Int64] = [:]
+    }
+
+    private struct Progress {
+        var timer = RebuildTimer(waitingAtMost: .seconds(2), resting: .zero ... .seconds(3))
+        var pointer: IndexPointer?
+        var new: [IndexBlock.ID] = []
+        /// The latest time of a version that only members have.
+        var superseded = WallTime(milliseconds: 0)
+        /// The count of the changes that readers have caused, as far as they are followed.
+        var sourceChanges = 0
+        var nextLazy = ContinuousClock.now - .seconds(86_400)
+        var loaded: [NodeID: Bool] = [:]
+    }
+
+    private let context: IndexContext
+    private let name: NetworkName
+    private let vault: VaultService
+    private let shown = Mutex(NamesView())
+    private let building = DispatchQueue(label: "potluck.names", qos: .utility)
+
+    init(_ context: IndexContext, name: NetworkName, vault: VaultService, host: any NameHost) {
+        (self.context, self.name, self.vault) = (context, name, vault)
+        context.library.names.attach(context.store, at: name.host, host)
+        for key in context.held.keys where key.kind == .names {
+            context.library.names.reload(
+                key.publisher, isMember: context.statementVerifier.ban(of: key.publisher) == nil)
+        }
+    }
+
+    var view: NamesView {
+        var view = shown.withLock(\.self)
+        view.taken = Set(view.taken + context.library.names.taken(from: context.own))
+            .filter { !context.library.sharesBucket(ofSource: $0) }.sorted()
+        return view
+    }
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown { [self] in
+            var progress = Progress()
+            repeat {
+                guard let (membership, denials) = await context.inbox.ask({ ($0.membership, $0.catalogue.denials) })
+                else { continue }
+                await follow(membership, denials, &progress)
+                guard vault.mayPublish else { continue }
+                let receivers = receivers(among: membership)
+                await rebuildIfDue(&progress, for: receivers.count)
+                offer(to: receivers, &progress, membership)
+            } while (try? await Task.sleep(for: Self.tick)) != nil
+        }
+        context.library.names.detach()
+    }
+
+    /// Applies bans, departures and denials.
+    private func follow(_ membership: MembershipProtocol, _ denials: [DenyRule], _ progress: inout Progress) async {
+        let names = context.library.names
+        names.deny(Set(denials.compactMap { if case .publisher(let node) = $0 { node } else { nil } }))
+        let publishers = Set(context.held.keys.filter { $0.kind == .names }.map(\.publisher)).union(
+            progress.loaded.keys)
+        for publisher in publishers where publisher != context.own {
+            let isMember = context.isMember(publisher, in: membership)
+            guard progress.loaded.updateValue(isMember, forKey: publisher) ?? true != isMember else { continue }
+            try? await context.store.perform { _ in names.reload(publisher, isMember: isMember) }
+        }
+    }
+
+    private func receivers(among membership: MembershipProtocol) -> [Member] {
+        let report = name.report
+        let listed = Set(((report?.addresses ?? []) + (report?.candidates ?? [])).compactMap(\.node?.id))
+        let present = membership.members.filter(\.isPresent)
+        let others = present.filter { !listed.contains($0.id) }.sorted { $0.id < $1.id }
+        return Array((present.filter { listed.contains($0.id) } + others).prefix(Self.receiverLimit))
+    }
+
+    // MARK: This node's index
+
+    private func rebuildIfDue(_ progress: inout Progress, for receivers: Int) async {
+        // Readers of sources may cause a hundredth of the share.
+        let isLazy = progress.nextLazy <= .now && progress.sourceChanges != context.changes.sources
+        if isLazy { progress.sourceChanges = context.changes.sources }
+        var hasher = Hasher()
+        hasher.combine([context.changes.published, progress.sourceChanges])
+        hasher.combine(context.library.sources.settings.mapValues { $0.embed == nil })
+        hasher.combine(context.statementVerifier.founder)
+        let (changes, start) = (hasher.finalize(), ContinuousClock.now)
+        if isLazy {
+            let share = max(context.settings.current.share, .megabytes(1))
+            let pause =
+                Duration.month * (100 * Double(Self.lazyChanges.cost.bytes) * Double(receivers) / Double(share.bytes))
+            progress.nextLazy = max(progress.nextLazy, start - pause * Self.lazyChanges.burst) + pause
+            progress.nextLazy = max(progress.nextLazy, start + .seconds(5))
+        }
+        guard progress.timer.isDue(after: changes) else { return }
+        do {
+            try await rebuild(&progress)
+            context.report(nil, making: .names)
+            progress.timer.note(built: changes, since: start)
+        } catch {
+            context.report(error, making: .names)
+            progress.timer.note(built: nil, since: start)
+        }
+    }
+
+    private func rebuild(_ progress: inout Progress) async throws {
+        let (key, own) = (IndexPointer.Key(.names, of: context.own), context.own)
+        // This also waits for the transactions that have been counted.
+        let saved = try await context.writeQueue.perform { try $0.setting(Self.sinceKey) }
+        let (content, names) = (try await context.library.ownNames(), context.library.names)
+        let since = try await seniority(of: content, after: saved)
+        let (root, size, new) = try await building.perform { [store = context.store] in
+            try store.build(key) { try content.write(since: since, into: &$0) }
+        }
+        let note = Array(name.host.lowercased().utf8)
+        if let last = context.held[key], last.root == root, last.note == note, new.isEmpty,
+            last.time > progress.superseded
+        {
+            return progress.pointer = last
+        }
+        progress.pointer = try await context.publish(
+            .names, root: root, size: size, note: note, after: progress.superseded)
+        progress.new = new
+        try await context.store.perform { _ in names.reload(own) }
+    }
+
+    private func seniority(of content: OwnNames, after saved: String?) async throws -> [String: WallTime] {
+        let fresh = Seniority(network: context.statementVerifier.founder, host: name.host)
+        let last = saved.flatMap { try? JSONDecoder().decode(Seniority.self, from: Data($0.utf8)) }
+        let earlier = last?.network == fresh.network && last?.host == fresh.host ? last ?? fresh : fresh
+        var next = fresh
+        for name in content.names(after: earlier.milliseconds.keys) {
+            next.milliseconds[name] =
+                earlier.milliseconds[name]
+                ?? context.library.names.since(for: name, at: SystemClock.wallTime).milliseconds
+        }
+        if next != earlier {
+            let text = String(decoding: try JSONEncoder().encode(next), as: UTF8.self)
+            try await context.writeQueue.perform { try $0.set(text, for: Self.sinceKey) }
+        }
+        return next.milliseconds.mapValues(WallTime.init(milliseconds:))
+    }
+
+    // MARK: Sending
+
+    private func offer(to receivers: [Member], _ progress: inout Progress, _ membership: MembershipProtocol) {
+        guard let pointer = progress.pointer else { return }
+        let answering = Set((name.report?.addresses ?? []).compactMap(\.node?.id))
+        let ofAbsent = context.held.values.filter {
+            $0.key.kind == .names && $0.key.publisher != context.own && $0.note == pointer.note
+                && membership[$0.key.publisher].map { !$0.isPresent || $0.hasStopped } ?? true
+                && context.isMember($0.key.publisher, in: membership)
+        }
+        var view = NamesView()
+        for member in receivers {
+            let card = member.card.value
+            switch context.sender.deliver(pointer, new: progress.new, to: card) {
+            case .has(let time, let taken):
+                // In a large network, this node may not get the indexes of others itself.
+                if time == pointer.time, membership.members.count > Self.receiverLimit { view.taken += taken }
+                for other in ofAbsent { _ = context.sender.deliver(other, to: card) }
+            case .superseded(let time) where time >= pointer.time && time > progress.superseded:
+                progress.superseded = time
+                progress.timer.force()
+            case .declined where answering.contains(member.id):
+                view.notAnswering.append(NodeReference(id: member.id, name: card.name))
+            case .unknown, .superseded, .declined, .failing: break
+            }
+        }
+        shown.withLock { $0 = view }
+    }
+}

@@ -1,0 +1,74 @@
+import Foundation
+import Glibc
+import Indexes
+import Primitives
+import Storage
+
+/// The files of the data directory that the vault has: the identity, the settings, and what these refer to.
+struct VaultFiles {
+    /// Tables of countries are larger, and can be had again.
+    private static let lengthLimit = 256 << 10
+    private static let settingsName = "node.yaml"
+
+    let data: DataDirectory
+
+    /// Where newer settings wait if the operator has changed those of a backup.
+    var newerSettingsPath: String { data.configurationPath + ".newer" }
+
+    /// By their paths in the data directory.
+    func read() -> [String: [UInt8]] {
+        var (files, ignored) = ([String: [UInt8]](), LocalNode.Backup())
+        for name in LocalNode.settingsFiles(in: data, &ignored) + ["identity.key"] {
+            let file = FileHandle(forReadingAtPath: "\(data.path)/\(name)")
+            guard let bytes = try? file?.read(upToCount: Self.lengthLimit + 1), bytes.count <= Self.lengthLimit else {
+                continue
+            }
+            files[name] = Array(bytes)
+        }
+        return files
+    }
+
+    /// Differs after one of these files has changed, or a certificate has been added.
+    func stamp(of names: some Sequence<String>) -> Int {
+        var hasher = Hasher()
+        for name in Set(names).union([Self.settingsName, "certificates"]).sorted() {
+            var facts = stat()
+            stat("\(data.path)/\(name)", &facts)
+            hasher.combine([facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec])
+        }
+        return hasher.finalize()
+    }
+
+    static func settingsDigest(in files: [String: [UInt8]]) -> FileID? { files[settingsName].map(VaultState.digest) }
+
+    /// Adds the files of a newer vault that are missing here, and takes over its settings unless both have changed.
+    /// - Parameter known: the digest of the settings that both have begun with.
+    func catchUp(with vault: IndexReader, after known: FileID?) throws {
+        try vault.scan { key, bytes in
+            guard key.first == UInt8(ascii: "f") else { return .stop }
+            let name = String(decoding: key.dropFirst(), as: UTF8.self)
+            var path = "\(data.path)/\(name)"
+            if let present = FileManager.default.contents(atPath: path) {
+                guard name == Self.settingsName, !present.elementsEqual(bytes),
+                    VaultState.digest(ofSettings: bytes) != known
+                else { return .next }
+                if VaultState.digest(ofSettings: present) != known { path = newerSettingsPath }
+            }
+            try Self.write(bytes, to: path, mode: name == Self.settingsName ? 0o644 : 0o600)
+            return .next
+        }
+    }
+
+    static func write(_ bytes: [UInt8], to path: String, mode: Int = 0o600) throws {
+        let (files, draft) = (FileManager.default, path + ".new")
+        try files.createDirectory(
+            at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true,
+            attributes: [.posixPermissions: 0o700])
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode_t(mode))
+        guard descriptor >= 0 else { throw StorageError(code: errno, path: draft) }
+        let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+        try file.write(contentsOf: bytes)
+        try file.synchronize()
+        guard rename(draft, path) == 0 else { throw StorageError(code: errno, path: path) }
+    }
+}

@@ -1,0 +1,112 @@
+import Glibc
+import Indexes
+import Library
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Synchronization
+
+// Any start may be that of an older copy: a backup, a copied directory, or a snapshot of the machine.
+extension VaultService {
+    private static let longestPause = Duration.seconds(300)
+
+    /// Whether the node has stopped in order to start again with a newer vault.
+    var wantsRestart: Bool { shared.withLock(\.restart.isWanted) }
+
+    func begin(stop: @escaping @Sendable () -> Void) { shared.withLock { $0.restart.stop = stop } }
+
+    /// Returns when this copy's records count, or when the node is about to start with newer ones.
+    func catchUp() async {
+        var pause = Duration.seconds(1)
+        while !shared.withLock(\.isCurrent) {
+            var failure: (any Error)?
+            do { if try await settle() { break } } catch { failure = error }
+            guard !Task.isCancelled, !wantsRestart else { return }
+            hold(after: failure)
+            // The owner's next change makes this copy the one that counts, unless it is held.
+            let end = ContinuousClock.now + pause
+            while .now < end, !shared.withLock(\.isCurrent) {
+                guard (try? await Task.sleep(for: .milliseconds(250))) != nil else { return }
+                if context.library.gate.isOpen, context.changes.published > 0, pause > .seconds(2) {
+                    await becomeCurrent()
+                }
+            }
+            pause = min(pause * 1.5, context.library.gate.isOpen ? Self.longestPause : .seconds(30))
+        }
+        await becomeCurrent()
+        while access(files.newerSettingsPath, F_OK) == 0 {
+            context.alerts.raise(
+                .outdated,
+                "The node has had newer settings than its backup. They are in \(files.newerSettingsPath); take what you need into "
+                    + "node.yaml, and delete that file.")
+            guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
+        }
+        context.alerts.clear(.outdated)
+    }
+
+    /// Returns whether no vault is newer.
+    private func settle() async throws -> Bool {
+        guard let membership = await context.inbox.ask({ $0.membership }) else { return false }
+        let saved = shared.withLock(\.saved)
+        let members = context.ranked(forVaultOf: context.own, among: membership.members)
+            .prefix(saved.isRestored ? .max : VaultSearch.holderCount)
+        var search = VaultSearch(for: context.identity, client: context.client)
+        await search.ask(
+            members.map { VaultAnswer.Referral($0.id, at: $0.card.value.url) }, followingReferrals: saved.isRestored)
+        let vaults = await stores.vaults(and: saved.store)
+        var answered = 0
+        for vault in vaults where (try? await search.ask(vault)) != nil { answered += 1 }
+        if let newest = search.findings.first, newest.note.readAt.milliseconds > saved.readAt {
+            guard !shared.withLock(\.isCurrent), !context.library.gate.isOpen || context.changes.published == 0 else {
+                return true
+            }
+            context.library.gate.state = .asking
+            try await take(search, after: saved)
+            return false
+        }
+        guard saved.isRestored else { return search.isConclusive || search.answers.values.contains(true) }
+        return search.isConclusive && (answered > 0 || vaults.isEmpty || !search.answers.isEmpty)
+    }
+
+    private func take(_ search: VaultSearch, after saved: VaultState) async throws {
+        let pointer = try await search.fetch(into: context.store).pointer
+        try await context.store.perform { [files, key] in
+            _ = try $0.read(pointer.key, sealedWith: key, atMost: .max) { index, _ in
+                try files.catchUp(with: index, after: saved.settingsDigest)
+            }
+        }
+        shared.withLock { shared in
+            shared.restart.isWanted = true
+            return shared.restart.stop
+        }()
+    }
+
+    /// - Parameter failure: why a newer vault has not been fetched; nil if none is known.
+    private func hold(after failure: (any Error)?) {
+        let saved = shared.withLock { shared in
+            shared.hasAsked = true
+            return shared.saved
+        }
+        guard !shared.withLock(\.isCurrent), saved.isRestored && saved.isKeptElsewhere || failure != nil else {
+            return context.library.gate.state = .open
+        }
+        let date = HumanReadable.time(WallTime(milliseconds: saved.readAt))
+        let sentence =
+            "This node was restored or copied, and has not caught up. "
+            + (failure.map { "\($0)" } ?? "Too few of the members and stores that have its records answer.")
+            + " It serves its files, but its paths, feeds, passwords and tokens may be as they were on \(date), so it takes no "
+            + "changes, and nobody can sign in. It keeps asking; to go on with these records, run `\(program) take-over`."
+        context.library.gate.state = .closed(sentence)
+        context.alerts.raise(.outdated, sentence)
+    }
+
+    func becomeCurrent() async {
+        guard !wantsRestart else { return }
+        try? await save { $0.isRestored = false }
+        shared.withLock { ($0.hasAsked, $0.isCurrent) = (true, true) }
+        context.library.gate.state = .open
+        context.alerts.clear(.outdated)
+    }
+}

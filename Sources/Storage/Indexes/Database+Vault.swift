@@ -1,0 +1,223 @@
+import Catalogue
+import Foundation
+import GRDB
+public import Indexes
+public import Primitives
+
+/// A table as far as a node's vault has it.
+private struct VaultTable {
+    /// What becomes of the rows of an older database that catches up.
+    enum Merging { case replaced, overwritten, kept }
+
+    let name: String
+    /// The columns by which the rows are ordered. `:own` is the node, and `:today` the day.
+    let order: String
+    var rows = "1"
+    var merging = Merging.replaced
+
+    /// The most rows of download counts. Those of the latest days are kept.
+    private static let countLimit = 100_000
+
+    static let all = [
+        VaultTable(name: "network", order: "id"), VaultTable(name: "own_version", order: "id", merging: .kept),
+        VaultTable(name: "certificates", order: "subject, issuer", merging: .kept),
+        // Enough cards to find the network again.
+        VaultTable(
+            name: "news", order: "subject",
+            rows: "kind = 1 AND subject IN (SELECT subject FROM news WHERE kind = 1 LIMIT 100)",
+            merging: .kept),
+        VaultTable(name: "network_statements", order: "subject, issuer", merging: .overwritten),
+        VaultTable(name: "invites", order: "secret_hash"), VaultTable(name: "redemptions", order: "secret_hash, node"),
+        VaultTable(name: "denials", order: "kind, id", merging: .overwritten),
+        VaultTable(name: "private_links", order: "file"),
+        VaultTable(name: "website_records", order: "kind, key", rows: "kind <> 'upload'"),
+        VaultTable(name: "trees", order: "account"),
+        VaultTable(name: "tree_files", order: "account, path, ended, file"),
+        VaultTable(name: "source_files", order: "name"), VaultTable(name: "claims", order: "file, kind, owner, key"),
+        VaultTable(name: "unreconciled_files", order: "file", merging: .kept),
+        VaultTable(name: "holdings", order: "file", rows: "is_own", merging: .overwritten),
+        VaultTable(name: "remote_files", order: "file, store", merging: .overwritten),
+        VaultTable(name: "withdrawals", order: "file, publisher", rows: "publisher = :own", merging: .overwritten),
+        VaultTable(name: "archived_withdrawals", order: "number", rows: "is_own", merging: .kept),
+        VaultTable(name: "owed_withdrawals", order: "file", merging: .overwritten),
+        VaultTable(
+            name: "downloads", order: "day, file, country, server",
+            rows: """
+                publisher = x'' AND day < :today AND day > ifnull((
+                    SELECT day FROM downloads WHERE publisher = x'' AND day < :today ORDER BY day DESC LIMIT 1 OFFSET \(countLimit)), 0)
+                """, merging: .kept),
+        // The others are about one disk, or one copy of the node.
+        VaultTable(
+            name: "settings", order: "key",
+            rows: "key NOT IN ('files.mark', 'diskScan', 'storeKeeper', 'notified', '\(Database.vaultKey)')",
+            merging: .overwritten),
+    ]
+}
+
+/// Reads the records that belong into the vault, through a connection of its own. Calls wait for the disk.
+///
+/// An entry's key begins with a letter: `m` for the last migration, `t` for a table's name and columns, `r` for one of its
+/// rows, and `f` for a file.
+public struct VaultRecords: Sendable {
+    private let database: Database
+
+    public init(_ database: Database) { self.database = database }
+
+    /// Adds the records as they are at one moment.
+    /// - Parameter files: by their paths in the data directory.
+    public func write(of own: NodeID, files: [String: [UInt8]], at now: WallTime, into builder: inout IndexBuilder)
+        throws
+    {
+        for (name, bytes) in files.sorted(by: { $0.key < $1.key }) {
+            try builder.add(bytes, at: Array("f\(name)".utf8))
+        }
+        try builder.add(Array((Schema.migrator.migrations.last ?? "").utf8), at: Array("m".utf8))
+        try database.readingConnection().read { database in
+            for table in VaultTable.all {
+                let rows = table.rows.replacing(":today", with: "\(now.milliseconds / 86_400_000)").replacing(
+                    ":own", with: own.bytes.data.sql)
+                let query = try database.makeStatement(
+                    sql: "SELECT * FROM \(table.name) WHERE \(rows) ORDER BY \(table.order)")
+                try builder.add(Array(query.columnNames.joined(separator: ",").utf8), at: Array("t\(table.name)".utf8))
+                let keys = table.order.split(separator: ", ").compactMap { query.index(ofColumn: String($0)) }
+                let cursor = try Row.fetchCursor(query)
+                while let row = try cursor.next() {
+                    let (value, digest) = row.encoded(withKeys: keys)
+                    try builder.add(value, at: [UInt8(ascii: "r")] + digest.wireBytes)
+                }
+            }
+        }
+    }
+}
+
+extension Database {
+    /// The setting that says what this copy of the node knows of its vault.
+    public static let vaultKey = "vault"
+
+    /// Makes a new database of a vault's records.
+    /// - Returns: the vault's files, by their paths in the data directory.
+    public static func make(at path: String, from vault: IndexReader) throws -> [String: [UInt8]] {
+        try makeFile(path)
+        var configuration = configuration
+        configuration.prepareDatabase { $0.add(function: RowChecksum.function) }
+        let queue = try DatabaseQueue(path: path, configuration: configuration)
+        var (files, migration) = ([String: [UInt8]](), "")
+        try vault.scan { key, value in
+            guard key.first == UInt8(ascii: "f") else {
+                migration = String(decoding: value, as: UTF8.self)
+                return .stop
+            }
+            files[String(decoding: key.dropFirst(), as: UTF8.self)] = value
+            return .next
+        }
+        guard Schema.migrator.migrations.contains(migration) else { throw StorageError.databaseNewer(path: path) }
+        try Schema.migrator.migrate(queue, upTo: migration)
+        try queue.write { database in
+            var insertion: GRDB::Statement?
+            try vault.scan { key, value in
+                if key.first == UInt8(ascii: "t") {
+                    let columns = value.split(separator: UInt8(ascii: ",")).map(\.identifier)
+                    insertion = try database.makeStatement(
+                        sql: """
+                            INSERT INTO \(key.dropFirst().identifier) (\(columns.joined(separator: ", ")))
+                            VALUES (\(databaseQuestionMarks(count: columns.count)))
+                            """)
+                } else if key.first == UInt8(ascii: "r") {
+                    try insertion?.execute(arguments: StatementArguments(Row.decode(value)))
+                }
+                return .next
+            }
+        }
+        try queue.close()
+        // This runs the later migrations.
+        try Database(at: path).checkpoint()
+        return files
+    }
+
+    /// Takes over the records of a database that `make` has made, and calls `finish` in the same transaction.
+    public func catchUp(with newer: String, finish: () throws -> Void) throws {
+        try queue.writeWithoutTransaction { try $0.execute(sql: "ATTACH ? AS newer", arguments: [newer]) }
+        defer { try? queue.writeWithoutTransaction { try $0.execute(sql: "DETACH newer") } }
+        try transaction { database in
+            // A file without a claim in either has been returned by a member, and is newer than both.
+            let ended = """
+                SELECT file FROM main.holdings WHERE is_own AND file IN (SELECT file FROM main.claims)
+                    AND file NOT IN (SELECT file FROM newer.holdings)
+                """
+            for file in try database.fileIDs(ended) { try database.write(.removed(file)) }
+            for table in VaultTable.all {
+                if table.merging == .replaced {
+                    try database.execute(sql: "DELETE FROM main.\(table.name) WHERE \(table.rows)")
+                }
+                // Replacing a holding would delete its progress.
+                let isUpdated = table.name == "holdings"
+                try database.execute(
+                    sql: """
+                        INSERT \(isUpdated ? "" : table.merging == .kept ? "OR IGNORE" : "OR REPLACE") INTO main.\(table.name)
+                        SELECT * FROM newer.\(table.name) WHERE 1
+                        \(isUpdated ? "ON CONFLICT DO UPDATE SET manifest = excluded.manifest, is_own = 1, checksum = excluded.checksum" : "")
+                        """)
+            }
+            try database.execute(
+                sql: """
+                    DELETE FROM main.leftovers WHERE file IN (SELECT file FROM main.holdings);
+                    DELETE FROM main.remote_files WHERE (file, store) NOT IN (SELECT file, store FROM newer.remote_files)
+                    """)
+            try finish()
+        }
+    }
+}
+
+extension ArraySlice<UInt8> {
+    fileprivate var identifier: String { String(decoding: self, as: UTF8.self).quotedDatabaseIdentifier }
+}
+
+extension Data {
+    fileprivate var sql: String { "x'\(map { String(format: "%02x", $0) }.joined())'" }
+}
+
+extension Row {
+    private enum Tag: UInt8 { case null, integer, text, blob }
+
+    /// - Returns: also a digest of some columns.
+    fileprivate func encoded(withKeys keys: [Int]) -> (value: [UInt8], digest: UInt32) {
+        var (writer, digest) = (WireWriter(capacity: 256), UInt32(0))
+        for column in 0..<count {
+            let start = writer.count
+            switch (self[column] as DatabaseValue).storage {
+            case .null, .double: writer.write(Tag.null.rawValue)
+            case .int64(let number):
+                writer.write(Tag.integer.rawValue)
+                writer.write(short: UInt64(bitPattern: number))
+            case .string(let text):
+                writer.write(Tag.text.rawValue)
+                writer.write(short: UInt64(text.utf8.count))
+                writer.write(raw: text.utf8)
+            case .blob(let data):
+                writer.write(Tag.blob.rawValue)
+                writer.write(short: UInt64(data.count))
+                data.withUnsafeBytes { writer.write(raw: $0) }
+            }
+            if keys.contains(column) {
+                digest = writer.bytes[start...].reduce(digest) { ($0 ^ UInt32($1)) &* 0x100_0193 }
+            }
+        }
+        return (writer.bytes, digest)
+    }
+
+    fileprivate static func decode(_ bytes: [UInt8]) throws(WireError) -> [DatabaseValue] {
+        var (reader, values) = (WireReader(bytes), [DatabaseValue]())
+        while reader.remaining > 0 {
+            switch Tag(rawValue: try reader.uint8()) {
+            case .null: values.append(.null)
+            case .integer: values.append(Int64(bitPattern: try reader.shortUInt64()).databaseValue)
+            case .text:
+                let text = try reader.raw(count: Int(clamping: reader.shortUInt64()))
+                values.append(String(decoding: text, as: UTF8.self).databaseValue)
+            case .blob: values.append(Data(try reader.raw(count: Int(clamping: reader.shortUInt64()))).databaseValue)
+            case nil: throw .malformed("an unknown kind of value")
+            }
+        }
+        return values
+    }
+}
