@@ -28,24 +28,30 @@ public struct BucketVault: Sendable {
     public func contents() async throws -> [IndexBlock.ID: ByteCount] {
         var lengths: [IndexBlock.ID: ByteCount] = [:]
         try await bucket.list(folder) { page in
-            for entry in page { if let id = FileID(entry.name) { lengths[id.bytes] = entry.length } }
+            for entry in page {
+                if let id = FileID(String(entry.name.prefix { $0 != "." })) { lengths[id.bytes] = entry.length }
+            }
             return true
         }
         return lengths
     }
 
     public func block(_ id: IndexBlock.ID, length: ByteCount) async throws -> [UInt8] {
-        try await read("\(FileID(id))", length)
+        try await read(Self.name(of: id), length)
     }
 
-    public func write(block: [UInt8]) async throws { try await send(block, as: "\(FileID(IndexBlock.id(of: block)))") }
+    public func write(block: [UInt8]) async throws {
+        try await send(block, as: Self.name(of: IndexBlock.id(of: block)))
+    }
 
     /// - Parameter pointer: nil to remove it.
     public func write(_ pointer: IndexPointer?) async throws {
         try await send(pointer?.wireBytes, as: Self.pointerName)
     }
 
-    public func remove(_ id: IndexBlock.ID) async throws { try await send(nil, as: "\(FileID(id))") }
+    public func remove(_ id: IndexBlock.ID) async throws { try await send(nil, as: Self.name(of: id)) }
+
+    private static func name(of block: IndexBlock.ID) -> String { "\(FileID(block)).block" }
 
     private func send(_ body: [UInt8]?, as name: String) async throws {
         do {

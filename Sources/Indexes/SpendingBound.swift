@@ -41,25 +41,3 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
         (periodEnds, most) = try (reader.wallTime(), reader.byteCount())
     }
 }
-
-/// What the pointer to a vault says, encrypted. A raised bound thus needs no new block.
-public struct VaultNote: WireCodable, Equatable, Sendable {
-    /// The vault has all changes before this time.
-    public var readAt: WallTime
-    public var bound: SpendingBound
-
-    public init(readAt: WallTime, bound: SpendingBound) { (self.readAt, self.bound) = (readAt, bound) }
-
-    public init(of pointer: IndexPointer, _ key: RecoveryKey) throws(WireError) {
-        try self.init(wireBytes: key.open(pointer.note))
-    }
-
-    public func encode(into writer: inout WireWriter) {
-        writer.write(readAt)
-        writer.write(bound)
-    }
-
-    public init(from reader: inout WireReader) throws(WireError) {
-        (readAt, bound) = try (reader.wallTime(), reader.value())
-    }
-}

@@ -68,6 +68,13 @@ extension NodeSnapshot {
         return facts.networkURL ?? siteURL
     }
 
+    /// Nil unless another publisher has this account or source at the network's name.
+    public func remark(onName name: String) -> String? {
+        guard facts.namesOfMembers.contains(name) else { return nil }
+        return "Another publisher has “\(name)” at the network's name, so this link works only while this node runs; "
+            + "publish under another name to avoid that."
+    }
+
     /// The URL at which people can sign in.
     public var signInURL: String {
         guard !siteURL.hasPrefix("https:"), let listen = Endpoint(facts.listen) else { return siteURL }

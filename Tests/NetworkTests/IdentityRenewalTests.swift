@@ -130,7 +130,8 @@ extension NetworkTests {
                     for node in others { #expect(try await node.detail(of: link).file.copy.state == "complete") }
                     for (node, before) in zip(network.nodes, copied) {
                         let spent = try await node.allowance().spent(on: "replication")
-                        #expect(spent == before, "no copy was made again at \(node.name)")
+                        // Vaults are paid like copies.
+                        #expect(spent - before < Self.length.bytes, "no copy was made again at \(node.name)")
                     }
                     #expect(try network.nodes.map(Self.storedFiles) == stored, "no file was written again")
 

@@ -59,6 +59,9 @@ extension Library {
         view.requests = health.counts
         view.problem = await problem(of: paths) ?? bucket?.problem
         if isNew, view.problem == nil { view.remarks = await remarks.wait(until: end + .seconds(3))?.get() }
+        if isNew, !sharesBucket(ofSource: name), let remark = snapshot.remark(onName: name) {
+            view.remarks = (view.remarks ?? []) + [remark]
+        }
         if bucket != nil {
             view.siblings = sources.siblings(of: name)
             if let shared = snapshot.facts.networkURL, view.siblings != [] { view.link = "\(shared)/\(name)/" }

@@ -97,6 +97,7 @@ extension Library {
             }.map(\.path))
         let wanted = tree.files.filter { !same.contains($0.key) }
         var view = TreeView(link: "\(snapshot.siteURL(of: name))/\(TreePath.encoded("\(tree.folder)"))/")
+        view.remark = snapshot.remark(onName: name)
         var sent: [FileID: Claim] = [:]
         for file in Set(wanted.values).subtracting(lost) {
             sent[file] = try change.liveClaims(on: file).first { $0.kind == .path && $0.owner.account == name }

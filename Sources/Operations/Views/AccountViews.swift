@@ -111,6 +111,8 @@ public struct StableNameView: Codable, Equatable, Sendable {
     public var file: FileID
     /// True if `POST /v1/names` has created the account, otherwise nil.
     public var isNewAccount: Bool?
+    /// Says why the link does not have the network's name.
+    public var remark: String?
 
     public init(name: String, link: String, file: FileID) {
         self.name = name

@@ -93,6 +93,8 @@ public struct TreeView: Codable, Equatable, Sendable {
     public var deleted = 0
     /// The files that stay, although they were not listed.
     public var others = 0
+    /// Says why the link does not have the network's name.
+    public var remark: String?
 
     public init(link: String) { self.link = link }
 }

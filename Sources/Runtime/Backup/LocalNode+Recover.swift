@@ -33,17 +33,14 @@ extension LocalNode {
         try refuseNode(in: data)
         // The other key is in the vault, and no request needs it.
         let identity = Identity(signingSecret: key.seed, agreementSecret: key.seed)
-        let unlimited = ByteCount.gigabytes(10_000)
         let allowance = LockedAllowance(
-            AllowanceMeter(
-                limits: AllowanceLimits(share: unlimited), spent: .zero,
-                durable: ClassTotals(serving: unlimited, replication: unlimited, overlay: unlimited, answers: unlimited)
-            )
+            AllowanceMeter(limits: AllowanceLimits(share: .zero), spent: .zero, durable: .zero)
         ) { _ in }
-        let client = PeerClient(
+        var client = PeerClient(
             httpClient: try HTTPClient(), identity: identity,
             statementVerifier: StatementVerifier(founder: identity.nodeID),
             allowance: allowance, authority: authority, now: { SystemClock.wallTime })
+        client.paysForRequests = false
         defer { client.httpClient.stop() }
         let search = try await search(place, for: identity, client, environment)
 
@@ -55,11 +52,14 @@ extension LocalNode {
         do {
             let store = IndexStore(at: DataDirectory(named: folder).indexesPath)
             let found = try await search.fetch(into: store, progress: progress)
-            let traffic = allowance.usage.spent.sum + found.pointer.size
+            // The provider may bill what arrives too.
+            let traffic = found.pointer.size.percent(150) + .kibibytes(200)
             var node = try restore(.vault(found.note, traffic: traffic), to: data, used: used, environment) {
                 unpacked in
                 let files = try store.read(found.pointer.key, sealedWith: key, atMost: .max) { index, _ in
-                    try Database.make(at: DataDirectory(named: unpacked).databasePath, from: index)
+                    try Database.make(at: DataDirectory(named: unpacked).databasePath, from: index).filter {
+                        VaultFiles.isInside($0.key)
+                    }
                 }
                 for (name, bytes) in files ?? [:] { try VaultFiles.write(bytes, to: "\(unpacked)/\(name)") }
                 return ["potluck.sqlite"] + (files ?? [:]).keys
@@ -98,8 +98,8 @@ extension LocalNode {
                 throw AdminError(.unusable, "This bucket cannot be used: \(complaint).")
             }
             let bucket = Bucket(settings, environment: environment) {
-                request, traffic, accepting, sink throws(HTTPClientError) in
-                try await client.download(request, paying: traffic, accepting: accepting, into: sink)
+                request, _, accepting, sink throws(HTTPClientError) in
+                try await client.download(request, paying: nil, accepting: accepting, into: sink)
             }
             await bucket.check()
             if let problem = bucket.problem { throw AdminError(.failed, problem) }

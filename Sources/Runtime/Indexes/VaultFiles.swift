@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Indexes
+import Operations
 import Primitives
 import Storage
 
@@ -42,22 +43,27 @@ struct VaultFiles {
     static func settingsDigest(in files: [String: [UInt8]]) -> FileID? { files[settingsName].map(VaultState.digest) }
 
     /// Adds the files of a newer vault that are missing here, and takes over its settings unless both have changed.
-    /// - Parameter known: the digest of the settings that both have begun with.
-    func catchUp(with vault: IndexReader, after known: FileID?) throws {
+    /// - Parameters:
+    ///   - known: the digest of the settings that both have begun with.
+    ///   - replacesSettings: false unless the node was restored. Otherwise a thief of its key could change them.
+    func catchUp(with vault: IndexReader, after known: FileID?, replacesSettings: Bool) throws {
         try vault.scan { key, bytes in
             guard key.first == UInt8(ascii: "f") else { return .stop }
             let name = String(decoding: key.dropFirst(), as: UTF8.self)
+            guard Self.isInside(name), replacesSettings || name == Self.settingsName else { return .next }
             var path = "\(data.path)/\(name)"
             if let present = FileManager.default.contents(atPath: path) {
                 guard name == Self.settingsName, !present.elementsEqual(bytes),
                     VaultState.digest(ofSettings: bytes) != known
                 else { return .next }
-                if VaultState.digest(ofSettings: present) != known { path = newerSettingsPath }
+                if !replacesSettings || VaultState.digest(ofSettings: present) != known { path = newerSettingsPath }
             }
             try Self.write(bytes, to: path, mode: name == Self.settingsName ? 0o644 : 0o600)
             return .next
         }
     }
+
+    static func isInside(_ name: String) -> Bool { name.isPrintable && !TreePath.segments(of: name).contains("..") }
 
     static func write(_ bytes: [UInt8], to path: String, mode: Int = 0o600) throws {
         let (files, draft) = (FileManager.default, path + ".new")

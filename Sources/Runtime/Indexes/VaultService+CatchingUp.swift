@@ -1,3 +1,4 @@
+import Allowance
 import Glibc
 import Indexes
 import Library
@@ -7,6 +8,7 @@ import Overlay
 import Primitives
 import Storage
 import Synchronization
+import Transport
 
 // Any start may be that of an older copy: a backup, a copied directory, or a snapshot of the machine.
 extension VaultService {
@@ -59,22 +61,34 @@ extension VaultService {
         var answered = 0
         for vault in vaults where (try? await search.ask(vault)) != nil { answered += 1 }
         if let newest = search.findings.first, newest.note.readAt.milliseconds > saved.readAt {
-            guard !shared.withLock(\.isCurrent), !context.library.gate.isOpen || context.changes.published == 0 else {
-                return true
+            try await raiseSpent(to: newest.note.bound)
+            if try await digest() != newest.note.digest {
+                guard !shared.withLock(\.isCurrent), !context.library.gate.isOpen || context.changes.published == 0
+                else { return true }
+                context.library.gate.state = .asking
+                try await take(search, after: saved)
+                return false
             }
-            context.library.gate.state = .asking
-            try await take(search, after: saved)
-            return false
         }
         guard saved.isRestored else { return search.isConclusive || search.answers.values.contains(true) }
         return search.isConclusive && (answered > 0 || vaults.isEmpty || !search.answers.isEmpty)
+    }
+
+    /// Counts as spent what a newer copy may have sent.
+    private func raiseSpent(to bound: SpendingBound) async throws {
+        guard let period = await context.inbox.ask({ $0.ledger.state.period }) else { throw CancellationError() }
+        let usage = context.allowance.usage
+        let most = min(
+            bound.spent(inPeriodUntil: period.ends, of: context.settings.current.strictestLimit), usage.limits.share)
+        guard most > usage.spent.sum else { return }
+        _ = context.allowance.record(most - usage.spent.sum, likely: .zero, for: .serving, in: usage.periodNumber)
     }
 
     private func take(_ search: VaultSearch, after saved: VaultState) async throws {
         let pointer = try await search.fetch(into: context.store).pointer
         try await context.store.perform { [files, key] in
             _ = try $0.read(pointer.key, sealedWith: key, atMost: .max) { index, _ in
-                try files.catchUp(with: index, after: saved.settingsDigest)
+                try files.catchUp(with: index, after: saved.settingsDigest, replacesSettings: saved.isRestored)
             }
         }
         shared.withLock { shared in

@@ -46,8 +46,6 @@ final class VaultService: Service {
         var changes = 0
         var superseded = WallTime(milliseconds: 0)
         var spent: ByteCount?
-        /// A version that was read before this has had its bound raised. It is replaced, so that older copies catch up.
-        var boundRaisedAt = WallTime(milliseconds: 0)
     }
 
     let context: IndexContext
@@ -114,6 +112,14 @@ final class VaultService: Service {
 
     // MARK: Making versions
 
+    /// That of `VaultNote`, for the records as they are now.
+    func digest() async throws -> Bytes32 {
+        try await building.perform { [self] in
+            var builder = IndexBuilder(sealedWith: key) { _, _, _ in }
+            return try records.write(of: context.own, files: files.read(), at: SystemClock.wallTime, into: &builder)
+        }
+    }
+
     private func update(_ progress: inout Progress, _ candidates: [Member], in period: Period) async {
         let (settings, usage, start) = (context.settings.current, context.allowance.usage, ContinuousClock.now)
         let spent = usage.spent.sum + usage.reserved.sum
@@ -153,17 +159,16 @@ final class VaultService: Service {
         try await save {
             ($0.readAt, $0.settingsDigest) = (readAt.milliseconds, VaultFiles.settingsDigest(in: content))
         }
-        let (root, size, new) = try await building.perform { [self] in
-            try context.store.build(IndexPointer.Key(.vault, of: context.own), sealedWith: key) {
-                try records.write(of: context.own, files: content, at: readAt, into: &$0)
+        let (built, digest) = try await building.perform { [self] in
+            var digest = Bytes32.zero
+            let built = try context.store.build(IndexPointer.Key(.vault, of: context.own), sealedWith: key) {
+                digest = try records.write(of: context.own, files: content, at: readAt, into: &$0)
             }
+            return (built, digest)
         }
-        if shared.withLock(\.pointer).map({ $0.root != root || $0.time <= progress.superseded }) ?? true || !new.isEmpty
-            || progress.note.map({ $0.bound != bound || $0.readAt < progress.boundRaisedAt }) ?? true
-        {
-            try await publish(root, size, VaultNote(readAt: readAt, bound: bound), &progress)
-            progress.new = new
-        }
+        // Even if nothing differs, since a backup may have a change that was undone.
+        try await publish(built.root, built.size, VaultNote(readAt: readAt, digest: digest, bound: bound), &progress)
+        progress.new = built.new
         (progress.fileNames, progress.changes) = (Array(content.keys), changes)
     }
 
@@ -172,7 +177,6 @@ final class VaultService: Service {
     {
         let pointer = try await context.publish(
             .vault, root: root, size: size, note: key.seal(note.wireBytes), after: progress.superseded)
-        if note.readAt == progress.note?.readAt { progress.boundRaisedAt = note.readAt + .milliseconds(1) }
         progress.note = note
         shared.withLock { $0.pointer = pointer }
     }

@@ -6,7 +6,7 @@ import Synchronization
 /// A count grows before its transaction ends: read it where the database is written.
 public final class ChangeCounts: Sendable {
     /// With the rows that count. The others change all the time, and are saved along with these.
-    private static let watched: KeyValuePairs = [
+    static let watched: KeyValuePairs = [
         "website_records": "row.kind NOT IN ('traffic', 'account-usage', 'upload')",
         "claims": "row.kind <> \(Claim.Kind.source.rawValue)",
         "holdings":

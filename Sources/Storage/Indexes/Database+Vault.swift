@@ -1,4 +1,5 @@
 import Catalogue
+import Crypto
 import Foundation
 import GRDB
 public import Indexes
@@ -26,7 +27,7 @@ private struct VaultTable {
             name: "news", order: "subject",
             rows: "kind = 1 AND subject IN (SELECT subject FROM news WHERE kind = 1 LIMIT 100)",
             merging: .kept),
-        VaultTable(name: "network_statements", order: "subject, issuer", merging: .overwritten),
+        VaultTable(name: "network_statements", order: "subject, issuer", merging: .kept),
         VaultTable(name: "invites", order: "secret_hash"), VaultTable(name: "redemptions", order: "secret_hash, node"),
         VaultTable(name: "denials", order: "kind, id", merging: .overwritten),
         VaultTable(name: "private_links", order: "file"),
@@ -44,7 +45,8 @@ private struct VaultTable {
             name: "downloads", order: "day, file, country, server",
             rows: """
                 publisher = x'' AND day < :today AND day > ifnull((
-                    SELECT day FROM downloads WHERE publisher = x'' AND day < :today ORDER BY day DESC LIMIT 1 OFFSET \(countLimit)), 0)
+                    SELECT day FROM downloads WHERE publisher = x'' AND day < :today
+                    ORDER BY day DESC LIMIT 1 OFFSET \(countLimit)), 0)
                 """, merging: .kept),
         // The others are about one disk, or one copy of the node.
         VaultTable(
@@ -65,28 +67,36 @@ public struct VaultRecords: Sendable {
 
     /// Adds the records as they are at one moment.
     /// - Parameter files: by their paths in the data directory.
+    /// - Returns: a digest of what the owner and the accounts have done. Counts and the like do not change it.
     public func write(of own: NodeID, files: [String: [UInt8]], at now: WallTime, into builder: inout IndexBuilder)
-        throws
+        throws -> Bytes32
     {
         for (name, bytes) in files.sorted(by: { $0.key < $1.key }) {
             try builder.add(bytes, at: Array("f\(name)".utf8))
         }
         try builder.add(Array((Schema.migrator.migrations.last ?? "").utf8), at: Array("m".utf8))
+        var hasher = SHA256()
+        hasher.update(data: files["node.yaml"] ?? [])
         try database.readingConnection().read { database in
+            hasher.update(data: try Data.fetchOne(database, sql: "SELECT founder FROM network") ?? Data())
             for table in VaultTable.all {
                 let rows = table.rows.replacing(":today", with: "\(now.milliseconds / 86_400_000)").replacing(
                     ":own", with: own.bytes.data.sql)
+                let isEssential = ChangeCounts.watched.first { $0.key == table.name }?.value ?? "0"
                 let query = try database.makeStatement(
-                    sql: "SELECT * FROM \(table.name) WHERE \(rows) ORDER BY \(table.order)")
-                try builder.add(Array(query.columnNames.joined(separator: ",").utf8), at: Array("t\(table.name)".utf8))
+                    sql: "SELECT *, \(isEssential) FROM \(table.name) row WHERE \(rows) ORDER BY \(table.order)")
+                try builder.add(
+                    Array(query.columnNames.dropLast().joined(separator: ",").utf8), at: Array("t\(table.name)".utf8))
                 let keys = table.order.split(separator: ", ").compactMap { query.index(ofColumn: String($0)) }
                 let cursor = try Row.fetchCursor(query)
                 while let row = try cursor.next() {
                     let (value, digest) = row.encoded(withKeys: keys)
                     try builder.add(value, at: [UInt8(ascii: "r")] + digest.wireBytes)
+                    if row[row.count - 1] { hasher.update(data: value) }
                 }
             }
         }
+        return Bytes32(Array(hasher.finalize())) ?? .zero
     }
 }
 
@@ -179,10 +189,11 @@ extension Data {
 extension Row {
     private enum Tag: UInt8 { case null, integer, text, blob }
 
+    /// All columns but the last.
     /// - Returns: also a digest of some columns.
     fileprivate func encoded(withKeys keys: [Int]) -> (value: [UInt8], digest: UInt32) {
         var (writer, digest) = (WireWriter(capacity: 256), UInt32(0))
-        for column in 0..<count {
+        for column in 0..<count - 1 {
             let start = writer.count
             switch (self[column] as DatabaseValue).storage {
             case .null, .double: writer.write(Tag.null.rawValue)

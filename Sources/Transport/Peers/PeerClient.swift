@@ -23,6 +23,8 @@ public struct PeerClient: Sendable {
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
     public var httpClient: HTTPClient
+    /// False for a command that makes a node, and counts its requests in the node's first ledger.
+    public var paysForRequests = true
     let identity: Identity
     private let statementVerifier: StatementVerifier
     let allowance: LockedAllowance
@@ -137,10 +139,14 @@ public struct PeerClient: Sendable {
         adjust: (inout HTTPClientRequest) -> Void
     ) async -> Result<HTTPClientResponse, HTTPClientError> {
         await signingAgain(for: receiver) { run in
-            let metering = await RequestMetering.paying(
-                for: Self.headSize + ByteCount(body.count), answer: Self.usualAnswerSize, from: traffic, of: allowance)
-            guard let metering else { return (.failure(.unaffordable), nil) }
-            defer { metering.settle() }
+            let metering =
+                !paysForRequests
+                ? nil
+                : await RequestMetering.paying(
+                    for: Self.headSize + ByteCount(body.count), answer: Self.usualAnswerSize, from: traffic,
+                    of: allowance)
+            guard metering != nil || !paysForRequests else { return (.failure(.unaffordable), nil) }
+            defer { metering?.settle() }
             let signer = RequestSigner(identity: identity)
             var request = HTTPClientRequest(
                 "POST", url + path,

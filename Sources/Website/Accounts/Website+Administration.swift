@@ -52,6 +52,7 @@ extension Website: AccountAdministration {
         guard snapshot.posting(here: request.file) != nil else { throw AdminError.notPosted }
         var view = StableNameView(
             name: "\(name)", link: snapshot.siteURL(of: name.account) + name.path, file: request.file)
+        view.remark = snapshot.remark(onName: name.account)
         view.isNewAccount = try await addAccountIfMissing(name.account) ? true : nil
         try await library.assign(name, request)
         return view

@@ -87,6 +87,7 @@ extension PostCommand {
         let (view, ids) = try await FolderSender(
             folder: files[0], target: target, parameters: parameters, receiver: receiver, announce: announce
         ).send()
+        if !json, let remark = view.remark { Terminal.remark(remark) }
         if json { try Terminal.printJSON(view) } else { Terminal.print(view.link) }
         Terminal.remark(
             "\(view.added) added, \(view.changed) changed, \(view.deleted) deleted, \(view.unchanged) unchanged.")

@@ -253,6 +253,7 @@ struct PostCommand: AsyncParsableCommand {
         request.replacesTerms = replace ? true : nil
         let view: StableNameView = try await daemon.tell(AdminAPI.Path.names, request)
         Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
+        if let remark = view.remark { Terminal.remark(remark) }
         if view.isNewAccount == true {
             Terminal.remark(
                 "The account “\(name.account)” is new; `\(program) account reset\(daemon.option) \(name.account)` "

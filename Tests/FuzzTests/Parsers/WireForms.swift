@@ -79,7 +79,7 @@ extension Subject {
         wire(name, all: seeds, limit: limit, also: also)
     }
 
-    private static func wire<Value: WireCodable & Equatable & Sendable>(
+    static func wire<Value: WireCodable & Equatable & Sendable>(
         _ name: String, all seeds: [Value], limit: Int, also: @escaping @Sendable (Value) throws -> Void = { _ in }
     ) -> Subject {
         Subject(name: name, limit: limit, seeds: { seeds.map(\.wireBytes) }) { bytes in

@@ -28,12 +28,12 @@ class Authority:
         self.folder = folder
         self.certificate, self.key = self_signed(folder, "Test authority", "-extensions", "v3_ca")
 
-    def certify(self, domain: str) -> tuple[Path, Path]:
-        """A certificate for a host name or an IPv4 address, and its key."""
+    def certify(self, domain: str, *others: str) -> tuple[Path, Path]:
+        """A certificate for a host name or an IPv4 address, and for further names; and its key."""
         kind = "IP" if domain[-1].isdigit() else "DNS"
         return self_signed(
             self.folder, domain, "-CA", str(self.certificate), "-CAkey", str(self.key), "-extensions", "usr_cert",
-            "-addext", f"subjectAltName={kind}:{domain}",
+            "-addext", ",DNS:".join([f"subjectAltName={kind}:{domain}", *others]),
         )  # fmt: skip
 
 

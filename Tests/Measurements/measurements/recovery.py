@@ -1,0 +1,221 @@
+"""A node loses its disk, and comes back with its recovery key or from an older backup."""
+
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from harness.figures import Broken, Figures
+from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, until
+from harness.source_scene import Reading, write
+from harness.visitors import PASSWORD, Visitor, account
+
+TIMEOUT = 90
+LENGTH = 200_000
+SHARE = 8_000_000_000
+PLANS = [Plan(name, "DE", "10GB/month") for name in ("anna", "ben", "carl", "dora", "emil")]
+
+
+class SmallNode(Node):
+    """Reads no table of countries, so that it starts fast."""
+
+    @property
+    def settings(self) -> list[str]:
+        words = super().settings
+        return [*words[: words.index("--geo")], "--share", "8GB"]
+
+
+class Publisher:
+    """Gives a node all kinds of names and secrets, and tells what has become of them."""
+
+    def __init__(self, node: Node, folder: Path, *options: str) -> None:
+        self.node, self.folder, self.options = node, folder, options
+        self.links: dict[str, str] = {}
+        self.tokens: dict[str, str] = {}
+
+    def post(self, name: str, *options: str) -> None:
+        write(self.folder / name, LENGTH)
+        self.links[name] = self.node.succeed("post", *self.options, *options, str(self.folder / name)).split()[-1]
+
+    def post_tree(self, *names: str) -> None:
+        shutil.rmtree(self.folder / "tree", ignore_errors=True)
+        for name in names:
+            write(self.folder / "tree" / name, LENGTH)
+            self.links[name] = f"{self.node.url}/project/{name}"
+        self.node.succeed("post", *self.options, "--as", "project/", "--delete", "--keep", "0", str(self.folder / "tree"))
+
+    def begin(self) -> None:
+        account(self.node, "show", "--disk", "3GB", "--allowance", "2GB")
+        self.post("plain.bin", "--expires", "30d", "--budget", "1GB")
+        self.post("secret-name.bin", "--private")
+        self.post("withdrawn.bin")
+        self.post("one.mp3", "--as", "show/latest.mp3", "--title", "First")
+        self.post_tree("1.0/app.tgz", "old.txt")
+        self.tokens = {name: self.node.succeed("account", "token", "project") for name in ("kept", "revoked")}
+
+    def go_on(self) -> None:
+        self.post("two.mp3", "--as", "show/latest.mp3", "--title", "Second")
+        self.post("later-secret.bin", "--private")
+        self.post_tree("1.0/app.tgz", "2.0/app.tgz")
+        self.node.succeed("unpost", self.links["withdrawn.bin"])
+        self.node.succeed("account", "token", "project", "--revoke", self.tokens["revoked"])
+        self.node.succeed("allowance", "--daily", "3GB")
+
+    def token_status(self, name: str) -> int:
+        return Visitor(self.node, {"Authorization": "Bearer " + self.tokens[name]}).request("DELETE", "/project/a/none").status
+
+    def state(self) -> dict[str, object]:
+        """All that readers and publishers can see."""
+        readings = {name: Reading(self.node.url + urlsplit(link).path).finish() for name, link in self.links.items()}
+        found: dict[str, object] = {name: hash(reading.body) if reading.status == 200 else "gone" for name, reading in readings.items()}
+        visitor = Visitor(self.node)
+        found["feed"] = visitor.request("GET", "/show/feed.xml").text
+        found["password"] = visitor.submit("/-/sign-in", name="show", password=PASSWORD).status
+        found["tokens"] = {name: self.token_status(name) for name in self.tokens}
+        found["accounts"] = [(each["name"], each["limits"]) for each in self.node.ask("account", "list")]
+        shown = self.node.ask("show", self.links["plain.bin"])
+        found["terms"] = shown["file"]["expires"], shown["budget"]["limit"]
+        found["daily limit"] = self.node.ask("status").get("today", {}).get("limit")
+        return found
+
+    def expect_state(self, name: str, wanted: dict[str, object], figures: Figures) -> None:
+        differences = ["it does not answer"]
+
+        def is_back() -> bool:
+            with suppress(OSError, Broken):
+                differences[:] = [key for key, value in self.state().items() if value != wanted[key]]
+            time.sleep(bool(differences))
+            return not differences
+
+        with suppress(Broken):
+            until(TIMEOUT, is_back, name)
+        figures.expect(f"{name}: differences", differences, [])
+
+
+def wait_until_saved(node: Node, holders: int) -> float:
+    def is_saved() -> bool:
+        view = node.ask("status")["recovery"]
+        return len(view["holders"]) == holders and bool(holders or view.get("store")) and "unsavedSince" not in view and not view["filesOnlyHere"]
+
+    taken = until(TIMEOUT, is_saved, "nothing depends on the node's disk")
+    # One holder is enough for that.
+    time.sleep(2)
+    return taken
+
+
+def erase(node: Node) -> None:
+    if node.process:
+        node.kill()
+    shutil.rmtree(node.data)
+
+
+def restore(node: Node, key: str, *options: str, inside: tuple[str, ...] = ()) -> subprocess.CompletedProcess[str]:
+    command = [*inside, node.program, "restore", "--data", str(node.data), *options]
+    return subprocess.run(command, input=key, env=ENVIRONMENT, check=False, capture_output=True, text=True)
+
+
+def start(node: Node) -> None:
+    node.start()
+    until(TIMEOUT, node.is_up, f"{node.name} answers")
+
+
+def with_key(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, *members = nodes
+    publisher = Publisher(node, folder, "--wait")
+    publisher.begin()
+    publisher.go_on()
+    figures.aim_at_most("all is saved after", wait_until_saved(node, 3), 60, "s")
+    figures.expect("`status` reminds of the key", "recovery-key" in node.succeed("status"), True)
+    key = node.succeed("recovery-key")
+    figures.expect("  and then no longer", "recovery-key" in node.succeed("status"), False)
+    wanted = publisher.state()
+    figures.expect("tokens that work", wanted["tokens"], {"kept": 404, "revoked": 403})
+    secrets = [b"secret-name", b"allowance:", b"potluck identity", b"account-usage", b"password"]
+    held = b"".join(path.read_bytes() for member in members for path in member.data.glob("indexes.sqlite*"))
+    figures.expect("words of the vault in the members' files", [word for word in secrets if word in held] if held else "none", [])
+    wait_until_saved(node, 3)
+    status = node.ask("status")
+    holders = {holder["name"] for holder in status["recovery"]["holders"]}
+    [other] = [member for member in members if member.name not in holders]
+    erase(node)
+
+    mistakes = (key[:-1], other.url), ("", other.url), (key, "http://127.0.0.1:1"), (members[0].succeed("recovery-key"), members[0].url)
+    outcomes = [restore(node, typed, "--from", url) for typed, url in mistakes]
+    figures.expect("wrong keys and addresses: statuses, lines", {(each.returncode, each.stderr.count("\n")) for each in outcomes}, {(1, 1)})
+    figures.expect("  they leave a directory", node.data.exists(), False)
+    outcome = restore(node, key.upper() + "\r\n", "--from", other.url)
+    figures.expect("`restore --from` a member that holds no vault", outcome.returncode, 0)
+    figures.note(outcome.stderr.replace("\n", " "))
+    start(node)
+    publisher.expect_state("with the key alone", wanted, figures)
+    after = node.ask("status")
+    figures.expect("  the same node and network", (after["id"], after["network"]), (status["id"], status["network"]))
+    more = after["used"] - status["used"]
+    figures.promise("  counts as spent beyond what was", f"{more / SHARE:.1%} of the share", "0 to 6 %", 0 <= more <= 0.06 * SHARE)
+    until(TIMEOUT, lambda: "Nothing needs attention" in node.succeed("status"), "nothing needs attention")
+
+
+def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, *members = nodes
+    publisher, backup, copy = Publisher(node, folder, "--wait"), str(folder / "old.tar"), folder / "copy"
+    publisher.begin()
+    wait_until_saved(node, 2)
+    node.succeed("backup", backup)
+    node.stop()
+    shutil.copytree(node.data, copy)
+    start(node)
+    publisher.go_on()
+    wanted = publisher.state()
+    wait_until_saved(node, 2)
+
+    erase(node)
+    for member in members:
+        member.stop()
+    node.succeed("restore", "--used", "1GB", backup)
+    start(node)
+    until(TIMEOUT, lambda: bool(node.troubles("outdated")), "`status` says what may be outdated")
+    figures.note(node.troubles("outdated")[0])
+    found = Reading(publisher.links["plain.bin"]).finish().status, publisher.token_status("revoked"), node.command("post", backup).returncode
+    figures.expect("without members: a reader, a token, a post", found, (200, 409, 1))
+    for member in members:
+        start(member)
+    publisher.expect_state("once they are back", wanted, figures)
+    figures.expect("  it says that it is outdated", node.troubles("outdated"), [])
+
+    wait_until_saved(node, 2)
+    erase(node)
+    shutil.copytree(copy, node.data)
+    start(node)
+    publisher.expect_state("an older copy of the directory", wanted, figures)
+
+    for options, members_run in ((), False), (("--no-catch-up",), True):
+        erase(node)
+        for member in members:
+            start(member) if members_run else member.stop()
+        node.succeed("restore", "--used", "1GB", *options, backup)
+        start(node)
+        if not members_run:
+            node.succeed("take-over")
+        time.sleep(3)
+        found = publisher.token_status("revoked"), node.command("post", backup).returncode, len(node.troubles("outdated"))
+        figures.expect(f"the backup counts after {''.join(options) or '`take-over`'}", found, (404, 0, 0))
+
+
+PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
+    "The recovery key": (with_key, 5),
+    "An older backup": (from_backup, 3),
+}
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    for title, (part, count) in PARTS.items():
+        figures.title(title)
+        place = folder.folder(part.__name__)
+        with ExitStack() as stack:
+            try:
+                part(stack.enter_context(Network(program, PLANS[:count], place, SmallNode, TIMEOUT)).nodes, place, figures)
+            except Broken as reason:
+                figures.broken(reason)
