@@ -7,25 +7,42 @@ public struct IndexOffer: WireCodable, Equatable, Sendable {
     /// The most blocks that one message has or asks for.
     public static let blockLimit = 100
 
+    /// The most versions in a greeting.
+    public static let greetingLimit = 64
+
     public var pointer: IndexPointer
-    /// Whether the sender has just started, and may have missed changes.
-    public var isFirst: Bool
+    /// Set if the sender has just started, and may have missed changes: the versions of others' names that it has.
+    public var greeting: [ShortID: WallTime]?
     public var blocks: [[UInt8]]
 
-    public init(_ pointer: IndexPointer, isFirst: Bool = false, blocks: [[UInt8]] = []) {
-        (self.pointer, self.isFirst, self.blocks) = (pointer, isFirst, blocks)
+    public init(_ pointer: IndexPointer, greeting: [ShortID: WallTime]? = nil, blocks: [[UInt8]] = []) {
+        (self.pointer, self.greeting, self.blocks) = (pointer, greeting, blocks)
     }
 
     public func encode(into writer: inout WireWriter) {
         writer.writeVersion()
         writer.write(pointer)
-        writer.write(isFirst)
+        let versions = greeting?.sorted { $0.key.word < $1.key.word }.prefix(Self.greetingLimit)
+        writer.write(UInt8(versions.map { $0.count + 1 } ?? 0))
+        for (publisher, time) in versions ?? [] {
+            writer.write(publisher)
+            writer.write(time)
+        }
         writer.write(blocks: blocks)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         try reader.checkVersion()
-        try self.init(reader.value(), isFirst: reader.bool(), blocks: reader.blocks())
+        pointer = try reader.value()
+        let count = Int(try reader.uint8())
+        var versions: [(ShortID, WallTime)] = []
+        while versions.count < count - 1 { versions.append(try (reader.shortID(), reader.wallTime())) }
+        guard versions.count <= Self.greetingLimit,
+            zip(versions, versions.dropFirst()).allSatisfy({ $0.0.word < $1.0.word })
+        else {
+            throw .malformed("too many versions, or versions out of order")
+        }
+        (greeting, blocks) = (count == 0 ? nil : Dictionary(uniqueKeysWithValues: versions), try reader.blocks())
     }
 }
 

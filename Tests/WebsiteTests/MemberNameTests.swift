@@ -28,7 +28,7 @@ import Transport
 
     init() async throws {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        (publisher, member, store) = try await (Site(), Site(), IndexStore(at: path + "/indexes"))
+        (publisher, member, store) = try await (Site(), Site(seed: 2), IndexStore(at: path + "/indexes"))
         paul = try await publisher.person("paul")
         member.library.names.attach(store, at: Self.host, Away())
     }
@@ -51,7 +51,7 @@ import Transport
     @Test func `have nothing that is private or unpublished`() async throws {
         try await paul.publish("public.mp3", "public")
         let hidden = try await [
-            paul.publish("hidden-1.mp3", "private", ["private": "on", "title": "hidden"]).id,
+            paul.publish("hidden-1.mp3", "private", ["title": "hidden"]).id,
             paul.publish("hidden-2.mp3", "draft", ["title": "hidden"]).id,
             paul.publish("hidden-3.mp3", "list", ["title": "hidden"]).id,
         ]
@@ -62,6 +62,7 @@ import Transport
         )
         try await publisher.library.transact { change in
             for var publication in change.records.publications.all {
+                if publication.file == hidden[0] { publication.role = .unlisted }
                 if publication.file == hidden[1] { publication.hold = .draft }
                 if publication.file == hidden[2] { (publication.role, publication.list) = (.unlisted, [own]) }
                 change.records.publications.save(publication)
@@ -104,7 +105,7 @@ import Transport
     @Test(arguments: [false, true]) func `belong to whoever had them first, in any order of arrival`(isReversed: Bool)
         async throws
     {
-        let other = try await Site()
+        let other = try await Site(seed: 3)
         try await paul.publish("first.mp3", "first")
         try await other.person("paul").publish("second.mp3", "second")
         for (site, since) in isReversed ? [(other, 2), (publisher, 1)] : [(publisher, 1), (other, 2)] {

@@ -37,7 +37,7 @@ final class IndexReceiver: IndexBackend {
     private func take(_ offer: IndexOffer, from sender: NodeID) async throws -> IndexReceipt {
         let (pointer, names) = (try context.statementVerifier.verify(offer.pointer).value, context.library.names)
         let (key, own) = (pointer.key, context.own)
-        if offer.isFirst { context.sender.noteStart(of: sender) }
+        if let versions = offer.greeting { context.sender.noteStart(of: sender, with: versions) }
         let isWanted =
             key.kind == .vault ? key.publisher == sender : context.host.map { pointer.note == Array($0.utf8) } == true
         guard isWanted, key.publisher != own, let membership = await context.inbox.ask({ $0.membership }),

@@ -40,7 +40,9 @@ final class IndexSender: Sendable {
         var deliveries: [NodeID: [IndexPointer.Key: Delivery]] = [:]
         /// Each member gets one index at a time.
         var tasks: [NodeID: Task<Void, Never>] = [:]
-        var greeted: Set<NodeID> = []
+        var greeted: [IndexPointer.Kind: Set<NodeID>] = [:]
+        /// What each member has had when it started.
+        var greetings: [NodeID: [ShortID: WallTime]] = [:]
     }
 
     private let store: IndexStore
@@ -50,8 +52,12 @@ final class IndexSender: Sendable {
     init(_ store: IndexStore, client: PeerClient) { (self.store, self.client) = (store, client) }
 
     /// Begins to send this version, if that is due. Call it again until the member has it.
-    /// - Parameter new: blocks that the version before lacks.
-    func deliver(_ pointer: IndexPointer, new: [IndexBlock.ID] = [], to card: ContactCard) -> Outcome {
+    /// - Parameters:
+    ///   - new: blocks that the version before lacks.
+    ///   - greeting: see `IndexOffer`.
+    func deliver(
+        _ pointer: IndexPointer, new: [IndexBlock.ID] = [], greeting: [ShortID: WallTime] = [:], to card: ContactCard
+    ) -> Outcome {
         let member = card.nodeID
         return state.withLock { state in
             var delivery = state.deliveries[member]?[pointer.key] ?? Delivery(card: card.version)
@@ -59,11 +65,12 @@ final class IndexSender: Sendable {
                 return delivery.outcome
             }
             let isFollowing = if case .has(let time, _) = delivery.outcome { time < pointer.time } else { false }
-            let isFirst = !state.greeted.contains(member)
+            let isFirst = state.greeted[pointer.key.kind]?.contains(member) != true
             (delivery.card, delivery.offered) = (card.version, pointer.time)
             state.deliveries[member, default: [:]][pointer.key] = delivery
             state.tasks[member] = Task {
-                let outcome = await send(IndexOffer(pointer, isFirst: isFirst), with: isFollowing ? new : [], to: card)
+                let outcome = await send(
+                    IndexOffer(pointer, greeting: isFirst ? greeting : nil), with: isFollowing ? new : [], to: card)
                 note(outcome, of: pointer.key, at: member)
             }
             return delivery.outcome
@@ -71,14 +78,35 @@ final class IndexSender: Sendable {
     }
 
     /// Offers a member everything again.
-    func noteStart(of member: NodeID) {
+    func noteStart(of member: NodeID, with versions: [ShortID: WallTime]) {
         state.withLock { state in
+            if !versions.isEmpty { state.greetings[member] = versions }
             state.deliveries[member] = state.deliveries[member]?.mapValues { Delivery(card: 0, outcome: $0.outcome) }
         }
     }
 
+    /// Whether a member has started with an earlier version of another's names, whose publisher may have died meanwhile. That
+    /// holds until it has been offered this one.
+    func hasMissed(_ pointer: IndexPointer, _ member: NodeID) -> Bool {
+        state.withLock { state in
+            guard let time = state.greetings[member]?[pointer.key.publisher.short], time < pointer.time else {
+                return false
+            }
+            switch state.deliveries[member]?[pointer.key] {
+            case let delivery? where delivery.card != 0 && state.tasks[member] == nil && delivery.failures == 0:
+                state.greetings[member]?[pointer.key.publisher.short] = nil
+                return false
+            default: return true
+            }
+        }
+    }
+
     func forgetAll(where isGone: (NodeID) -> Bool) {
-        state.withLock { $0.deliveries = $0.deliveries.filter { !isGone($0.key) } }
+        state.withLock { state in
+            for member in Set(state.deliveries.keys).union(state.greetings.keys) where isGone(member) {
+                (state.deliveries[member], state.greetings[member]) = (nil, nil)
+            }
+        }
     }
 
     func cancel() { for task in state.withLock(\.tasks).values { task.cancel() } }
@@ -101,7 +129,7 @@ final class IndexSender: Sendable {
     private func note(_ outcome: Outcome, of key: IndexPointer.Key, at member: NodeID) {
         state.withLock { state in
             state.tasks[member] = nil
-            if outcome != .failing { state.greeted.insert(member) }
+            if outcome != .failing { state.greeted[key.kind, default: []].insert(member) }
             guard var delivery = state.deliveries[member]?[key] else { return }
             (delivery.failures, delivery.endedAt) = (outcome == .failing ? delivery.failures + 1 : 0, .now)
             if outcome != .failing || delivery.failures >= Self.attemptLimit { delivery.outcome = outcome }
@@ -126,7 +154,7 @@ final class IndexSender: Sendable {
             case .superseded(let later):
                 return later.key == offer.pointer.key && later.isSigned ? .superseded(by: later.time) : .declined
             case .unwanted, .noRoom: return .declined
-            case .missing(let ids) where !ids.isEmpty: (wanted, offer.isFirst) = (ids, false)
+            case .missing(let ids) where !ids.isEmpty: (wanted, offer.greeting) = (ids, nil)
             case .missing, nil: return .failing
             }
         }

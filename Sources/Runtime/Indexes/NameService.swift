@@ -172,19 +172,22 @@ final class NameService: Service {
     private func offer(to receivers: [Member], _ progress: inout Progress, _ membership: MembershipProtocol) {
         guard let pointer = progress.pointer else { return }
         let answering = Set((name.report?.addresses ?? []).compactMap(\.node?.id))
-        let ofAbsent = context.held.values.filter {
+        let others = context.held.values.filter {
             $0.key.kind == .names && $0.key.publisher != context.own && $0.note == pointer.note
-                && membership[$0.key.publisher].map { !$0.isPresent || $0.hasStopped } ?? true
                 && context.isMember($0.key.publisher, in: membership)
         }
+        let versions = Dictionary(others.map { ($0.key.publisher.short, $0.time) }, uniquingKeysWith: min)
+        let isAway = others.map { membership[$0.key.publisher].map { !$0.isPresent || $0.hasStopped } ?? true }
         var view = NamesView()
         for member in receivers {
             let card = member.card.value
-            switch context.sender.deliver(pointer, new: progress.new, to: card) {
+            switch context.sender.deliver(pointer, new: progress.new, greeting: versions, to: card) {
             case .has(let time, let taken):
                 // In a large network, this node may not get the indexes of others itself.
                 if time == pointer.time, membership.members.count > Self.receiverLimit { view.taken += taken }
-                for other in ofAbsent { _ = context.sender.deliver(other, to: card) }
+                for (other, isAway) in zip(others, isAway) where isAway || context.sender.hasMissed(other, member.id) {
+                    _ = context.sender.deliver(other, to: card)
+                }
             case .superseded(let time) where time >= pointer.time && time > progress.superseded:
                 progress.superseded = time
                 progress.timer.force()

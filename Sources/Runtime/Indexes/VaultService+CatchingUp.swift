@@ -6,6 +6,7 @@ import Membership
 import Operations
 import Overlay
 import Primitives
+import ServiceLifecycle
 import Storage
 import Synchronization
 import Transport
@@ -122,5 +123,18 @@ extension VaultService {
         shared.withLock { ($0.hasAsked, $0.isCurrent) = (true, true) }
         context.library.gate.state = .open
         context.alerts.clear(.outdated)
+    }
+}
+
+/// Starts a service only when a restored node has asked for newer records. A script that waits for the node's socket then does
+/// not run into the restart that these cause.
+struct CaughtUpService<Inner: Service>: Service {
+    let service: Inner
+    let gate: CatchUpGate
+
+    func run() async throws {
+        try? await cancelWhenGracefulShutdown { try await gate.pass() }
+        guard !Task.isShuttingDownGracefully else { return }
+        try await service.run()
     }
 }

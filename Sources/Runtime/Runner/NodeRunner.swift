@@ -258,7 +258,9 @@ struct NodeRunner {
                 services: [
                     .init(service: driver, serviceName: "driver"),
                     .init(
-                        service: TimeLimitedService(service: console, shutdownDeadline: shutdownDeadline),
+                        service: TimeLimitedService(
+                            service: CaughtUpService(service: console, gate: library.gate),
+                            shutdownDeadline: shutdownDeadline),
                         serviceName: "console"),
                     .init(service: tasks, serviceName: "periodic tasks"),
                     .init(

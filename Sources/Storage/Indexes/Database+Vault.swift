@@ -138,6 +138,7 @@ extension Database {
                 return .next
             }
         }
+        try queue.write { try $0.addMissingProgress() }
         try queue.close()
         // This runs the later migrations.
         try Database(at: path).checkpoint()
@@ -173,8 +174,20 @@ extension Database {
                     DELETE FROM main.leftovers WHERE file IN (SELECT file FROM main.holdings);
                     DELETE FROM main.remote_files WHERE (file, store) NOT IN (SELECT file, store FROM newer.remote_files)
                     """)
+            try database.addMissingProgress()
             try finish()
         }
+    }
+}
+
+extension GRDB::Database {
+    /// Records that no piece of a file is here yet. A holding without such a record counts as damaged.
+    fileprivate func addMissingProgress() throws {
+        try execute(
+            sql: """
+                INSERT OR IGNORE INTO main.progress (file, pieces, checksum)
+                SELECT file, x'', row_sum('progress', file, x'', NULL) FROM main.holdings
+                """)
     }
 }
 

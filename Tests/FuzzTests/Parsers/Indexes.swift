@@ -11,7 +11,9 @@ import XMLTree
 extension Subject {
     /// What members send of their indexes, and what is in these.
     static let indexes: [Subject] = [
-        wire("index-offer", all: [IndexOffer(pointer, isFirst: true, blocks: [[1, 2], []])], limit: 600),
+        wire(
+            "index-offer",
+            all: [IndexOffer(pointer, greeting: [NodeID(.zero).short: pointer.time], blocks: [[1, 2], []])], limit: 600),
         wire(
             "index-receipt",
             all: [IndexReceipt.complete(taken: ["show"]), .missing([.zero]), .superseded(by: pointer), .noRoom],

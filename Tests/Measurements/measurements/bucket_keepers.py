@@ -10,6 +10,7 @@ from pathlib import Path
 from harness.bucket_scene import BucketNode, Files, Scene
 from harness.network import free_ports, until
 from harness.source_scene import SMALL, TIMEOUT
+from measurements import recovery
 
 # A node deletes within a second or two, if it does.
 PATIENCE = 4
@@ -88,6 +89,29 @@ def copy_of_bucket(scene: Scene) -> None:
     expect("files that are lost through another spelling of the URL", scene.not_stored(files, "second"), [])
     node.succeed("unpost", next(iter(files)))
     scene.expect_soon("  a withdrawn one is deleted", lambda: len(scene.stored("second")) == 1)
+
+
+def vault(scene: Scene) -> None:
+    [node] = scene.network()
+    scene.set_store(node)
+    publisher = recovery.Publisher(node, scene.folder)
+    publisher.begin()
+    backup = back_up(scene, node)
+    publisher.go_on()
+    key, wanted = node.succeed("recovery-key"), publisher.state()
+    recovery.wait_until_saved(node, 0)
+    objects = b"".join(scene.bucket.request("GET", name) for name in scene.bucket.objects("store/.potluck.vault"))
+    scene.figures.expect("the bucket has a vault, and shows its words", (bool(objects), b"secret-name" in objects), (True, False))
+    place = scene.place("store")
+    recovery.erase(node)
+    outcome = recovery.restore(node, key, "--from", str(place.pop("s3")), *(f"--{name}={value}" for name, value in place.items()))
+    scene.figures.expect("`restore --from` the bucket", (outcome.returncode, "post it again" in outcome.stderr), (0, False))
+    recovery.start(node)
+    publisher.expect_state("with a bucket and no member", wanted, scene.figures)
+    recovery.erase(node)
+    node.succeed("restore", "--used", "100MB", str(backup))
+    recovery.start(node)
+    publisher.expect_state("an older backup", wanted, scene.figures)
 
 
 def mixtures(scene: Scene) -> None:

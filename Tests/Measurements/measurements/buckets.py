@@ -34,6 +34,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "siblings": bucket_sources.siblings,
     "kills": bucket_faults.kills,
     "node_copies": bucket_keepers.copies_of_node,
+    "vault": bucket_keepers.vault,
     "retention": bucket_keepers.retention,
     "bucket_copy": bucket_keepers.copy_of_bucket,
     "moves": bucket_stores.moves,

@@ -437,6 +437,20 @@ def limited_for_days(machine: Machine, figures: Figures) -> None:
         figures.promise(f"after 25 hours: requests, though told to wait {wait}", str(count), "0", count == 0)
 
 
+def renamed(machine: Machine, figures: Figures) -> None:
+    """The operator gives the node another name."""
+    with machine.authority.running(SHORT_VALIDITY), machine.node() as node:
+        until(LONGEST, node.has_certificate, "the node has a certificate")
+        node.stop()
+        settings, earlier = node.data / "node.yaml", node.data / "certificates" / f"{NAME}.pem"
+        settings.write_text(settings.read_text().replace(NAME, UNKNOWN))
+        node.start()
+        until(LONGEST, lambda: node.answers(machine.authority.root), "links with the earlier name work")
+        first = earlier.read_bytes()
+        until(SHORT_VALIDITY + PATIENCE, lambda: earlier.read_bytes() != first, "the earlier name's certificate is renewed")
+        figures.expect("links with the earlier name work, also after a renewal", node.answers(machine.authority.root), True)
+
+
 def replaced(machine: Machine, figures: Figures) -> None:
     """The operator replaces the certificate's files during a download."""
     folder = machine.folder.folder("replaced")
@@ -469,7 +483,7 @@ def replaced(machine: Machine, figures: Figures) -> None:
 
 CASES = [
     ports_free, port_80_used, ports_used, authority_away, name_unknown, nothing_forwarded, ports_forbidden, renewed,
-    away_for_day, limited, limited_for_days, replaced,
+    away_for_day, limited, limited_for_days, renamed, replaced,
 ]  # fmt: skip
 
 

@@ -54,7 +54,7 @@ class Member(Node):
         target = self.world.folder / "answer"
         target.write_bytes(b"")
         status = self.world.run(
-            f"curl -sL -m 20 --cacert $AUTHORITY --resolve {NAME}:443:{self.where.address} -o {target} -w '%{{http_code}}' '{site}{path}' || true"
+            f"curl -sL -m 20 --cacert \"$AUTHORITY\" --resolve {NAME}:443:{self.where.address} -o {target} -w '%{{http_code}}' '{site}{path}' || true"
         )
         return int(status), target.read_bytes()
 
@@ -113,7 +113,7 @@ def publishing(world: World, figures: Figures) -> None:
     links.append(anna.succeed("source", "add", "files", str(folder / "site")))
     for number in 1, 2:
         (folder / f"{number}.mp3").write_bytes(shows.mp3(9))
-        links.append(anna.succeed("post", "--as", "show/latest.mp3", "--title", f"<b>{number}", str(folder / f"{number}.mp3")).split()[-1])
+        links.append(anna.ask("post", "--as", "show/latest.mp3", "--title", f"<b>{number}", str(folder / f"{number}.mp3"))["stableLink"])
         taken = until(TIMEOUT, lambda name=f"{number}.mp3": world.answers("/show/latest.mp3") == {(200, (folder / name).read_bytes())}, "it arrives")
         figures.promise("an episode is at all nodes after", seconds(taken), f"at most {MOST_SECONDS} s", taken <= MOST_SECONDS)
     figures.expect("links without the network's name", [link for link in links if not link.startswith(SITE)], [])
@@ -130,7 +130,7 @@ def second_publisher(world: World, figures: Figures) -> None:
     own = write(world.folder / "ben.mp3")
     outcome = ben.command("post", "--as", "show/latest.mp3", str(world.folder / "ben.mp3"))
     site = f"https://{ben.where.domain}:8080"
-    figures.expect("its link", outcome.stdout.split()[-1], f"{site}/show/latest.mp3")
+    figures.expect("its link has its own address", f"{site}/show/latest.mp3" in outcome.stderr, True)
     figures.expect("  `post` says why", "another publisher" in outcome.stderr.lower(), True)
     until(TIMEOUT, lambda: "another publisher has “show”" in ben.succeed("status"), "`status` says so")
     figures.expect("  it works there", ben.get("/show/latest.mp3", site) == (200, own), True)
@@ -173,12 +173,12 @@ def publisher_dies(world: World, figures: Figures) -> None:
     recovery.erase(anna)
     recovery.start(others[2])
     taken = until(10 * TIMEOUT, lambda: others[2].get("/show/feed.xml") in wanted["/show/feed.xml"], "a node that was away learns the rest")
-    figures.figure("a node that was away has the last change after", seconds(taken))
+    figures.promise("a node that was away has the last change after", seconds(taken), f"at most {MOST_SECONDS} s", taken <= MOST_SECONDS)
     frames = world.run("ffmpeg -i talk/index.m3u8 -f md5 -")
     for node in others:
         # The dead node stays in the DNS.
         world.lan.share_name(NAME, anna.name, node.name)
-        played = world.run(f"ffmpeg -xerror -tls_verify 1 -ca_file $AUTHORITY -i {SITE}/videos/talk/index.m3u8 -f md5 -")
+        played = world.run(f"ffmpeg -xerror -tls_verify 1 -ca_file \"$AUTHORITY\" -i {SITE}/videos/talk/index.m3u8 -f md5 -")
         episodes = shows.parse(node.get("/show/feed.xml")[1])["episodes"]
         statuses = [node.get(shows.enclosure(episode), "")[0] for episode in episodes]
         figures.expect(f"at {node.name}: apt, ffmpeg, podcastparser's episodes", (apt(world, node.name), played == frames, statuses), (True, True, [200] * 3))
@@ -213,7 +213,7 @@ def ban(world: World, figures: Figures) -> None:
     ben.succeed("deny", "--legal", carl.ask("show", "carls/a.mp3")["file"]["id"])
     until(TIMEOUT, lambda: b"a.mp3" not in ben.get("/carls/feed.xml")[1], "the feed lacks a denied file")
     figures.expect("a denied file, there and elsewhere", [node.get("/carls/a.mp3")[0] for node in (ben, dora)], [451, 200])
-    anna.succeed("ban", carl.ask("status")["id"], "--yes")
+    anna.succeed("ban", carl.ask("status")["id"])
     until(3 * TIMEOUT, lambda: dora.get("/carls/feed.xml")[0] == 404, "a banned member's feed ends")
 
 

@@ -53,6 +53,7 @@ class Publisher:
         self.post("secret-name.bin", "--private")
         self.post("withdrawn.bin")
         self.post("one.mp3", "--as", "show/latest.mp3", "--title", "First")
+        self.links["stable name"] = f"{self.node.url}/show/latest.mp3"
         self.post_tree("1.0/app.tgz", "old.txt")
         self.tokens = {name: self.node.succeed("account", "token", "project") for name in ("kept", "revoked")}
 
@@ -148,6 +149,7 @@ def with_key(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("  they leave a directory", node.data.exists(), False)
     outcome = restore(node, key.upper() + "\r\n", "--from", other.url)
     figures.expect("`restore --from` a member that holds no vault", outcome.returncode, 0)
+    figures.expect("  it finds damage", "damaged" in outcome.stderr, False)
     figures.note(outcome.stderr.replace("\n", " "))
     start(node)
     publisher.expect_state("with the key alone", wanted, figures)
@@ -183,7 +185,7 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
     for member in members:
         start(member)
     publisher.expect_state("once they are back", wanted, figures)
-    figures.expect("  it says that it is outdated", node.troubles("outdated"), [])
+    until(TIMEOUT, lambda: "Nothing needs attention" in node.succeed("status"), "nothing needs attention")
 
     wait_until_saved(node, 2)
     erase(node)

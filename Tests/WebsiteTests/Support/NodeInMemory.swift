@@ -17,7 +17,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     private static let period = Period(starts: now + .seconds(-86_400), ends: now + .seconds(864_000))
     private static let limits = AllowanceLimits(share: .gigabytes(8))
 
-    let identity = Identity(signingSecret: Bytes32(1, 2, 3, 4), agreementSecret: Bytes32(5, 6, 7, 8))
+    let identity: Identity
     let fields = [(key: "daily", label: "Daily limit", hint: "Such as 5GB.", value: "unlimited")]
     let changes = Mutex<[[String: String]]>([])
     let usualCopies = 3
@@ -28,7 +28,8 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     private let overlay: Mutex<OverlayNode>
     private let folder: PieceFolder
 
-    init(folder: PieceFolder) {
+    init(folder: PieceFolder, seed: UInt64 = 1) {
+        identity = Identity(signingSecret: Bytes32(seed, 2, 3, 4), agreementSecret: Bytes32(5, 6, 7, 8))
         let (id, generator) = (identity.nodeID, SeededGenerator(seed: 1))
         let card = ContactCard(
             nodeID: id, agreementKey: .zero, network: id, version: 1, name: "attic", endpoints: [],

@@ -43,9 +43,9 @@ final class Site: Sendable {
     }
 
     /// - Parameter earlier: a site whose node and database this one starts with, as after a crash.
-    init(after earlier: Site? = nil) async throws {
+    init(after earlier: Site? = nil, seed: UInt64 = 1) async throws {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        node = try earlier?.node ?? NodeInMemory(folder: PieceFolder(at: path + "/files"))
+        node = try earlier?.node ?? NodeInMemory(folder: PieceFolder(at: path + "/files"), seed: seed)
         database = try earlier?.database ?? Database(at: path + "/potluck.sqlite")
         library = try Library(
             of: node.identity.nodeID, reading: database, through: Access(database), denials: [:],
