@@ -5,24 +5,33 @@ public import Primitives
 public struct SpendingBound: WireCodable, Equatable, Sendable {
     /// Raising the bound takes allowance too, so a small share is counted as spent at once.
     private static let leastMargin = ByteCount.megabytes(2)
-    /// How long a raised bound may take to reach a holder.
+    /// How many seconds a raised bound may take to reach a holder.
     private static let delay: Int64 = 10
 
     public let periodEnds: WallTime
     public let most: ByteCount
+    /// What was spent when the bound was set.
+    private let spent: ByteCount
+    private let dayEnds: WallTime
+    private let beforeDay: ByteCount
 
     /// - Parameters:
     ///   - limit: the smaller of the share and the daily limit; nil if there is none.
     ///   - rate: what the node has spent in the last second.
-    ///   - last: is kept while half of its margin is left.
+    ///   - today: its end, and the part of `spent` that belongs to it; nil if the node does not count days.
+    ///   - last: is kept while half of the margin is left, and not more than twice as much.
     public init(
-        spent: ByteCount, of limit: ByteCount?, rate: ByteCount, periodEnds: WallTime, after last: SpendingBound?
+        spent: ByteCount, of limit: ByteCount?, rate: ByteCount, periodEnds: WallTime,
+        today: (ends: WallTime, spent: ByteCount)? = nil, after last: SpendingBound?
     ) {
         let margin = limit.map { max($0 / 20, Self.leastMargin, rate * (2 * Self.delay)) }
-        if let last, last.periodEnds == periodEnds, margin.map({ spent + $0 / 2 <= last.most }) ?? true {
+        if let last, last.periodEnds == periodEnds,
+            margin.map({ ($0 / 2...$0 * 2).contains(last.most - spent) }) ?? true
+        {
             self = last
         } else {
-            (self.periodEnds, most) = (periodEnds, spent + (margin ?? .zero))
+            (self.periodEnds, most, self.spent) = (periodEnds, spent + (margin ?? .zero), spent)
+            (dayEnds, beforeDay) = (today?.ends ?? periodEnds, today.map { max(.zero, spent - $0.spent) } ?? .zero)
         }
     }
 
@@ -32,12 +41,18 @@ public struct SpendingBound: WireCodable, Equatable, Sendable {
         end <= periodEnds ? most : limit.map { $0 / 20 } ?? .zero
     }
 
+    /// The part of it that was certainly spent before the present day.
+    public func spent(beforeDayOf now: WallTime) -> ByteCount {
+        now >= periodEnds ? .zero : now < dayEnds ? beforeDay : spent
+    }
+
     public func encode(into writer: inout WireWriter) {
-        writer.write(periodEnds)
-        writer.write(most)
+        for time in [periodEnds, dayEnds] { writer.write(time) }
+        for amount in [most, spent, beforeDay] { writer.write(amount) }
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
-        (periodEnds, most) = try (reader.wallTime(), reader.byteCount())
+        (periodEnds, dayEnds) = try (reader.wallTime(), reader.wallTime())
+        (most, spent, beforeDay) = try (reader.byteCount(), reader.byteCount(), reader.byteCount())
     }
 }

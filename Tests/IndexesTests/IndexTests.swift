@@ -151,6 +151,21 @@ private let key = RecoveryKey(seed: Bytes32(1, 2, 3, 4))
         #expect(bound.most >= .megabytes(1100))
     }
 
+    @Test func `comes down when the limit does`() {
+        let last = SpendingBound(spent: .zero, of: share, rate: .zero, periodEnds: end, after: nil)
+        #expect(
+            SpendingBound(spent: .zero, of: .gigabytes(1), rate: .zero, periodEnds: end, after: last).most
+                == .megabytes(50))
+    }
+
+    @Test func `knows what was spent on earlier days`() {
+        let midnight = WallTime(milliseconds: 500)
+        let bound = SpendingBound(
+            spent: .gigabytes(7), of: share, rate: .zero, periodEnds: end, today: (midnight, .gigabytes(1)), after: nil)
+        let times = [WallTime(milliseconds: 499), midnight, end]
+        #expect(times.map(bound.spent(beforeDayOf:)) == [.gigabytes(6), .gigabytes(7), .zero])
+    }
+
     @Test func `counts only in its period`() {
         let bound = SpendingBound(spent: .gigabytes(7), of: share, rate: .zero, periodEnds: end, after: nil)
         #expect(

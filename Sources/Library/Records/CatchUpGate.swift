@@ -30,7 +30,7 @@ public final class CatchUpGate: Sendable {
         case .open: return
         case .asking:
             throw AdminError(
-                .conflict, "This node was restored, and is still asking for newer records; try again soon.")
+                .conflict, "This node is still asking for newer records; try again soon.")
         case .closed(let reason): throw AdminError(.conflict, reason)
         }
     }

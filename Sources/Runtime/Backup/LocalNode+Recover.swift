@@ -82,7 +82,7 @@ extension LocalNode {
     )
         async throws -> VaultSearch
     {
-        var search = VaultSearch(for: identity, client: client)
+        var search = VaultSearch(for: identity, client: client, patience: .seconds(15))
         let (name, advice): (String, String)
         switch place {
         case .member(let url):

@@ -92,7 +92,7 @@ extension LocalNode {
         let database = try Database(at: draft.databasePath)
         var gaps = try database.setDamagedAside().sentence(path: directory.databasePath).map { [$0] } ?? []
         let missing = try placeFiles(from: unpacked, in: directory, database)
-        var (vault, used) = (try VaultState(in: database), used)
+        var (vault, used, beforeToday) = (try VaultState(in: database), used, ByteCount.zero)
         switch origin {
         case .backup(let catchesUp):
             gaps += missing.map { $0.gap + " The node fetches it if a member has a copy; otherwise post it again." }
@@ -104,11 +104,12 @@ extension LocalNode {
             let bound = note.bound.spent(
                 inPeriodUntil: settings.period(containing: SystemClock.wallTime).ends, of: settings.strictestLimit)
             used = max(used ?? .zero, bound) + traffic
+            beforeToday = note.bound.spent(beforeDayOf: SystemClock.wallTime)
         }
         vault.home = nil
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
-        let ledger = try count(used, in: database, settings)
+        let ledger = try count(used, beforeToday: beforeToday, in: database, settings)
         // These may have become the only copies since the backup.
         if case .backup = origin { try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted }) }
         try StoreKeeper.noteRestored(database)
@@ -202,14 +203,13 @@ extension LocalNode {
         let now = SystemClock.wallTime
         let most = bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit)
         let stored = try database.load(withHoldings: false).ledger
-        if Ledger(limits, stored, at: now, isCertain: true).state.leased.sum < most {
-            _ = try count(most, in: database, limits)
-        }
+        guard Ledger(limits, stored, at: now, isCertain: true).state.leased.sum < most else { return }
+        _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits)
     }
 
     /// Records how much was sent in the current period.
     private static func count(
-        _ used: ByteCount?, in database: Database, _ limits: Settings
+        _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings
     ) throws -> LedgerState {
         let now = SystemClock.wallTime
         let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
@@ -218,9 +218,10 @@ extension LocalNode {
         let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
         var leased = recorded
         leased[.serving] += max(.zero, (used ?? most) - recorded.sum)
-        // It is not known on which day the bytes were sent, so all of them count for today.
+        // Bytes whose day is not known count for today.
+        let before = ClassTotals(serving: min(beforeToday, leased[.serving]))
         let state = LedgerState(
-            period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: .zero))
+            period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
         try database.write([.ledger(state)])
         return state
     }

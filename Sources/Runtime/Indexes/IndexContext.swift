@@ -28,6 +28,7 @@ final class IndexContext: Sendable {
     /// The network's name.
     let host: String?
     private let pointers: Mutex<[IndexPointer.Key: IndexPointer]>
+    private let followedLosses = Mutex(0)
     private let problems = Mutex<[IndexPointer.Kind: String]>([:])
 
     init(of runner: NodeRunner, client: PeerClient) throws {
@@ -46,6 +47,18 @@ final class IndexContext: Sendable {
 
     func noteHeld(_ pointer: IndexPointer) {
         pointers.withLock { if $0[pointer.key].map({ $0.time < pointer.time }) ?? true { $0[pointer.key] = pointer } }
+    }
+
+    /// How often the store has been made anew, as far as `held` shows that.
+    var losses: Int { followedLosses.withLock(\.self) }
+
+    /// After damage, this node makes its indexes again, and members offer theirs as after a start.
+    func followLosses() {
+        followedLosses.withLock { followed in
+            guard exchange(&followed, with: store.losses) != followed else { return }
+            pointers.withLock { $0 = [:] }
+            sender.greetAgain()
+        }
     }
 
     func remove(_ keys: Set<IndexPointer.Key>) async {

@@ -109,6 +109,8 @@ final class IndexSender: Sendable {
         }
     }
 
+    func greetAgain() { state.withLock { ($0.greeted, $0.deliveries) = ([:], [:]) } }
+
     func cancel() { for task in state.withLock(\.tasks).values { task.cancel() } }
 
     private func isDue(_ delivery: Delivery, _ pointer: IndexPointer) -> Bool {

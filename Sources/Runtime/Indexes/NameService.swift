@@ -107,7 +107,7 @@ final class NameService: Service {
         let isLazy = progress.nextLazy <= .now && progress.sourceChanges != context.changes.sources
         if isLazy { progress.sourceChanges = context.changes.sources }
         var hasher = Hasher()
-        hasher.combine([context.changes.published, progress.sourceChanges])
+        hasher.combine([context.changes.published, context.losses, progress.sourceChanges])
         hasher.combine(context.library.sources.settings.mapValues { $0.embed == nil })
         hasher.combine(context.statementVerifier.founder)
         let (changes, start) = (hasher.finalize(), ContinuousClock.now)

@@ -23,8 +23,9 @@ struct VaultSearch: Sendable {
 
     /// How many members hold a vault.
     static let holderCount = 3
-    private static let answerLimit = Duration.seconds(5)
 
+    /// How long a member or a bucket may take for its pointer.
+    private let patience: Duration
     private let own: NodeID
     private let key: RecoveryKey
     private let client: PeerClient
@@ -35,7 +36,8 @@ struct VaultSearch: Sendable {
     private var asked: Set<NodeID> = []
     private var hasBucketAnswered = false
 
-    init(for identity: Identity, client: PeerClient) {
+    init(for identity: Identity, client: PeerClient, patience: Duration) {
+        self.patience = patience
         (own, key, self.client) = (identity.nodeID, RecoveryKey(seed: identity.signingSecret), client)
     }
 
@@ -50,13 +52,18 @@ struct VaultSearch: Sendable {
     // MARK: Asking
 
     mutating func ask(_ vault: BucketVault) async throws {
-        note(try await vault.pointer(), at: .bucket(vault))
+        let result = await PeerQueries.first(of: [vault], within: patience) {
+            vault -> Result<IndexPointer?, any Error>? in
+            do { return .success(try await vault.pointer()) } catch { return .failure(error) }
+        }
+        guard let result else { throw AdminError(.failed, "The bucket \(vault.bucket.settings.url) does not answer.") }
+        note(try result.get(), at: .bucket(vault))
         hasBucketAnswered = true
     }
 
     /// Asks a member of which only the URL is known, and those that it names.
     mutating func ask(at url: String) async throws(CallFailure) {
-        let answer = try await Self.ask(.pointer(withReferrals: true), of: nil, at: url, client).get()
+        let answer = try await Self.ask(.pointer(withReferrals: true), of: nil, at: url, client, within: patience).get()
         asked.insert(answer.member)
         answers[answer.member] = true
         note(answer.pointer, at: .member(VaultAnswer.Referral(answer.member, at: url)))
@@ -66,13 +73,14 @@ struct VaultSearch: Sendable {
     mutating func ask(_ members: [VaultAnswer.Referral], followingReferrals: Bool) async {
         let new = members.filter { $0.id != own && asked.insert($0.id).inserted }
         let results = await withTaskGroup(of: (VaultAnswer.Referral, Result<VaultAnswer, CallFailure>).self) {
-            [client] group in
+            [client, patience] group in
             for member in new {
                 group.addTask {
                     (
                         member,
                         await Self.ask(
-                            .pointer(withReferrals: followingReferrals), of: member.id, at: member.url, client)
+                            .pointer(withReferrals: followingReferrals), of: member.id, at: member.url, client,
+                            within: patience)
                     )
                 }
             }
@@ -90,11 +98,12 @@ struct VaultSearch: Sendable {
         await ask(Array(ranked.prefix(2 * VaultAnswer.referralLimit)), followingReferrals: false)
     }
 
-    private static func ask(_ request: VaultRequest, of member: NodeID?, at url: String, _ client: PeerClient) async
+    private static func ask(
+        _ request: VaultRequest, of member: NodeID?, at url: String, _ client: PeerClient, within limit: Duration
+    ) async
         -> Result<VaultAnswer, CallFailure>
     {
-        let limit = if case .blocks = request { Duration.seconds(60) } else { answerLimit }
-        return await client.exchange(
+        await client.exchange(
             request, as: PeerProtocol.vaultName, with: member, at: url, within: limit, isEssential: true
         )
         .flatMap { (try? VaultAnswer(wireBytes: $0)).map(Result.success) ?? .failure(.malformed) }
@@ -141,7 +150,10 @@ struct VaultSearch: Sendable {
     private func loader(at place: Finding.Place) async throws -> ([IndexBlock.ID]) async throws -> [[UInt8]] {
         switch place {
         case .member(let member):
-            return { try await Self.ask(.blocks($0), of: member.id, at: member.url, client).get().blocks }
+            return {
+                try await Self.ask(.blocks($0), of: member.id, at: member.url, client, within: .seconds(60)).get()
+                    .blocks
+            }
         case .bucket(let vault):
             let lengths = try await vault.contents()
             return { ids in

@@ -55,14 +55,14 @@ extension VaultService {
         let saved = shared.withLock(\.saved)
         let members = context.ranked(forVaultOf: context.own, among: membership.members)
             .prefix(saved.isRestored ? .max : VaultSearch.holderCount)
-        var search = VaultSearch(for: context.identity, client: context.client)
+        var search = VaultSearch(
+            for: context.identity, client: context.client, patience: .seconds(saved.isRestored ? 4 : 2))
         await search.ask(
             members.map { VaultAnswer.Referral($0.id, at: $0.card.value.url) }, followingReferrals: saved.isRestored)
         let vaults = await stores.vaults(and: saved.store)
         var answered = 0
         for vault in vaults where (try? await search.ask(vault)) != nil { answered += 1 }
         if let newest = search.findings.first, newest.note.readAt.milliseconds > saved.readAt {
-            try await raiseSpent(to: newest.note.bound)
             if try await digest() != newest.note.digest {
                 guard !shared.withLock(\.isCurrent), !context.library.gate.isOpen || context.changes.published == 0
                 else { return true }
@@ -70,6 +70,7 @@ extension VaultService {
                 try await take(search, after: saved)
                 return false
             }
+            try await raiseSpent(to: newest.note.bound)
         }
         guard saved.isRestored else { return search.isConclusive || search.answers.values.contains(true) }
         return search.isConclusive && (answered > 0 || vaults.isEmpty || !search.answers.isEmpty)
@@ -130,10 +131,11 @@ extension VaultService {
 /// not run into the restart that these cause.
 struct CaughtUpService<Inner: Service>: Service {
     let service: Inner
-    let gate: CatchUpGate
+    /// Nil unless the node was restored.
+    let gate: CatchUpGate?
 
     func run() async throws {
-        try? await cancelWhenGracefulShutdown { try await gate.pass() }
+        try? await cancelWhenGracefulShutdown { try await gate?.pass() }
         guard !Task.isShuttingDownGracefully else { return }
         try await service.run()
     }

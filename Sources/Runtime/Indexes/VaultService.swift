@@ -79,8 +79,9 @@ final class VaultService: Service {
             async let asking: Void = catchUp()
             var progress = Progress()
             while (try? await Task.sleep(for: Self.tick)) != nil {
-                guard let (membership, period) = await context.inbox.ask({ ($0.membership, $0.ledger.state.period) })
+                guard let (membership, ledger) = await context.inbox.ask({ ($0.membership, $0.ledger.state) })
                 else { continue }
+                context.followLosses()
                 await tidy(membership)
                 let candidates = context.ranked(forVaultOf: context.own, among: membership.members)
                 guard mayPublish, shared.withLock(\.isCurrent) else {
@@ -89,7 +90,7 @@ final class VaultService: Service {
                     continue
                 }
                 if !candidates.isEmpty || context.settings.current.store != nil {
-                    await update(&progress, candidates, in: period)
+                    await update(&progress, candidates, ledger)
                 }
                 offer(to: candidates, &progress)
                 storing.beginIfDue()
@@ -120,16 +121,18 @@ final class VaultService: Service {
         }
     }
 
-    private func update(_ progress: inout Progress, _ candidates: [Member], in period: Period) async {
+    private func update(_ progress: inout Progress, _ candidates: [Member], _ ledger: LedgerState) async {
         let (settings, usage, start) = (context.settings.current, context.allowance.usage, ContinuousClock.now)
         let spent = usage.spent.sum + usage.reserved.sum
         let bound = SpendingBound(
             spent: spent, of: settings.strictestLimit,
             rate: max(.zero, usage.spent.sum - (progress.spent ?? usage.spent.sum)),
-            periodEnds: period.ends, after: progress.note?.bound)
+            periodEnds: ledger.period.ends,
+            today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum + usage.reserved.sum) } },
+            after: progress.note?.bound)
         progress.spent = usage.spent.sum
         var hasher = Hasher()
-        hasher.combine([context.changes.published, files.stamp(of: progress.fileNames)])
+        hasher.combine([context.changes.published, context.losses, files.stamp(of: progress.fileNames)])
         hasher.combine([
             SystemClock.wallTime.milliseconds / Self.refresh, bound.most.bytes, progress.superseded.milliseconds,
         ])

@@ -166,7 +166,7 @@ struct NodeRunner {
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,
             uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime },
             report: { [alerts] in alerts.update(.background, $0) })
-        if vaultState.isRestored { library.gate.state = .asking }
+        if vaultState.isRestored || vaultState.isKeptElsewhere { library.gate.state = .asking }
         fileStore = FileStore(
             folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,
             logger: logger,
@@ -259,7 +259,8 @@ struct NodeRunner {
                     .init(service: driver, serviceName: "driver"),
                     .init(
                         service: TimeLimitedService(
-                            service: CaughtUpService(service: console, gate: library.gate),
+                            service: CaughtUpService(
+                                service: console, gate: vaultState.isRestored ? library.gate : nil),
                             shutdownDeadline: shutdownDeadline),
                         serviceName: "console"),
                     .init(service: tasks, serviceName: "periodic tasks"),

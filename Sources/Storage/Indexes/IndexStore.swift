@@ -38,11 +38,14 @@ public final class IndexStore: Sendable {
 
     let path: String
     private let queue = Mutex<DatabaseQueue?>(nil)
+    private let lossCount = Atomic(0)
     private let disk = DispatchQueue(label: "potluck.indexes")
 
     /// Creates the file when it is first needed.
     public init(at path: String) { self.path = path }
 
+    /// How often it was found damaged, and has lost all indexes.
+    public var losses: Int { lossCount.load(ordering: .relaxed) }
     public var exists: Bool { access(path, F_OK) == 0 }
 
     /// Runs calls without blocking the caller's thread.
@@ -210,6 +213,7 @@ public final class IndexStore: Sendable {
         queue.withLock { queue in
             try? queue.take()?.close()
             for ending in ["", "-wal", "-shm"] { unlink(path + ending) }
+            lossCount.add(1, ordering: .relaxed)
         }
     }
 }

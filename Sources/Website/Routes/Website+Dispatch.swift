@@ -20,6 +20,7 @@ extension Website {
 
         // A restored node may have passwords and tokens that were revoked.
         if route.access != .anyone { try await library.gate.pass() }
+        if request.head.value(of: "cookie") != nil { try? await library.gate.pass() }
         let isCurrent = library.gate.isOpen
         if isCurrent { await library.releaseScheduled() }
         let records = library.records
