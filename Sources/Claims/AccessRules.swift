@@ -1,5 +1,3 @@
-import Synchronization
-
 /// What an `.htaccess` file of Apache keeps from strangers. Rules that let some of them in again are not followed.
 public struct AccessRules: Equatable, Sendable {
     public static let fileName = ".htaccess"
@@ -20,10 +18,6 @@ public struct AccessRules: Equatable, Sendable {
 
     /// A rewrite that depends on one of these treats strangers differently.
     private static let credentials = ["cookie", "remote_addr", "remote_user", "authorization"]
-
-    /// Compiling an expression takes far longer than a request. Beyond `expressionLimit`, all are forgotten.
-    private static let expressions = Mutex<[String: Regex<AnyRegexOutput>?]>([:])
-    private static let expressionLimit = 1000
 
     private let depth: Int
     private var closed: [Closed] = []
@@ -78,31 +72,37 @@ public struct AccessRules: Equatable, Sendable {
     }
 
     /// - Parameter path: of something in this folder or below. A folder is closed only if all in it is.
-    public func closes(_ path: [String], isFolder: Bool = false) -> Bool {
+    public func closes(_ path: [String], isFolder: Bool = false, using known: inout Expressions) -> Bool {
         guard !isFolder else { return closed.contains(.names("")) }
         return closed.contains { rule in
             switch rule {
-            case .names(let pattern): Self.matches(pattern, Array(path.suffix(1)))
+            case .names(let pattern): known.matches(pattern, Array(path.suffix(1)))
             case .paths(let pattern, let isNegated):
-                Self.matches(pattern, [path.dropFirst(depth).joined(separator: "/")], isNegated: isNegated)
+                known.matches(pattern, [path.dropFirst(depth).joined(separator: "/")], isNegated: isNegated)
             case .links(let pattern):
                 // Any folder above may be the top of the site.
-                Self.matches(pattern, (0...depth).map { "/" + path.dropFirst($0).joined(separator: "/") })
+                known.matches(pattern, (0...depth).map { "/" + path.dropFirst($0).joined(separator: "/") })
             }
         }
     }
 
-    /// An expression that cannot be read may mean any file.
-    private static func matches(_ pattern: String, _ texts: [String], isNegated: Bool = false) -> Bool {
-        pattern.isEmpty
-            || expressions.withLock { known in
-                if known[pattern] == nil {
-                    if known.count >= expressionLimit { known = [:] }
-                    known[pattern] = .some(try? Regex(pattern))
-                }
-                guard case let expression?? = known[pattern] else { return true }
-                return texts.contains { $0.contains(expression) != isNegated }
+    /// Compiling an expression takes far longer than a request, so callers keep this.
+    public struct Expressions {
+        /// Beyond this many, all are forgotten.
+        private static let limit = 1000
+        private var compiled: [String: Regex<AnyRegexOutput>?] = [:]
+
+        public init() {}
+
+        /// An expression that cannot be read may mean any file.
+        fileprivate mutating func matches(_ pattern: String, _ texts: [String], isNegated: Bool = false) -> Bool {
+            if compiled[pattern] == nil {
+                if compiled.count >= Self.limit { compiled = [:] }
+                compiled[pattern] = .some(pattern.isEmpty ? nil : try? Regex(pattern))
             }
+            guard case let expression?? = compiled[pattern] else { return true }
+            return texts.contains { $0.contains(expression) != isNegated }
+        }
     }
 
     /// Other conditions, such as those on the referrer or the user agent, let most strangers in.

@@ -36,3 +36,10 @@ import Testing
             ["error.log", "a.jpg"].map { AccessRules(text, depth: 2).closes(["www", "site", "old", $0]) } == closed)
     }
 }
+
+extension AccessRules {
+    fileprivate func closes(_ path: [String]) -> Bool {
+        var expressions = Expressions()
+        return closes(path, using: &expressions)
+    }
+}

@@ -128,8 +128,10 @@ final class Reconciler: Sendable {
         let withdrawn = new.filter(catalogue.hasWithdrawn)
         try await store.transact { [store] change in
             // After a restore, members return the postings and withdrawals that are newer than the backup.
-            for case let posting? in earlier
-            where try !store.isUnreconciled(posting.file)
+            for case (let posting?, let arrival) in zip(earlier, arrivals)
+            // A source takes back its own.
+            where try (arrival.claim.kind != .source || arrival.claim.postedName != posting.name)
+                && !store.isUnreconciled(posting.file)
                 && change.database.summaryOfClaims(on: posting.file) == .unclaimed
             {
                 try change.save(Claim(operatorsLinkTo: posting))

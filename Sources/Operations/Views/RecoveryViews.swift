@@ -8,6 +8,8 @@ public struct RecoveryView: Codable, Equatable, Sendable {
     public var holders: [NodeReference] = []
     /// The URL of the store, if that has them.
     public var store: String?
+    /// Whether a member or a store has had them, even if none answers now.
+    public var wasSaved = false
     /// If some changes are nowhere else yet: since when.
     public var unsavedSince: WallTime?
     /// The posted files that no member, bucket or source has, and their length.
@@ -20,6 +22,10 @@ public struct RecoveryView: Codable, Equatable, Sendable {
     public func sentence(option: String = "") -> String {
         let files = HumanReadable.count(filesOnlyHere, "file", "files") + " (\(bytesOnlyHere)) that no other place has"
         let places = holders.map { ($0.name ?? "\($0.id.short)").printable } + [store].compactMap(\.self)
+        guard !places.isEmpty || !wasSaved else {
+            return "you would depend on the recovery key, and on members or a store that this node cannot reach now"
+                + (filesOnlyHere > 0 ? ", and would lose \(files)" : "")
+        }
         guard !places.isEmpty else {
             return "you would lose this node with its accounts and links\(filesOnlyHere > 0 ? ", and \(files)" : ""), "
                 + "unless you have a backup; no member or store has its records"
@@ -49,12 +55,19 @@ public struct NamesView: Codable, Equatable, Sendable {
     public var taken: [String] = []
     /// The nodes at the name's addresses that are too old to answer for them, or have no room for their index.
     public var notAnswering: [NodeReference] = []
+    /// Those that have not got the latest changes.
+    public var behind: [NodeReference] = []
 
     public init() {}
 
     /// Nil if all is as it should be.
     /// - Parameter site: this node's own URL.
     public func sentence(at site: String) -> String? {
+        guard behind.isEmpty else {
+            return
+                "your latest changes have not reached \(behind.map { ($0.name ?? "").printable }.joined(separator: ", ")), where readers "
+                + "of the network's name still get earlier feeds and paths; this node needs allowance and an answer for that"
+        }
         guard notAnswering.isEmpty else {
             let nodes = notAnswering.map { ($0.name ?? "\($0.id.short)").printable }.joined(separator: ", ")
             return

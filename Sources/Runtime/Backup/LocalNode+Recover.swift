@@ -66,7 +66,7 @@ extension LocalNode {
             }
             if !search.isConclusive {
                 node.gaps.append(
-                    "Most of the members that should have its records do not answer. If theirs are newer, the node takes them when they do."
+                    "Most of the members that should have its records do not answer. The node takes no changes until they do, since theirs may be newer."
                 )
             }
             return (node, found.note.readAt)
@@ -117,7 +117,7 @@ extension LocalNode {
     private static func sentence(on failure: CallFailure, at url: String) -> String {
         switch failure {
         case .refused(status: 403):
-            "The node at \(url) does not take this key for a member's; check that it is in the same network, and that the key is the node's latest."
+            "The node at \(url) does not take this key for a member's; check that it is another node of the same network, and that the key is the latest."
         case .refused(status: 429), .refused(status: 503): "The node at \(url) cannot answer now; try another member."
         case .refused, .malformed:
             "No node of version 0.4 or later answers at \(url), or this machine's clock is wrong; check both, or try another member."

@@ -100,13 +100,14 @@ extension LocalNode {
             if !catchesUp { vault.readAt = max(vault.readAt, SystemClock.wallTime.milliseconds) }
         case .vault(let note, let traffic):
             gaps += sentences(onMissing: missing.map(\.posting), of: identity.nodeID)
-            (vault.readAt, vault.isRestored) = (note.readAt.milliseconds, true)
+            (vault.readAt, vault.isRestored, vault.isKeptElsewhere) = (note.readAt.milliseconds, true, true)
+            try database.set("\(identity.nodeID)", for: Recovery.shownKey)
             let bound = note.bound.spent(
                 inPeriodUntil: settings.period(containing: SystemClock.wallTime).ends, of: settings.strictestLimit)
-            used = max(used ?? .zero, bound) + traffic
+            used = max(used ?? .zero, min(bound, settings.share)) + traffic
             beforeToday = note.bound.spent(beforeDayOf: SystemClock.wallTime)
         }
-        vault.home = nil
+        (vault.home, vault.writer) = (nil, .random(in: 0 ... .max))
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
         let ledger = try count(used, beforeToday: beforeToday, in: database, settings)
@@ -201,7 +202,8 @@ extension LocalNode {
     /// Counts as spent what a vault says may have been.
     static func raiseSpent(to bound: SpendingBound, in database: Database, _ limits: Settings) throws {
         let now = SystemClock.wallTime
-        let most = bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit)
+        let most = min(
+            bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit), limits.share)
         let stored = try database.load(withHoldings: false).ledger
         guard Ledger(limits, stored, at: now, isCertain: true).state.leased.sum < most else { return }
         _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits)

@@ -42,6 +42,8 @@ final class IndexContext: Sendable {
     }
 
     var own: NodeID { identity.nodeID }
+    /// Whether another copy of this node runs. It may have given members its indexes, so these are made again.
+    var hasTwin: Bool { allowance.isSuspended(for: .twin) }
     /// The indexes that are complete here.
     var held: [IndexPointer.Key: IndexPointer] { pointers.withLock(\.self) }
 

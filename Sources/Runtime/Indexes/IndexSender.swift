@@ -149,7 +149,8 @@ final class IndexSender: Sendable {
             guard !offer.blocks.isEmpty || wanted.isEmpty else { break }
             left -= offer.blocks.reduce(2000) { $0 + $1.count }
             let result = await client.exchange(
-                offer, as: PeerProtocol.indexName, with: card.nodeID, at: card.url, within: .seconds(30))
+                offer, as: PeerProtocol.indexName, with: card.nodeID, at: card.url, within: .seconds(30),
+                isEssential: offer.pointer.key.kind == .names && offer.blocks.joined().count < IndexBlock.sizeLimit)
             if result == .failure(.refused(status: 400)) { return .declined }
             switch try? IndexReceipt(wireBytes: result.get()) {
             case .complete(let taken): return .has(offer.pointer.time, taken: taken)

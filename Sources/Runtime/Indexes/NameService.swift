@@ -18,6 +18,8 @@ final class NameService: Service {
     private static let tick = Duration.milliseconds(500)
     /// The most members that get an index. Those at the name's addresses come first.
     private static let receiverLimit = 32
+    /// How long a change may take before the operator is told.
+    private static let patience = Duration.seconds(10)
     private static let sinceKey = "owner.names"
     /// About what a small change costs for each member, and how many that readers cause may come at once.
     private static let lazyChanges = (cost: ByteCount(15_000), burst: 20)
@@ -38,6 +40,9 @@ final class NameService: Service {
         /// The count of the changes that readers have caused, as far as they are followed.
         var sourceChanges = 0
         var nextLazy = ContinuousClock.now - .seconds(86_400)
+        var hasTwin = false
+        /// Since when a node at the name's addresses has lacked the newest version.
+        var behindSince: ContinuousClock.Instant?
         var loaded: [NodeID: Bool] = [:]
     }
 
@@ -110,6 +115,10 @@ final class NameService: Service {
         hasher.combine([context.changes.published, context.losses, progress.sourceChanges])
         hasher.combine(context.library.sources.settings.mapValues { $0.embed == nil })
         hasher.combine(context.statementVerifier.founder)
+        if exchange(&progress.hasTwin, with: context.hasTwin) != progress.hasTwin {
+            progress.superseded = max(progress.superseded, progress.pointer?.time ?? progress.superseded)
+            progress.timer.force()
+        }
         let (changes, start) = (hasher.finalize(), ContinuousClock.now)
         if isLazy {
             let share = max(context.settings.current.share, .megabytes(1))
@@ -178,10 +187,15 @@ final class NameService: Service {
         }
         let versions = Dictionary(others.map { ($0.key.publisher.short, $0.time) }, uniquingKeysWith: min)
         let isAway = others.map { membership[$0.key.publisher].map { !$0.isPresent || $0.hasStopped } ?? true }
-        var view = NamesView()
+        var (view, behind) = (NamesView(), [NodeReference]())
         for member in receivers {
             let card = member.card.value
-            switch context.sender.deliver(pointer, new: progress.new, greeting: versions, to: card) {
+            let outcome = context.sender.deliver(pointer, new: progress.new, greeting: versions, to: card)
+            let isCurrent = if case .has(pointer.time, _) = outcome { true } else { outcome == .declined }
+            if !isCurrent, answering.contains(member.id), !member.hasStopped {
+                behind.append(NodeReference(id: member.id, name: card.name))
+            }
+            switch outcome {
             case .has(let time, let taken):
                 // In a large network, this node may not get the indexes of others itself.
                 if time == pointer.time, membership.members.count > Self.receiverLimit { view.taken += taken }
@@ -196,6 +210,8 @@ final class NameService: Service {
             case .unknown, .superseded, .declined, .failing: break
             }
         }
+        progress.behindSince = behind.isEmpty ? nil : progress.behindSince ?? .now
+        if progress.behindSince.map({ .now - $0 > Self.patience }) == true { view.behind = behind }
         shown.withLock { $0 = view }
     }
 }

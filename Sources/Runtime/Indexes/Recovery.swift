@@ -10,7 +10,7 @@ import Synchronization
 /// Tells the operator what depends on this disk, and lets a restored node go on by itself.
 final class Recovery: RecoveryOperations {
     /// Its value is the node for which the key was shown.
-    private static let shownKey = "owner.recoveryKey"
+    static let shownKey = "owner.recoveryKey"
 
     private let vault: VaultService
     private let buckets: BucketService
@@ -28,6 +28,7 @@ final class Recovery: RecoveryOperations {
         let changes = vault.context.changes.published
         vault.shared.withLock { shared in
             (view.holders, view.store) = (shared.holders.map(\.node), shared.store?.url)
+            view.wasSaved = shared.saved.isKeptElsewhere
             view.unsavedSince = shared.unsaved.after < changes ? shared.unsaved.since ?? SystemClock.wallTime : nil
         }
         if onlyHere.withLock(\.until) <= .now { await count(catalogue) }
@@ -62,7 +63,7 @@ final class Recovery: RecoveryOperations {
         guard !vault.wantsRestart, vault.context.library.gate.state != .asking else {
             throw AdminError(.conflict, "This node is catching up with newer records; try again in a moment.")
         }
-        let wasHeld = !vault.context.library.gate.isOpen
+        let wasHeld = !vault.context.library.gate.isOpen || vault.shared.withLock(\.saved.isRestored)
         await vault.becomeCurrent()
         let urls = try await buckets.takeOver()
         guard wasHeld || !urls.isEmpty else {

@@ -33,9 +33,8 @@ struct VaultFiles {
     func stamp(of names: some Sequence<String>) -> Int {
         var hasher = Hasher()
         for name in Set(names).union([Self.settingsName, "certificates"]).sorted() {
-            var facts = stat()
-            stat("\(data.path)/\(name)", &facts)
-            hasher.combine([facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec])
+            let facts = try? FileManager.default.attributesOfItem(atPath: "\(data.path)/\(name)")
+            hasher.combine(facts?[.modificationDate] as? Date)
         }
         return hasher.finalize()
     }

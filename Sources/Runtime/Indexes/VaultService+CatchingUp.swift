@@ -15,6 +15,15 @@ import Transport
 extension VaultService {
     private static let longestPause = Duration.seconds(300)
 
+    /// Both this copy and the vault have changed since they were the same.
+    private struct Conflict: Error, CustomStringConvertible {
+        let newer: WallTime
+
+        var description: String {
+            "Its members have records of \(HumanReadable.time(newer)); if you start it again, it takes these, and drops what has changed here since the restore."
+        }
+    }
+
     /// Whether the node has stopped in order to start again with a newer vault.
     var wantsRestart: Bool { shared.withLock(\.restart.isWanted) }
 
@@ -28,15 +37,15 @@ extension VaultService {
             do { if try await settle() { break } } catch { failure = error }
             guard !Task.isCancelled, !wantsRestart else { return }
             hold(after: failure)
-            // The owner's next change makes this copy the one that counts, unless it is held.
+            // The next change makes this copy the one that counts, unless it was restored.
             let end = ContinuousClock.now + pause
             while .now < end, !shared.withLock(\.isCurrent) {
                 guard (try? await Task.sleep(for: .milliseconds(250))) != nil else { return }
-                if context.library.gate.isOpen, context.changes.published > 0, pause > .seconds(2) {
+                if context.library.gate.isOpen, context.changes.published > 0, !shared.withLock(\.saved.isRestored) {
                     await becomeCurrent()
                 }
             }
-            pause = min(pause * 1.5, context.library.gate.isOpen ? Self.longestPause : .seconds(30))
+            pause = min(pause * 1.5, shared.withLock(\.saved.isRestored) ? .seconds(20) : Self.longestPause)
         }
         await becomeCurrent()
         while access(files.newerSettingsPath, F_OK) == 0 {
@@ -62,10 +71,13 @@ extension VaultService {
         let vaults = await stores.vaults(and: saved.store)
         var answered = 0
         for vault in vaults where (try? await search.ask(vault)) != nil { answered += 1 }
-        if let newest = search.findings.first, newest.note.readAt.milliseconds > saved.readAt {
+        if let newest = search.findings.first, saved.isBehind(newest.note) {
             if try await digest() != newest.note.digest {
-                guard !shared.withLock(\.isCurrent), !context.library.gate.isOpen || context.changes.published == 0
-                else { return true }
+                guard !shared.withLock(\.isCurrent) else { return true }
+                guard !context.library.gate.isOpen || context.changes.published == 0 else {
+                    guard saved.isRestored else { return true }
+                    throw Conflict(newer: newest.note.readAt)
+                }
                 context.library.gate.state = .asking
                 try await take(search, after: saved)
                 return false
@@ -105,16 +117,20 @@ extension VaultService {
             shared.hasAsked = true
             return shared.saved
         }
-        guard !shared.withLock(\.isCurrent), saved.isRestored && saved.isKeptElsewhere || failure != nil else {
+        guard !shared.withLock(\.isCurrent), saved.isRestored || failure != nil else {
             return context.library.gate.state = .open
         }
-        let date = HumanReadable.time(WallTime(milliseconds: saved.readAt))
+        // A backup that knows of no vault may be all that there is.
+        let isHeld = (saved.isKeptElsewhere || failure != nil) && !(failure is Conflict)
+        let time =
+            saved.readAt == 0 ? "in its backup" : "on \(HumanReadable.time(WallTime(milliseconds: saved.readAt)))"
         let sentence =
             "This node was restored or copied, and has not caught up. "
-            + (failure.map { "\($0)" } ?? "Too few of the members and stores that have its records answer.")
-            + " It serves its files, but its paths, feeds, passwords and tokens may be as they were on \(date), so it takes no "
-            + "changes, and nobody can sign in. It keeps asking; to go on with these records, run `\(program) take-over`."
-        context.library.gate.state = .closed(sentence)
+            + (failure.map { "\($0)" } ?? "Too few of the members and stores that may have its records answer.")
+            + " It serves its files, but its paths, feeds, passwords and tokens may be as they were \(time)"
+            + (isHeld ? ", so it takes no changes, and nobody can sign in" : "")
+            + ". It keeps asking; to go on with these records, run `\(program) take-over`."
+        context.library.gate.state = isHeld ? .closed(sentence) : .open
         context.alerts.raise(.outdated, sentence)
     }
 

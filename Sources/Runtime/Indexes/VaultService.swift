@@ -18,8 +18,8 @@ import Transport
 /// newer one. See Sources/Decisions/0063-Vaults.md.
 final class VaultService: Service {
     private static let tick = Duration.seconds(1)
-    /// Counts and the files of sources are saved this often, or along with other changes.
-    private static let refresh: Int64 = 86_400_000
+    /// Counts and the files of sources are saved along with other changes, or after so many milliseconds.
+    private static let refresh: (counts: Int64, sources: Int64) = (86_400_000, 3_600_000)
     /// A member's vault that has not changed for this long is removed. Each period changes it.
     private static let memory = Duration.seconds(400 * 86_400)
 
@@ -46,6 +46,7 @@ final class VaultService: Service {
         var changes = 0
         var superseded = WallTime(milliseconds: 0)
         var spent: ByteCount?
+        var sources = (hour: Int64(0), changes: 0)
     }
 
     let context: IndexContext
@@ -53,6 +54,7 @@ final class VaultService: Service {
     let files: VaultFiles
     let key: RecoveryKey
     let shared: Mutex<Shared>
+    private let wasRestored: Bool
     private let records: VaultRecords
     private let building = DispatchQueue(label: "potluck.vault", qos: .utility)
 
@@ -63,12 +65,13 @@ final class VaultService: Service {
         (self.context, stores, files) = (context, StoreVault(context, buckets), VaultFiles(data: data))
         (records, key) = (VaultRecords(database), RecoveryKey(seed: context.identity.signingSecret))
         shared = Mutex(Shared(saved: state))
+        wasRestored = state.isRestored
     }
 
-    /// Whether the members may be told of this copy's state.
+    /// Whether the members may be told of this copy's state. Of two that run, the one that was just restored is silent.
     var mayPublish: Bool {
-        shared.withLock { $0.hasAsked && !$0.restart.isWanted } && context.library.gate.isOpen
-            && !context.allowance.isSuspended(for: .twin)
+        shared.withLock { $0.hasAsked && !$0.restart.isWanted && !$0.saved.isRestored } && context.library.gate.isOpen
+            && !(wasRestored && context.hasTwin)
     }
 
     func run() async throws {
@@ -131,12 +134,16 @@ final class VaultService: Service {
             today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum + usage.reserved.sum) } },
             after: progress.note?.bound)
         progress.spent = usage.spent.sum
+        let hour = SystemClock.wallTime.milliseconds / Self.refresh.sources
+        if progress.sources.hour != hour { progress.sources = (hour, context.changes.sources) }
         var hasher = Hasher()
+        hasher.combine(progress.sources.changes)
         hasher.combine([context.changes.published, context.losses, files.stamp(of: progress.fileNames)])
         hasher.combine([
-            SystemClock.wallTime.milliseconds / Self.refresh, bound.most.bytes, progress.superseded.milliseconds,
+            SystemClock.wallTime.milliseconds / Self.refresh.counts, bound.most.bytes, progress.superseded.milliseconds,
         ])
         hasher.combine([context.statementVerifier.founder] + candidates.prefix(VaultSearch.holderCount).map(\.id))
+        hasher.combine(context.hasTwin)
         let changes = hasher.finalize()
         do {
             if progress.timer.isDue(after: changes) {
@@ -170,7 +177,9 @@ final class VaultService: Service {
             return (built, digest)
         }
         // Even if nothing differs, since a backup may have a change that was undone.
-        try await publish(built.root, built.size, VaultNote(readAt: readAt, digest: digest, bound: bound), &progress)
+        try await publish(
+            built.root, built.size,
+            VaultNote(readAt: readAt, digest: digest, writer: shared.withLock(\.saved.writer), bound: bound), &progress)
         progress.new = built.new
         (progress.fileNames, progress.changes) = (Array(content.keys), changes)
     }

@@ -14,6 +14,8 @@ struct VaultState: Codable, Equatable, Sendable {
     var readAt: Int64 = 0
     /// The inode of the database, which a copy does not have.
     var home: UInt64?
+    /// See `VaultNote.writer`.
+    var writer = UInt64.random(in: 0 ... .max)
     /// Whether this copy was restored or copied, and has not yet made sure that no vault is newer.
     var isRestored = false
     /// Whether a member or a store has had the vault.
@@ -36,6 +38,12 @@ struct VaultState: Codable, Equatable, Sendable {
         try database.set(String(decoding: JSONEncoder().encode(self), as: UTF8.self), for: Database.vaultKey)
     }
 
+    /// Whether a vault continues this copy's records. What another copy has written, such as a backup that was tried out, does
+    /// not continue those of the node in service.
+    func isBehind(_ note: VaultNote) -> Bool {
+        note.readAt.milliseconds > readAt && (isRestored || note.writer == writer)
+    }
+
     static func digest(ofSettings bytes: some Sequence<UInt8>) -> FileID { FileID(IndexBlock.id(of: Array(bytes))) }
 
     /// Call this at the start. If the node has fetched a newer vault, its records take the place of those in the database.
@@ -48,10 +56,11 @@ struct VaultState: Codable, Equatable, Sendable {
         var (state, facts) = (try VaultState(in: database), stat())
         let home = stat(data.databasePath, &facts) == 0 ? UInt64(facts.st_ino) : nil
         state.isRestored = state.isRestored || state.home ?? home != home
+        if state.isRestored { state.writer = .random(in: 0 ... .max) }
         state.home = home
         let (key, seal) = (IndexPointer.Key(.vault, of: identity.nodeID), RecoveryKey(seed: identity.signingSecret))
         guard let pointer = try? indexes.pointer(of: key), let note = try? VaultNote(of: pointer, seal),
-            note.readAt.milliseconds > state.readAt
+            state.isBehind(note)
         else { return state }
         try LocalNode.withPrivateFolder(at: data.path + "/catching-up") { folder in
             let newer = DataDirectory(named: folder).databasePath

@@ -155,7 +155,16 @@ extension Database {
                 SELECT file FROM main.holdings WHERE is_own AND file IN (SELECT file FROM main.claims)
                     AND file NOT IN (SELECT file FROM newer.holdings)
                 """
-            for file in try database.fileIDs(ended) { try database.write(.removed(file)) }
+            let withdrawn = Set(
+                try database.fileIDs(
+                    "SELECT file FROM newer.withdrawals UNION SELECT file FROM newer.archived_withdrawals"))
+            for file in try database.fileIDs(ended) {
+                try database.write(.removed(file))
+                // Bytes that the newer records know nothing of are set aside, and not deleted.
+                if !withdrawn.contains(file) {
+                    try database.run("DELETE FROM main.leftovers WHERE file = ?", [file.bytes.data])
+                }
+            }
             for table in VaultTable.all {
                 if table.merging == .replaced {
                     try database.execute(sql: "DELETE FROM main.\(table.name) WHERE \(table.rows)")

@@ -3,6 +3,7 @@ public import Claims
 import CoreFoundation
 import Foundation
 import Primitives
+import Synchronization
 
 /// A folder of somebody else whose files are served where they are. Nothing in it is ever written. Calls wait for the
 /// disk.
@@ -155,6 +156,12 @@ public struct SourceFolder: Sendable {
 }
 
 extension AccessRules {
+    private static let expressions = Mutex(Expressions())
+
+    public func closes(_ path: [String], isFolder: Bool = false) -> Bool {
+        self != .open && Self.expressions.withLock { closes(path, isFolder: isFolder, using: &$0) }
+    }
+
     /// Those of a folder of this machine. They are asked about absolute paths.
     public init(in folder: String, ifUnreadable: AccessRules = .closed) {
         let path = folder + "/" + Self.fileName

@@ -24,7 +24,7 @@ struct RecoveryKeyCommand: AsyncParsableCommand {
             Terminal.remark(
                 "Keep this key away from this machine, and show it to nobody. Without it, the node cannot be made again from its members."
             )
-            if $0.recovery.holders.isEmpty, $0.recovery.store == nil {
+            if !$0.recovery.wasSaved {
                 Terminal.remark(
                     "No member or store has the node's records yet, so the key alone restores nothing; make a backup too."
                 )

@@ -113,7 +113,7 @@ def publishing(world: World, figures: Figures) -> None:
     links.append(anna.succeed("source", "add", "files", str(folder / "site")))
     for number in 1, 2:
         (folder / f"{number}.mp3").write_bytes(shows.mp3(9))
-        links.append(anna.ask("post", "--as", "show/latest.mp3", "--title", f"<b>{number}", str(folder / f"{number}.mp3"))["stableLink"])
+        links.append(anna.ask("post", "--as", "show/latest.mp3", "--title", f"<b>{number}", str(folder / f"{number}.mp3"))[0]["stableLink"])
         taken = until(TIMEOUT, lambda name=f"{number}.mp3": world.answers("/show/latest.mp3") == {(200, (folder / name).read_bytes())}, "it arrives")
         figures.promise("an episode is at all nodes after", seconds(taken), f"at most {MOST_SECONDS} s", taken <= MOST_SECONDS)
     figures.expect("links without the network's name", [link for link in links if not link.startswith(SITE)], [])

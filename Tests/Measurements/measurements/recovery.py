@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from harness.figures import Broken, Figures
-from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, until
+from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, free_ports, until
 from harness.source_scene import Reading, write
 from harness.visitors import PASSWORD, Visitor, account
 
@@ -206,9 +206,56 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
         figures.expect(f"the backup counts after {''.join(options) or '`take-over`'}", found, (404, 0, 0))
 
 
+def beside_trial(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, *_ = nodes
+    publisher, backup = Publisher(node, folder, "--wait"), str(folder / "trial.tar")
+    publisher.begin()
+    wait_until_saved(node, 2)
+    node.succeed("backup", backup)
+    trial = SmallNode(node.program, Plan("trial", "DE"), folder, free_ports(1)[0])
+    trial.succeed("restore", "--used", "1GB", backup)
+    publisher.go_on()
+    wanted = publisher.state()
+    node.stop()
+    trial.start("run", "--listen", f"{trial.host}:{trial.port}")
+    try:
+        until(TIMEOUT, trial.is_up, "the trial answers")
+        trial.succeed("account", "add", "only-tried")
+        wait_until_saved(trial, 2)
+    finally:
+        trial.stop()
+    start(node)
+    wait_until_saved(node, 2)
+    publisher.expect_state("the node in service, after a trial has written the vault", wanted, figures)
+
+
+def from_stale_member(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, stale, *others = nodes
+    publisher = Publisher(node, folder, "--wait", "--replicas", "3")
+    publisher.begin()
+    wait_until_saved(node, 3)
+    stale.stop()
+    publisher.options = "--wait", "--replicas", "2"
+    publisher.go_on()
+    key, wanted = node.succeed("recovery-key"), publisher.state()
+    wait_until_saved(node, 2)
+    erase(node)
+    for member in others:
+        member.stop()
+    start(stale)
+    figures.expect("`restore --from` the only member that answers", restore(node, key, "--from", stale.url).returncode, 0)
+    start(node)
+    figures.expect("  a token that was revoked later", publisher.token_status("revoked"), 409)
+    for member in others:
+        start(member)
+    publisher.expect_state("once the others are back", wanted, figures)
+
+
 PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
     "The recovery key": (with_key, 5),
     "An older backup": (from_backup, 3),
+    "A backup is tried out": (beside_trial, 3),
+    "A member that was away": (from_stale_member, 4),
 }
 
 
