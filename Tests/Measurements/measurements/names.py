@@ -23,6 +23,8 @@ SITE = f"https://{NAME}"
 MEMBERS = ("anna", "ben", "carl", "dora", "olga")
 RELEASED = ROOT / "../shared/released/8e25bc46/node.xz"
 TIMEOUT = 90
+# For so long after its last answer, nodes send readers to a holder that is not busy without asking it again.
+TRUSTED_SECONDS = 10
 # For a change to reach the other nodes: seconds, and bytes for each in a tree of so many files.
 MOST_SECONDS, MOST_BYTES, TREE_FILES = 10, 200_000, 100_000
 
@@ -174,6 +176,7 @@ def publisher_dies(world: World, figures: Figures) -> None:
     recovery.start(others[2])
     taken = until(10 * TIMEOUT, lambda: others[2].get("/show/feed.xml") in wanted["/show/feed.xml"], "a node that was away learns the rest")
     figures.promise("a node that was away has the last change after", seconds(taken), f"at most {MOST_SECONDS} s", taken <= MOST_SECONDS)
+    time.sleep(TRUSTED_SECONDS)
     frames = world.run("ffmpeg -i talk/index.m3u8 -f md5 -")
     for node in others:
         # The dead node stays in the DNS.
