@@ -213,3 +213,14 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// The package manager compiles a module again only after a change of those that it names. A module that also uses the types
+// of one further below would keep their old layout, and crash. So each names all that are below it.
+var modulesBelow: [String: Set<String>] = [:]
+for target in package.targets where [.regular, .executable, .test].contains(target.type) {
+    let named = Set(
+        target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } })
+    let all = named.reduce(named) { $0.union(modulesBelow[$1] ?? []) }
+    modulesBelow[target.name] = all
+    target.dependencies += all.subtracting(named).sorted().map { .byName(name: $0) }
+}
