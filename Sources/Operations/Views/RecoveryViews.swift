@@ -38,7 +38,7 @@ public struct RecoveryView: Codable, Equatable, Sendable {
         let way = "the node's records are encrypted at \(places.joined(separator: ", "))"
         return isKeyShown
             ? "\(outcome); \(way)"
-            : "\(outcome), but only if you have the recovery key: run `\(program) recovery-key\(option)`, and keep it elsewhere; \(way)"
+            : "\(outcome); \(way), and to get them back you need the recovery key: run `\(program) recovery-key\(option)`, and keep it elsewhere"
     }
 }
 

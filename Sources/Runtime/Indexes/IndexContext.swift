@@ -115,9 +115,15 @@ final class IndexContext: Sendable {
 /// Decides when an index is made again. That reads all its records, so it waits for a burst of changes to end, and rests
 /// after it has taken long.
 struct RebuildTimer {
+    /// While a large folder is posted, each version would replace most blocks. So after a large change, the next version waits
+    /// for a longer pause.
+    private static let afterLargeChange = (pause: Duration.seconds(10), longestWait: Duration.seconds(900))
+
+    var wasLarge = false
     private let longestWait: Duration
     private let rests: ClosedRange<Duration>
     private var seen = 0
+    private var seenAt = ContinuousClock.now
     private var built: Int?
     private var restsUntil = ContinuousClock.now
     private var waitsSince: ContinuousClock.Instant?
@@ -129,10 +135,12 @@ struct RebuildTimer {
     /// - Parameter changes: differs after each change.
     mutating func isDue(after changes: Int) -> Bool {
         let isQuiet = exchange(&seen, with: changes) == changes
+        if !isQuiet { seenAt = .now }
         guard built != changes else { return false }
         let since = waitsSince ?? .now
         waitsSince = since
-        return restsUntil <= .now && (isQuiet || built == nil || .now - since >= longestWait)
+        let (pause, longest) = wasLarge ? Self.afterLargeChange : (.zero, longestWait)
+        return restsUntil <= .now && (isQuiet && .now - seenAt >= pause || built == nil || .now - since >= longest)
     }
 
     mutating func force() { built = nil }

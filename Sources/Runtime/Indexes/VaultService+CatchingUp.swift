@@ -124,9 +124,13 @@ extension VaultService {
         let isHeld = (saved.isKeptElsewhere || failure != nil) && !(failure is Conflict)
         let time =
             saved.readAt == 0 ? "in its backup" : "on \(HumanReadable.time(WallTime(milliseconds: saved.readAt)))"
+        let cause =
+            context.allowance.usage.remaining(for: .answers) < .kibibytes(16)
+            ? "It has no allowance left to ask for newer records; raise its share, or restore it again with --used or --from."
+            : "Too few of the members and stores that may have its records answer."
         let sentence =
             "This node was restored or copied, and has not caught up. "
-            + (failure.map { "\($0)" } ?? "Too few of the members and stores that may have its records answer.")
+            + (failure.map { "\($0)" } ?? cause)
             + " It serves its files, but its paths, feeds, passwords and tokens may be as they were \(time)"
             + (isHeld ? ", so it takes no changes, and nobody can sign in" : "")
             + ". It keeps asking; to go on with these records, run `\(program) take-over`."

@@ -180,7 +180,7 @@ final class VaultService: Service {
         try await publish(
             built.root, built.size,
             VaultNote(readAt: readAt, digest: digest, writer: shared.withLock(\.saved.writer), bound: bound), &progress)
-        progress.new = built.new
+        (progress.new, progress.timer.wasLarge) = (built.new, built.new.count == IndexOffer.blockLimit)
         (progress.fileNames, progress.changes) = (Array(content.keys), changes)
     }
 

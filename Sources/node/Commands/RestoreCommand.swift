@@ -97,7 +97,10 @@ struct RestoreCommand: AsyncParsableCommand {
                 environment: ProcessInfo.processInfo.environment)
             let remark =
                 node.hasVault && !noCatchUp
-                ? "When it starts, it catches up with what has changed since the backup."
+                ? used == nil
+                    ? "With its whole share spent, it cannot ask what has changed since the backup, and takes no changes. To avoid that, "
+                        + "restore it with --used, or with --from and its recovery key."
+                    : "When it starts, it catches up with what has changed since the backup."
                 : "Tokens that were revoked after the backup may work again, and so may old passwords; `\(program) account list` shows them."
             return (node, [remark])
         }

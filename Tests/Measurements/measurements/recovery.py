@@ -193,6 +193,11 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
     start(node)
     publisher.expect_state("an older copy of the directory", wanted, figures)
 
+    erase(node)
+    node.succeed("restore", backup)
+    start(node)
+    figures.expect("with its whole share spent, it says why it waits", "no allowance" in "".join(node.troubles("outdated")), True)
+
     for options, members_run in ((), False), (("--no-catch-up",), True):
         erase(node)
         for member in members:
