@@ -27,6 +27,14 @@ final class IndexSender: Sendable {
     /// How often a member is asked again that has declined, or that has a vault.
     private static let recheck = Duration.seconds(86_400)
 
+    /// A URL that did not lead to its member may be a stranger's, who is asked no more often than this.
+    private static let pauseAfterDisproof = Duration.seconds(5)
+
+    private enum Proof {
+        case leads(url: String)
+        case failed(at: ContinuousClock.Instant)
+    }
+
     private struct Delivery {
         /// A member signs a new card at each start, after which it may have lost or may want what it did not.
         var card: UInt64
@@ -40,6 +48,7 @@ final class IndexSender: Sendable {
         var deliveries: [NodeID: [IndexPointer.Key: Delivery]] = [:]
         /// Each member gets one index at a time.
         var tasks: [NodeID: Task<Void, Never>] = [:]
+        var proofs: [NodeID: Proof] = [:]
         var greeted: [IndexPointer.Kind: Set<NodeID>] = [:]
         /// What each member has had when it started.
         var greetings: [NodeID: [ShortID: WallTime]] = [:]
@@ -105,6 +114,7 @@ final class IndexSender: Sendable {
         state.withLock { state in
             for member in Set(state.deliveries.keys).union(state.greetings.keys) where isGone(member) {
                 (state.deliveries[member], state.greetings[member]) = (nil, nil)
+                state.proofs[member] = nil
             }
         }
     }
@@ -139,7 +149,21 @@ final class IndexSender: Sendable {
         }
     }
 
+    /// A card can name anybody's URL, so nothing but the question for proof goes there until the member has answered it.
+    private func isProven(_ card: ContactCard) async -> Bool {
+        switch state.withLock({ $0.proofs[card.nodeID] }) {
+        case .leads(let url) where url == card.url: return true
+        case .failed(let time) where .now - time < Self.pauseAfterDisproof: return false
+        default: break
+        }
+        let outcome = await client.prove(card)
+        guard outcome != .untried else { return false }
+        state.withLock { $0.proofs[card.nodeID] = outcome == .answered ? .leads(url: card.url) : .failed(at: .now) }
+        return outcome == .answered
+    }
+
     private func send(_ first: IndexOffer, with blocks: [IndexBlock.ID], to card: ContactCard) async -> Outcome {
+        guard await isProven(card) else { return .failing }
         var (offer, wanted) = (first, blocks)
         // A member could ask for the same blocks for ever.
         var left = 2 * Int(offer.pointer.size.bytes) + IndexOffer.sizeLimit
