@@ -53,7 +53,8 @@ extension Subject {
                 }
             }
             try claim(size <= bytes.count, "more bytes than the block has")
-            return !result.isFailure
+            // A valid branch fails the scan, because it cannot be its own child.
+            return !result.isFailure || (try? IndexBlock(wireBytes: bytes)).map { $0.level > 0 } == true
         })
 
     private static let pathEntry = Subject(
