@@ -294,6 +294,11 @@ def denied_at_holder(scene: ClaimScene, figures: Figures) -> None:
     figures.expect("  one undo lifts it for all", status(renewed) == 451, False)
 
 
+def is_saved(scene: ClaimScene) -> bool:
+    view = scene.node.ask("status")["recovery"]
+    return bool(view["holders"]) and "unsavedSince" not in view
+
+
 def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
     audio, node, archive = mp3(5), scene.node, str(scene.root / "earlier.tar")
     first = scene.accounts["anna"].publish("first.mp3", audio, title="First")["link"]
@@ -303,12 +308,14 @@ def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
     until(TIMEOUT, lambda: member_files(scene).get(file_id(first)) != "complete", "the member gives up its copy")
     second = scene.accounts["bob"].publish("second.mp3", audio)["link"]
     wait_for_copy(scene, second)
+    until(TIMEOUT, lambda: is_saved(scene), "the member has the later claim")
     node.stop()
     shutil.rmtree(node.data)
     node.succeed("restore", "--used", "1GB", archive)
     scene.start()
-    until(TIMEOUT, lambda: len(scene.claims(second)) == 2, "the later posting has a claim")
-    node.succeed("unpost", "anna/first.mp3")
+    until(TIMEOUT, lambda: "second.mp3" in str(scene.claims(second)), "the later posting has its claim")
+    figures.expect("the earlier owner's withdrawal outlasts the restore", len(scene.claims(second)), 1)
+    until(TIMEOUT, lambda: scene.get(second).status == 200, "the later owner's file is served")
     figures.expect("after a restore, a later owner's file outlasts an earlier", scene.get(second).body == audio, True)
 
 
