@@ -150,7 +150,7 @@ final class IndexSender: Sendable {
     }
 
     /// A card can name anybody's URL, so nothing but the question for proof goes there until the member has answered it.
-    private func isProven(_ card: ContactCard) async -> Bool {
+    func isProven(_ card: ContactCard) async -> Bool {
         switch state.withLock({ $0.proofs[card.nodeID] }) {
         case .leads(let url) where url == card.url: return true
         case .failed(let time) where .now - time < Self.pauseAfterDisproof: return false
