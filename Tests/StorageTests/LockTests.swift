@@ -1,3 +1,4 @@
+import Foundation
 import GRDB
 import Glibc
 import Overlay
@@ -7,13 +8,15 @@ import Testing
 
 /// SQLite's locks are of the kind that a process loses when it closes the file through any descriptor (fcntl(2)).
 @Suite struct LockTests {
-    /// The locks on a file, as the kernel lists them.
+    /// This process's locks on a file. `/proc/locks` skips or repeats lines while other processes take locks.
     private func locks(on path: String) throws -> [String] {
         var facts = stat()
         try #require(stat(path, &facts) == 0)
-        let table = String(decoding: try OpenFile("/proc/locks", O_RDONLY).read(atMost: 1 << 20, at: 0), as: UTF8.self)
-        return table.split(separator: "\n").filter { $0.contains(":\(facts.st_ino) ") }
-            .map { String($0.drop { $0 != " " }) }
+        let descriptors = try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fdinfo")
+        return descriptors.compactMap { try? OpenFile("/proc/self/fdinfo/\($0)", O_RDONLY).read(atMost: 4096, at: 0) }
+            .flatMap { String(decoding: $0, as: UTF8.self).split(separator: "\n") }
+            .filter { $0.hasPrefix("lock:") && $0.contains(":\(facts.st_ino) ") }
+            .map { String($0.drop { $0 != " " }) }.sorted()
     }
 
     @Test func `are kept while errors are looked into`() throws {
