@@ -169,11 +169,11 @@ def traffic(scene: Scene) -> None:
 
 
 def expect_spent(scene: Scene, name: str, wanted: int, length: int) -> None:
-    deadline = time.monotonic() + 10
-    while (spent := scene.nodes[-1].ask("allowance")["spent"] / length) < wanted and time.monotonic() < deadline:
-        time.sleep(0.1)
     # Packet headers and acknowledgements count too.
-    most = wanted * 1.1 + 0.05
+    most, deadline = wanted * 1.1 + 0.05, time.monotonic() + 10
+    # A request that is under way, such as one for the vault, has paid for a long answer, and gets the rest back.
+    while not wanted <= (spent := scene.nodes[-1].ask("allowance")["spent"] / length) <= most and time.monotonic() < deadline:
+        time.sleep(0.1)
     scene.figures.promise(name, f"{spent:.2f}", f"{wanted} to {most:.2f}", wanted <= spent <= most)
 
 
