@@ -299,21 +299,34 @@ def is_saved(scene: ClaimScene) -> bool:
     return bool(view["holders"]) and "unsavedSince" not in view
 
 
-def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
-    audio, node, archive = mp3(5), scene.node, str(scene.root / "earlier.tar")
-    first = scene.accounts["anna"].publish("first.mp3", audio, title="First")["link"]
+def restore_before_other_owner(scene: ClaimScene, title: str, *options: str) -> tuple[bytes, str]:
+    """Goes back to before one account withdrew a file and another one published it. Returns the file and the later link."""
+    audio, node, archive = mp3(5), scene.node, str(scene.root / f"{title}.tar")
+    first = scene.accounts["anna"].publish(f"{title}.mp3", audio, title=title)["link"]
     wait_for_copy(scene, first)
     node.succeed("backup", archive)
-    scene.withdraw("anna", "First")
+    scene.withdraw("anna", title)
     until(TIMEOUT, lambda: member_files(scene).get(file_id(first)) != "complete", "the member gives up its copy")
-    second = scene.accounts["bob"].publish("second.mp3", audio)["link"]
+    second = scene.accounts["bob"].publish(f"after-{title}.mp3", audio)["link"]
     wait_for_copy(scene, second)
     until(TIMEOUT, lambda: is_saved(scene), "the member has the later claim")
     node.stop()
     shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "1GB", archive)
+    node.succeed("restore", "--used", "1GB", *options, archive)
     scene.start()
-    until(TIMEOUT, lambda: "second.mp3" in str(scene.claims(second)), "the later posting has its claim")
+    return audio, second
+
+
+def other_owner_without_vault(scene: ClaimScene, figures: Figures) -> None:
+    audio, second = restore_before_other_owner(scene, "kept", "--no-catch-up")
+    until(TIMEOUT, lambda: len(scene.claims(second)) == 2, "the later posting has a claim")
+    scene.node.succeed("unpost", "anna/kept.mp3")
+    figures.expect("without catching up, a later owner's file outlasts an earlier", scene.get(second).body == audio, True)
+
+
+def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    audio, second = restore_before_other_owner(scene, "first")
+    until(TIMEOUT, lambda: "after-first.mp3" in str(scene.claims(second)), "the later posting has its claim")
     figures.expect("the earlier owner's withdrawal outlasts the restore", len(scene.claims(second)), 1)
     until(TIMEOUT, lambda: scene.get(second).status == 200, "the later owner's file is served")
     figures.expect("after a restore, a later owner's file outlasts an earlier", scene.get(second).body == audio, True)
@@ -323,5 +336,5 @@ SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
     replaced_by_draft, member_posts_draft, denied_at_holder, member_is_away, other_owner_after_backup,
-    restricted_after_backup,
+    other_owner_without_vault, restricted_after_backup,
 ]  # fmt: skip
