@@ -57,14 +57,15 @@ extension Library: PublishingOperations {
             for (file, request) in zip(files, upload.requests) { posts.append(try await plan(request, of: file)) }
             return try await admit(posts.map(\.arrival)) { [posts] change in
                 try posts.map { post in
+                    guard !post.isRepair else { return (link: post.arrival.claim, others: [Claim](), post: post) }
                     for old in post.replaced { try change.withdraw(old) }
                     let (link, others) = try change.add(link: post.arrival.claim, isReplacing: post.isReplacing)
-                    return (link: link, others: Array(others.prefix(Self.namedLimit)), replaced: post.replaced)
+                    return (link: link, others: Array(others.prefix(Self.namedLimit)), post: post)
                 }
             }
         }
         let (snapshot, records) = (try await node.current(), records)
-        return try made.map { link, others, replaced in
+        return try made.map { link, others, post in
             guard let posting = snapshot.posting(here: link.file) else {
                 throw AdminError(.conflict, "“\(link.name)” was withdrawn or has expired while it was being posted.")
             }
@@ -73,8 +74,9 @@ extension Library: PublishingOperations {
             if let claims = store.readIndex({ $0.detailed[link.file] }), claims.soleOwner(at: now()) == nil {
                 posted.budgetID = link.file.id(for: claims.budgetOwner(of: link, at: now()))
             }
+            posted.repaired = post.isRepair ? ClaimView(link, records, snapshot) : nil
             posted.otherClaims = others.map { ClaimView($0, records, snapshot) }
-            let files = Set(replaced.map(\.file)).sorted()
+            let files = Set(post.replaced.map(\.file)).sorted()
             posted.replacedFiles = files.filter { !$0.isPrivate } + files.filter(\.isPrivate)
             return posted
         }
@@ -85,6 +87,27 @@ extension Library: PublishingOperations {
         let isReplacing: Bool
         /// The links that a new private one takes the place of.
         var replaced: [Claim] = []
+        /// Whether it only brings back the bytes for the arrival's claim, which exists.
+        var isRepair = false
+    }
+
+    /// The operator is told to post a lost file again, and may not know that it was private, a draft or for a list. That
+    /// must not make it public.
+    private func repair(with file: IngestedFile) async throws -> LinkPost? {
+        let (content, snapshot) = (file.digests.fileID, try await node.recent())
+        for link in [nil] + contents.privateLinks(to: content).map(Optional.some) {
+            let id = link?.file ?? content
+            guard snapshot.posting(here: id) != nil, link == nil || !snapshot.isWhole(here: id) else { continue }
+            let claims = try await liveClaims(on: id)
+            // The operator's own link keeps its list anyway.
+            let isOpen = claims.contains {
+                $0.kind == .link && $0.owner == .nodeOperator || !$0.isUnreleased && $0.terms.list == nil
+            }
+            guard link != nil || !isOpen else { return nil }
+            guard !snapshot.isWhole(here: id), let claim = claims.first else { continue }
+            return LinkPost(arrival: Arrival(file: file, link: link, claim: claim), isReplacing: false, isRepair: true)
+        }
+        return nil
     }
 
     private func plan(_ request: PostRequest, of file: IngestedFile) async throws -> LinkPost {
@@ -97,6 +120,7 @@ extension Library: PublishingOperations {
             ),
             since: now())
         guard request.isPrivate else {
+            if !request.isReplacing, request.account == nil, let repair = try await repair(with: file) { return repair }
             return LinkPost(arrival: Arrival(file: file, link: nil, claim: claim), isReplacing: request.isReplacing)
         }
         var earlier: [Claim] = []

@@ -85,14 +85,20 @@ extension Library {
         return new
     }
 
-    /// Lists the scheduled publications whose time has come.
+    /// Lists the scheduled publications whose time has come. One whose file was lost waits until that is back.
     public func releaseScheduled() async {
         let now = now()
         await background.attempt("release scheduled episodes") {
             guard read({ $0.index.nextRelease <= now }) else { return }
+            let snapshot = try await node.recent()
+            let due = records.publications.all.filter {
+                $0.hold == .scheduled && !$0.isWithdrawn && $0.shownDate <= now
+                    && (snapshot.isWhole(here: $0.file) || snapshot.posting(here: $0.file) == nil)
+            }.map(\.id)
+            guard !due.isEmpty else { return }
             try await change { records in
-                for due in records.publications.all where due.hold == .scheduled && !due.isWithdrawn {
-                    records.publications[due.id]?.schedule(asDraft: false, at: now)
+                for id in due where records.publications[id]?.hold == .scheduled {
+                    records.publications[id]?.schedule(asDraft: false, at: now)
                 }
             }
         }

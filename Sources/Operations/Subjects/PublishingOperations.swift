@@ -28,6 +28,8 @@ public struct PostedLink: Sendable {
     public var otherClaims: [ClaimView] = []
     /// The files with the same content to which the operator's links have ended.
     public var replacedFiles: [FileID] = []
+    /// Set if the post has made no link, and has only brought back the lost bytes of this claim.
+    public var repaired: ClaimView?
 
     public init(_ posting: Posting) { (self.posting, expires, budgetID) = (posting, posting.expires, posting.file) }
 }
@@ -111,6 +113,9 @@ extension NodeSnapshot {
             kept: KeptPropertiesView(posting, beside: question), earlier: earlierPost(earlier, followedBy: posting))
         if let account = posted.account { view.link += "?by=\(account)" }
         view.otherClaims = posted.otherClaims.isEmpty ? nil : posted.otherClaims
+        if let claim = posted.repaired {
+            (view.link, view.repaired, view.isPrivate) = (claim.link, claim, posting.file.isPrivate ? true : nil)
+        }
         view.budget = facts.budgets[posted.budgetID]
         view.formats = formats(of: view.link)
         return view

@@ -192,6 +192,8 @@ public struct PostedView: Codable, Equatable, Sendable {
     /// Nil unless the file was posted here with a budget.
     public var budget: FileBudgetView?
     public var formats: FormatLinks?
+    /// Set if the file was lost, and is not public. The post has then only brought back its bytes, and `link` is the earlier one.
+    public var repaired: ClaimView?
 }
 
 /// The properties of a file whose content was posted here before, with another name, type or expiry. The earlier name

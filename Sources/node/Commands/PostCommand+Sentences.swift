@@ -60,6 +60,11 @@ extension PostCommand {
     /// Explains that other claims share the file.
     /// - Parameter isNamed: whether the file gets a stable name, which may be among the others and have an expiry.
     static func sentences(beside others: [ClaimView], _ view: PostedView, isNamed: Bool) -> String {
+        guard others.contains(where: { $0.isDraft != true }) else {
+            return
+                "This content is waiting here to be published as \(others.names). That stays as it is, but everybody with this "
+                + "link can download it now, and members may hold copies."
+        }
         let same = others.first { other in
             FileLink(other.link).map { $0.account == nil && [$0.name, other.postedAs].contains(view.name) } == true
         }

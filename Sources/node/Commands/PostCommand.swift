@@ -212,6 +212,11 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     private func remark(on view: PostedView, from source: PostSource, _ daemon: DaemonClient) async {
+        if let claim = view.repaired {
+            return Terminal.remark(
+                "The lost file \(claim.shownName) is whole again, with its earlier link and terms. It was not public, and still is not; "
+                    + "to give it a public link too, post it once more.")
+        }
         if let budget = view.budget {
             Terminal.remark("The budget of “\(view.name)” is \(budget.summary).")
         } else if budget != nil {
@@ -325,8 +330,11 @@ struct PostCommand: AsyncParsableCommand {
         let known = try await daemon.files(matching: search).filter {
             ($0.isPrivate == true) == isPrivate && !(isPrivate && replace)
         }
-        if sources.count == 1, !replace {
-            parameters["earlier"] = known.first { $0.isPostedHere && $0.length == total }.map { "\($0.id)" }
+        if sources.count == 1, !replace, let earlier = known.first(where: { $0.isPostedHere && $0.length == total }) {
+            // Only the operator's own link passes on its terms.
+            let detail: FileDetailView? = try? await daemon.ask("\(AdminAPI.Path.files)/\(earlier.id)")
+            let isLinked = detail?.claims?.contains { $0.kind == .link && $0.account == nil } ?? true
+            parameters["earlier"] = isLinked ? "\(earlier.id)" : nil
         }
         let estimate = try await estimate(parameters, daemon)
         let what = sources.count == 1 ? "“\(sources[0].name)”" : "\(sources.count) files"

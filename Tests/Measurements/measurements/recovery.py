@@ -5,9 +5,11 @@ import subprocess
 import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from harness import shows
 from harness.figures import Broken, Figures
 from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, free_ports, until
 from harness.source_scene import Reading, write
@@ -256,10 +258,35 @@ def from_stale_member(nodes: list[Node], folder: Path, figures: Figures) -> None
     publisher.expect_state("once the others are back", wanted, figures)
 
 
+def without_copies(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, member = nodes
+    show, secret, episode = account(node, "show"), write(folder / "secret.bin", LENGTH), shows.mp3(3)
+    link = node.succeed("post", "--private", "--replicas", "0", str(folder / "secret.bin"))
+    (folder / "planned.mp3").write_bytes(episode)
+    page = show.publish("planned.mp3", episode, date="2090-01-01T10:00")["page"]
+    key = node.succeed("recovery-key")
+    until(TIMEOUT, lambda: bool((view := node.ask("status")["recovery"])["holders"]) and "unsavedSince" not in view, "all is saved")
+    erase(node)
+    figures.expect("`restore` names the lost files", restore(node, key, "--from", member.url).stderr.count("had no copies"), 2)
+    start(node)
+    soon = (datetime.now(UTC) + timedelta(seconds=8)).isoformat(timespec="seconds")
+    figures.expect("an episode is scheduled for soon", show.submit_files(page, date=soon).status, 303)
+    time.sleep(10)
+    figures.expect("the feed has an episode whose file is lost", "planned.mp3" in show.request("GET", "/show/feed.xml").text, False)
+    figures.expect("a plain `post` prints the private link", node.succeed("post", str(folder / "secret.bin")), link)
+    figures.expect("  it works again", Reading(link).finish().body == secret, True)
+    [view] = node.ask("post", str(folder / "planned.mp3"))
+    figures.expect("the episode gets no further link", (view["repaired"]["name"], len(node.ask("show", view["id"])["claims"])), ("show/planned.mp3", 1))
+    until(TIMEOUT, lambda: "planned.mp3" in show.request("GET", "/show/feed.xml").text, "the episode appears")
+    figures.expect("files at the node", len(node.ask("list")), 2)
+    figures.expect("a second `post` makes a public link", node.succeed("post", str(folder / "secret.bin")) != link, True)
+
+
 PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
     "The recovery key": (with_key, 5),
     "An older backup": (from_backup, 3),
     "A backup is tried out": (beside_trial, 3),
+    "Files without copies": (without_copies, 2),
     "A member that was away": (from_stale_member, 4),
 }
 
