@@ -22,18 +22,19 @@ public struct RecoveryView: Codable, Equatable, Sendable {
     public func sentence(option: String = "") -> String {
         let files = HumanReadable.count(filesOnlyHere, "file", "files") + " (\(bytesOnlyHere)) that no other place has"
         let places = holders.map { ($0.name ?? "\($0.id.short)").printable } + [store].compactMap(\.self)
+        let lost = [
+            filesOnlyHere > 0 ? files : nil, unsavedSince.map { "the changes since \(HumanReadable.time($0))" },
+        ]
+        .compactMap(\.self)
         guard !places.isEmpty || !wasSaved else {
-            return "you would depend on the recovery key, and on members or a store that this node cannot reach now"
-                + (filesOnlyHere > 0 ? ", and would lose \(files)" : "")
+            return
+                "you would depend on the recovery key, and on members or a store that this node does not keep current now"
+                + (lost.isEmpty ? "" : ", and would lose \(lost.joined(separator: ", and "))")
         }
         guard !places.isEmpty else {
             return "you would lose this node with its accounts and links\(filesOnlyHere > 0 ? ", and \(files)" : ""), "
                 + "unless you have a backup; no member or store has its records"
         }
-        let lost = [
-            filesOnlyHere > 0 ? files : nil, unsavedSince.map { "the changes since \(HumanReadable.time($0))" },
-        ]
-        .compactMap(\.self)
         let outcome = "you would lose \(lost.isEmpty ? "nothing" : lost.joined(separator: ", and "))"
         let way = "the node's records are encrypted at \(places.joined(separator: ", "))"
         return isKeyShown

@@ -102,7 +102,11 @@ extension LocalNode {
                 try await client.download(request, paying: nil, accepting: accepting, into: sink)
             }
             await bucket.check()
-            if let problem = bucket.problem { throw AdminError(.failed, problem) }
+            if let problem = bucket.problem {
+                throw AdminError(
+                    .failed,
+                    problem + " For this command, give these settings as --from, --endpoint, --region and --keys.")
+            }
             try await search.ask(BucketVault(bucket, of: identity.nodeID))
             (name, advice) = (
                 "\(settings.url) does not have",
@@ -117,7 +121,7 @@ extension LocalNode {
     private static func sentence(on failure: CallFailure, at url: String) -> String {
         switch failure {
         case .refused(status: 403):
-            "The node at \(url) does not take this key for a member's; check that it is another node of the same network, and that the key is the latest."
+            "The node at \(url) does not take this key for a member's; check that it is another node of the same network, that the key is the latest, and that your node is not banned."
         case .refused(status: 429), .refused(status: 503): "The node at \(url) cannot answer now; try another member."
         case .refused, .malformed:
             "No node of version 0.4 or later answers at \(url), or this machine's clock is wrong; check both, or try another member."
@@ -126,6 +130,7 @@ extension LocalNode {
     }
 
     static func sentences(onMissing postings: [Posting], of own: NodeID) -> [String] {
+        let postings = postings.filter { $0.length > .zero }
         let lost = postings.filter { $0.audience.limit(Int($0.replicas), beside: own) == 0 }
         var sentences = lost.prefix(namedLimit).map {
             "“\($0.name)” (\($0.file.description.prefix(8))) had no copies; post it again."

@@ -119,6 +119,11 @@ extension LocalNode {
         where access(path, R_OK) != 0 && access(path.replacing(directory.path, with: draft.path), R_OK) != 0 {
             gaps.append("The settings refer to \(path), which cannot be read here.")
         }
+        if settings.store != nil {
+            gaps.append(
+                "Once this is the node in service, run `\(program) take-over`; until then, it saves no records in its store."
+            )
+        }
         return RestoredNode(
             id: identity.nodeID, used: ledger.leased.sum, periodEnds: ledger.period.ends, gaps: gaps,
             hasVault: vault.isKeptElsewhere)

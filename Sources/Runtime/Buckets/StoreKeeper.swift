@@ -51,7 +51,7 @@ final class StoreKeeper: Sendable {
     var problem: String? {
         guard case let urls = foreign.sorted(), !urls.isEmpty else { return nil }
         return
-            "This node deletes nothing in \(urls.joined(separator: " and ")), since it was restored or copied, or a copy "
+            "This node deletes nothing in \(urls.joined(separator: " and ")), and does not save its records there, since it was restored or copied, or a copy "
             + "of it has used that bucket. If no other copy is in service, run `\(program) take-over`."
     }
 

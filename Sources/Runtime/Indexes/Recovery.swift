@@ -1,6 +1,7 @@
 import Catalogue
 import Indexes
 import Library
+import Membership
 import Operations
 import Overlay
 import Primitives
@@ -22,27 +23,30 @@ final class Recovery: RecoveryOperations {
         isKeyShown = Mutex(try database.setting(Self.shownKey) == "\(vault.context.own)")
     }
 
-    func view(of catalogue: FileCatalogue) async -> RecoveryView {
+    func view(of overlay: OverlayNode) async -> RecoveryView {
+        // Members give a banned node neither its vault nor its files.
+        let isBanned = overlay.membership.ownBan != nil
         var view = RecoveryView()
         view.isKeyShown = isKeyShown.withLock(\.self)
         let changes = vault.context.changes.published
         vault.shared.withLock { shared in
-            (view.holders, view.store) = (shared.holders.map(\.node), shared.store?.url)
-            view.wasSaved = shared.saved.isKeptElsewhere
+            (view.holders, view.store) = (isBanned ? [] : shared.holders.map(\.node), shared.store?.url)
+            view.wasSaved = isBanned ? shared.saved.store != nil : shared.saved.isKeptElsewhere
             view.unsavedSince = shared.unsaved.after < changes ? shared.unsaved.since ?? SystemClock.wallTime : nil
         }
-        if onlyHere.withLock(\.until) <= .now { await count(catalogue) }
+        if onlyHere.withLock(\.until) <= .now { await count(overlay.catalogue, countsCopies: !isBanned) }
         (view.filesOnlyHere, view.bytesOnlyHere, _) = onlyHere.withLock(\.self)
         return view
     }
 
     /// It goes through all files, so its result is kept for fifty times as long as it takes.
-    private func count(_ catalogue: FileCatalogue) async {
+    private func count(_ catalogue: FileCatalogue, countsCopies: Bool) async {
         let (start, ofSources) = (ContinuousClock.now, await vault.context.library.filesOfSources())
         let (remote, lost) = (buckets.store.context.remote, buckets.store.lost)
         var (files, bytes) = (0, ByteCount.zero)
         catalogue.entries.summarise { file, summary in
-            guard summary.state == .own, !summary.hasCopy, remote[file] == nil || lost.contains(file),
+            guard summary.state == .own, summary.length > .zero, !summary.hasCopy || !countsCopies,
+                remote[file] == nil || lost.contains(file),
                 !ofSources.contains(file)
             else { return }
             (files, bytes) = (files + 1, bytes + summary.length)
@@ -54,8 +58,8 @@ final class Recovery: RecoveryOperations {
         let context = vault.context
         try await context.writeQueue.perform { try $0.set("\(context.own)", for: Self.shownKey) }
         isKeyShown.withLock { $0 = true }
-        guard let catalogue = await context.inbox.ask({ $0.catalogue }) else { throw CancellationError() }
-        return RecoveryKeyView(key: vault.key.text, recovery: await view(of: catalogue))
+        guard let overlay = await context.inbox.ask({ $0 }) else { throw CancellationError() }
+        return RecoveryKeyView(key: vault.key.text, recovery: await view(of: overlay))
     }
 
     func takeOver() async throws -> TakeoverView {

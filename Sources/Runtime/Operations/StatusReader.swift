@@ -77,7 +77,7 @@ struct StatusReader: StatusOperations {
         facts.sources = library.sources.counts
         facts.lostFiles = buckets.store.lost
         facts.offersTorrents = settings.torrents
-        (facts.recovery, facts.names) = (await recovery.view(of: overlay.catalogue), names?.view)
+        (facts.recovery, facts.names) = (await recovery.view(of: overlay), names?.view)
         facts.namesOfMembers = library.names.ofMembers.union(facts.names?.taken ?? [])
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
