@@ -1,3 +1,4 @@
+import Catalogue
 public import Edge
 import Foundation
 import Indexes
@@ -198,6 +199,18 @@ extension Library {
             return nil
         }
         return sharesBucket(ofSource: shelf.name) ? nil : shelf
+    }
+
+    /// The member's account that may list a file.
+    /// - Parameter account: the one that the file's link names.
+    public func shelf(listing file: FileID, of publisher: NodeID, by account: String?, at head: HTTPRequestHead) async
+        -> MemberShelf?
+    {
+        guard publisher != own, !file.isPrivate, names.isNetworkName(head.hostName) else { return nil }
+        let name = if let account { account } else { await names.account(listing: file, at: publisher) }
+        return name.flatMap { shelf(named: $0, at: head) }.flatMap {
+            $0.publisher == publisher && !$0.isDenied ? $0 : nil
+        }
     }
 
     /// Nodes that have the same bucket as a source all answer for it themselves.

@@ -11,6 +11,8 @@ enum NameKey: UInt8 {
     case channel = 0x63
     /// `ItemEntry`, by the publication's ID.
     case item = 0x65
+    /// The account whose item a file's plain link is. Its key has the file's ID in place of an owner.
+    case file = 0x66
     /// `NamedEntry`
     case stableName = 0x6E
     /// `PathEntry`

@@ -123,6 +123,17 @@ public final class NetworkNames: Sendable {
         }
     }
 
+    /// The account for which a publisher lists a file under its plain link.
+    func account(listing file: FileID, at publisher: NodeID) async -> String? {
+        guard let store = state.withLock({ $0.indexes[publisher] == nil ? nil : $0.setup?.store }) else { return nil }
+        let name = try? await store.perform { store in
+            try store.read(IndexPointer.Key(.names, of: publisher), atMost: Self.readLimits.entry) { index, _ in
+                try index.value(at: NameKey.file.of("\(file)"))
+            } ?? nil
+        }
+        return name.map { String(decoding: $0, as: UTF8.self) }
+    }
+
     /// An entry, and the version that its tree has at the same moment.
     func entry(_ kind: NameKey, _ rest: String, in shelf: MemberShelf) async throws -> (
         value: [UInt8]?, treeVersion: Int

@@ -42,14 +42,15 @@ public struct OwnNames: Sendable {
             records.channels.all.filter { since[$0.account] != nil && sources[$0.account] == nil }.map {
                 (NameKey.channel.of($0.account, $0.collection ?? ""), Array(try encoder.encode(entry(of: $0))))
             })
+        var plainLinks: [FileID: String] = [:]
         for channel in accounts.compactMap({ records.channels[$0] }) {
-            try add(
-                records.listing(of: channel, snapshot).items.compactMap { item in
-                    try ItemEntry(item).map {
-                        (NameKey.item.of(channel.account, item.publication.id), Array(try encoder.encode($0)))
-                    }
-                })
+            let items = records.listing(of: channel, snapshot).items.compactMap { item in
+                ItemEntry(item).map { (item.publication.id, $0) }
+            }
+            try add(items.map { (NameKey.item.of(channel.account, $0), Array(try encoder.encode($1))) })
+            for (_, item) in items where !item.link.namesOwner { plainLinks[item.link.file] = channel.account }
         }
+        try add(plainLinks.map { (NameKey.file.of("\($0)"), Array($1.utf8)) })
         try add(
             records.index.byName.filter { since[$0.key.account] != nil && sources[$0.key.account] == nil }.map {
                 (NameKey.stableName.of($0.account, $0.name), entry(of: $1).wireBytes)

@@ -58,15 +58,13 @@ extension Records {
 }
 
 extension Visit {
-    /// - Parameter link: at this node, with the file's name.
-    func preview(of link: FileLink, type: String, _ publication: Publication?, _ snapshot: NodeSnapshot) -> LinkPreview
-    {
-        let cover = records.cover(of: publication, snapshot)
-        return LinkPreview(
-            title: publication?.shownTitle ?? link.name, summary: publication?.summary ?? "",
-            site: publication.flatMap(records.channel)?.title ?? site.settings.name,
-            page: link.page, image: cover?.link(in: snapshot)?.description, imageFacts: cover?.media?.image,
-            media: PlayerKind(type).map { ($0, link) })
+    /// - Parameter link: with the file's name.
+    func preview(of link: FileLink, type: String, _ description: FileDescription?) -> LinkPreview {
+        LinkPreview(
+            title: description?.publication.shownTitle ?? link.name, summary: description?.publication.summary ?? "",
+            site: description?.channel?.title ?? site.settings.name, page: link.page,
+            image: description?.cover?.description,
+            imageFacts: description?.coverFacts?.image, media: PlayerKind(type).map { ($0, link) })
     }
 
     func embedding() async throws -> WebResponse {
@@ -115,10 +113,13 @@ extension Visit {
             isClaimedByMember: snapshot.isPostedByMember(link.target))
         guard permit.access.refusal == nil else { throw HTTPError.notFound }
         let publication = permit.publication(for: nil).flatMap { records.publications[$0] }
-        (link.node, link.name) = (snapshot.siteURL, permit.name ?? posting.name)
-        return preview(
-            of: publication?.link(in: snapshot) ?? link, type: publication?.shownType ?? posting.mediaType,
-            publication, snapshot
+        let description = await description(
+            of: link.target, from: posting.publisher, as: publication, by: link.account, snapshot)
+        (link.node, link.name) = (
+            description?.site ?? snapshot.siteURL, permit.name ?? description?.publication.name ?? posting.name
         )
+        return preview(
+            of: publication?.link(in: snapshot) ?? link, type: description?.publication.shownType ?? posting.mediaType,
+            description)
     }
 }

@@ -24,25 +24,31 @@ extension Visit {
         }.flatMap { records.publications[$0] }
     }
 
-    /// Every node shows this page for every file of the network. Only the publisher's node knows the file's title,
-    /// description and image.
+    /// Every node shows this page for every file of the network. The file's title, description and image are known at its
+    /// publisher, and at the network's name.
     func readersFilePage() async throws -> WebResponse {
         guard let file = request.file else { throw HTTPError.notFound }
         var snapshot = try await site.node.recent()
         if snapshot.posting(of: file.id) == nil { snapshot = try await site.node.current() }
-        let (text, posting, publication) = (language, snapshot.posting(of: file.id), linkedPublication)
-        guard var link = FileLink("\(snapshot.siteURL)/f/\(parameters[0])/") else { throw HTTPError.notFound }
+        let account = request.head.publishingAccount
+        let description = await description(
+            of: file.id, from: file.publisher, as: linkedPublication, by: account, snapshot)
+        let (text, posting, publication) = (language, snapshot.posting(of: file.id), description?.publication)
+        guard var link = FileLink("\(description?.site ?? snapshot.siteURL)/f/\(parameters[0])/") else {
+            throw HTTPError.notFound
+        }
         let permit = site.library.permit(
             for: file.id, of: file.publisher, linkedAs: [], by: request.head.publishingAccount,
             isClaimedByMember: file.isClaimedByMember)
         (link.name, link.account) = (permit.name ?? file.name, permit.ownerInLinks)
+        if linkedPublication == nil, let publication { (link.name, link.account) = (publication.name, account) }
         let (path, type) = (link.path, publication?.shownType ?? file.mediaType)
-        let (player, cover) = (PlayerKind(type), records.cover(of: publication, snapshot)?.link(in: snapshot)?.path)
+        let (player, cover) = (PlayerKind(type), description?.cover?.path)
         let isPicture = Self.pictureTypes.contains(type) && file.length <= Self.previewLimit
-        var preview = preview(of: link, type: type, publication, snapshot)
+        var preview = preview(of: link, type: type, description)
         if isPicture { preview.image = "\(link)" }
 
-        let channel = publication.flatMap(records.channel)
+        let channel = description?.channel
         let subscription: Markup? = channel.map {
             #"<a class="button plain" href="\#($0.feedPath)">\#(text.word(.subscribe))</a>"#
         }
@@ -54,7 +60,7 @@ extension Visit {
             (permit.access.expires ?? posting?.expires).map { "\(text.word(.expires)) \(text.date($0))" },
             file.id.isPrivate ? text.word(.privateLink) : nil,
         ].compactMap(\.self)
-        let oEmbed = "\(snapshot.siteURL)/-/oembed?url=\(PercentEncoding.encode(link.page))"
+        let oEmbed = "\(link.node)/-/oembed?url=\(PercentEncoding.encode(link.page))"
         let page = Page(
             title: preview.title, lead: "\(markup: origin)\(each: lines.map { "<br>\($0)" })",
             content: """
@@ -63,7 +69,7 @@ extension Visit {
                 \(markup: publication?.isListed == true ? subscription : nil)</p>
                 \(if: file.length >= Self.leastVerified, verifiedDownload(of: file, at: path))
                 \(markup: .notes(preview.summary))
-                <div class="folds">\(markup: details(of: file, called: link.name, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
+                <div class="folds">\(markup: details(of: file, called: link.name, publication, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
                 \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })</div>
                 """, language: text,
             head: #"\#(markup: preview.tags)<link rel="alternate" type="application/json+oembed" href="\#(oEmbed)">"#,
@@ -72,13 +78,15 @@ extension Visit {
         return page.response(.ok, at: site.settings)
     }
 
-    private func details(of file: RoutingFile, called name: String, _ snapshot: NodeSnapshot) -> Markup {
+    private func details(
+        of file: RoutingFile, called name: String, _ publication: Publication?, _ snapshot: NodeSnapshot
+    ) -> Markup {
         let text = language
         let copies =
             file.holders.count { $0.isComplete && $0.id != snapshot.facts.id } + (file.own == .complete ? 1 : 0)
         let facts: [(ReaderWord, String?)] = [
             (.size, text.size(file.length)), (.publisher, snapshot.name(of: file.publisher).shown),
-            (.published, (linkedPublication?.shownDate ?? file.postedAt).map { text.date($0) }),
+            (.published, (publication?.shownDate ?? file.postedAt).map { text.date($0) }),
             (.copies, text.copies(copies)),
         ]
         let rows: [Markup] = facts.compactMap { word, value in

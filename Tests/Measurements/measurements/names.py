@@ -2,6 +2,7 @@
 
 import lzma
 import os
+import re
 import sys
 import time
 from contextlib import ExitStack
@@ -51,12 +52,12 @@ class Member(Node):
         self.start("join", invite=inviting.succeed("invite")) if inviting else self.start()
         until(TIMEOUT, self.is_up, f"{self.name} answers")
 
-    def get(self, path: str, site: str = SITE) -> tuple[int, bytes]:
+    def get(self, path: str, site: str = SITE, options: str = "") -> tuple[int, bytes]:
         """As a reader for whom the network's name leads here."""
         target = self.world.folder / "answer"
         target.write_bytes(b"")
         status = self.world.run(
-            f"curl -sL -m 20 --cacert \"$AUTHORITY\" --resolve {NAME}:443:{self.where.address} -o {target} -w '%{{http_code}}' '{site}{path}' || true"
+            f"curl -sL -m 20 {options} --cacert \"$AUTHORITY\" --resolve {NAME}:443:{self.where.address} -o {target} -w '%{{http_code}}' '{site}{path}' || true"
         )
         return int(status), target.read_bytes()
 
@@ -95,7 +96,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     with ExitStack() as stack:
         world = World(program, folder.path, stack)
         stack.callback(world.run, "gpgconf --kill gpg-agent")
-        for part in (large_tree,) if LONG else (publishing, second_publisher, released_member, publisher_dies, ban):
+        for part in (large_tree,) if LONG else (publishing, second_publisher, blocked_member, released_member, publisher_dies, ban):
             figures.title((part.__doc__ or "").rstrip("."))
             part(world, figures)
 
@@ -121,6 +122,9 @@ def publishing(world: World, figures: Figures) -> None:
     figures.expect("links without the network's name", [link for link in links if not link.startswith(SITE)], [])
     for path in "/show/feed.xml", "/show/none.mp3", "/project/apt/InRelease", "/project/apt/InRelease.sha256", "/project/none/a":
         figures.expect(f"different answers for {path}", len(world.answers(path)), 1)
+    page = re.findall(rb"<link>(.*?/f/.*?)</link>", anna.get("/show/feed.xml")[1])[0].decode()
+    heads = {tuple(re.findall(rb'<h1.*?</h1>|<meta property="og:[^>]*>|feed.xml|noindex', node.get(page, "", "-H Accept:text/html")[1])) for node in world.nodes}
+    figures.expect("different pages of an episode; they have its title", (len(heads), all(b"&lt;b&gt;2" in b"".join(head) for head in heads)), (1, True))
     figures.expect("pages that list a folder", [b">InRelease<" in page for _, page in (node.get("/project/apt/") for node in world.nodes)], [True] * 4)
     figures.expect("a source's file", world.answers("/files/big.zip") == {(200, site)}, True)
     until(TIMEOUT, lambda: all(file["replicas"] >= 2 for file in anna.ask("list")), "all files have copies")
@@ -137,6 +141,20 @@ def second_publisher(world: World, figures: Figures) -> None:
     until(TIMEOUT, lambda: "another publisher has “show”" in ben.succeed("status"), "`status` says so")
     figures.expect("  it works there", ben.get("/show/latest.mp3", site) == (200, own), True)
     figures.expect("  the name stays the first one's at all nodes", world.answers("/show/latest.mp3") == {(200, first)}, True)
+
+
+def blocked_member(world: World, figures: Figures) -> None:
+    """The publisher can open no connection to a node that answers for the name."""
+    anna, _, carl, _ = world.nodes
+    rule = "ipproto", "tcp", "to", carl.where.address, "dport", "8080", "prohibit"
+    output(*anna.where.inside, "ip", "rule", "add", *rule)
+    content = write(world.folder / "blocked.bin")
+    anna.succeed("post", "--as", "project/blocked.bin", str(world.folder / "blocked.bin"))
+    until(TIMEOUT, lambda: "have not reached carl" in anna.succeed("status"), "`status` names it")
+    figures.expect("`status` names the nodes that lack a change", [node["name"] for node in anna.ask("status")["names"]["behind"]], ["carl"])
+    output(*anna.where.inside, "ip", "rule", "del", *rule)
+    until(TIMEOUT, lambda: world.answers("/project/blocked.bin") == {(200, content)}, "it arrives")
+    until(TIMEOUT, lambda: "have not reached" not in anna.succeed("status"), "`status` no longer names it")
 
 
 def released_member(world: World, figures: Figures) -> None:
@@ -218,6 +236,12 @@ def ban(world: World, figures: Figures) -> None:
     figures.expect("a denied file, there and elsewhere", [node.get("/carls/a.mp3")[0] for node in (ben, dora)], [451, 200])
     anna.succeed("ban", carl.ask("status")["id"])
     until(3 * TIMEOUT, lambda: dora.get("/carls/feed.xml")[0] == 404, "a banned member's feed ends")
+    figures.expect("a banned member's stable name and page", [dora.get(path)[0] for path in ("/carls/a.mp3", "/carls/")], [404, 404])
+    until(TIMEOUT, lambda: "ban" in carl.ask("status"), "it learns of the ban")
+    figures.expect("  what it would lose: holders, files", [carl.ask("status")["recovery"][key] for key in ("holders", "filesOnlyHere")], [[], 1])
+    anna.succeed("ban", "--undo", carl.ask("status")["id"])
+    until(3 * TIMEOUT, lambda: dora.get("/carls/a.mp3")[0] == 200, "its name works again")
+    figures.expect("  once the ban is lifted", dora.get("/carls/a.mp3") == (200, content), True)
 
 
 def large_tree(world: World, figures: Figures) -> None:
@@ -237,6 +261,7 @@ def large_tree(world: World, figures: Figures) -> None:
 
     settle()
     figures.figure("the indexes at each other node", f"{(others[0].data / 'indexes.sqlite').stat().st_size / 1e6:.0f} MB")
+    figures.figure("the publisher has paid for copies", f"{anna.spent('replication') / 1e6:.0f} MB")
     for _ in range(3):
         before, content = [node.received() for node in others], write(root / path, 40)
         anna.succeed("post", "--replicas", "0", "--as", f"project/{path}", str(root / path))
