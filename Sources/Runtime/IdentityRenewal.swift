@@ -79,7 +79,8 @@ struct IdentityRenewal: Sendable {
         return Dictionary(own.map { ($0.file, $0) }) { first, _ in first }
     }
 
-    private func fileChanges(in restored: RestoredState, at now: WallTime) -> [StoredCatalogueChange] {
+    /// The postings signed with the new key, and the withdrawals of those of the old key.
+    func fileChanges(in restored: RestoredState, at now: WallTime) -> [StoredCatalogueChange] {
         // Unsigned withdrawals are dropped, because the withdrawals below cover them.
         var changes = restored.owed.map { StoredCatalogueChange.withdrawalToSignRemoved($0.file) }
         let earlier = ownWithdrawals(in: restored)

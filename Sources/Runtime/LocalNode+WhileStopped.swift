@@ -28,8 +28,7 @@ extension LocalNode {
     }
 
     /// Makes the node leave its network, without telling the members. Afterwards the node is alone in a new network.
-    /// The node always keeps its allowance record. A node that is not the founder also keeps its identity and postings.
-    /// The founder must withdraw its postings first, and gets a new identity. Copies held for others are deleted.
+    /// It keeps its allowance record and its postings, and a founder gets a new identity. Copies held for others are deleted.
     /// - Throws: a sentence for the operator, for example if there is no network to leave. In that case, nothing has
     ///   changed.
     public static func leave(_ data: String) throws {

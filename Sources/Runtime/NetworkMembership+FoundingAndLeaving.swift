@@ -39,18 +39,14 @@ extension NetworkMembership {
     /// whether the node has left. If so, the change of identity is finished; otherwise, it is undone. At worst, some
     /// files without a record remain on disk.
     func leave(_ identity: Identity, _ directory: DataDirectory, _ database: Database, _ folder: PieceFolder) throws {
-        let isFounder = certificate == nil
-        var next = identity
-        if isFounder {
-            try LeavingGate.checkNothingPosted(database.posted().count)
-            next = Identity.generate()
-            try directory.prepare(successor: IdentityKeys(next))
-        } else {
-            try LeftNetwork.note(founder, in: database)
-        }
-        let own = NetworkMembership(foundedBy: next, cardVersion: cardVersion)
-        let files = try database.leaveNetwork(founding: own, keepsPosted: !isFounder)
-        if isFounder { try directory.succeed(keepingOldAs: identity.nodeID.short.description) }
+        try LeftNetwork.note(founder, in: database)
+        let renewal = certificate == nil ? IdentityRenewal(old: identity) : nil
+        let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
+        if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }
+        let own = NetworkMembership(foundedBy: renewal?.new ?? identity, cardVersion: cardVersion)
+        let files = try database.leaveNetwork(founding: own, renewed: renewed ?? [])
+        if renewal != nil { try directory.succeed(keepingOldAs: identity.nodeID.short.description) }
+        try VaultState.noteLeaving(in: database, keepsStore: renewal == nil)
         for file in files { try folder.discard(file) }
     }
 }

@@ -111,7 +111,7 @@ private typealias Database = Storage::Database
         try database.write([.holding(.withdrawalToSignRemoved(draft(2, by: 1, sequence: 1).file))])
         #expect(try database.load().owed == [draft(1, by: 1, sequence: 2), draft(3, by: 2, sequence: 1)])
         let own = NetworkMembership(founder: node(1), networkKey: .zero, certificate: nil, cardVersion: 3)
-        _ = try database.leaveNetwork(founding: own, keepsPosted: true)
+        _ = try database.leaveNetwork(founding: own)
         #expect(try database.load().owed == [draft(1, by: 1, sequence: 2)])
     }
 

@@ -79,7 +79,7 @@ import Testing
 
         let alone = NetworkMembership(
             founder: node(1), networkKey: Bytes32(1, 2, 3, 4), certificate: nil, cardVersion: 4)
-        #expect(try database.leaveNetwork(founding: alone, keepsPosted: true) == [others.file])
+        #expect(try database.leaveNetwork(founding: alone) == [others.file])
         #expect(try database.leftovers() == [others.file], "until their bytes are gone")
         for database in [database, try Storage::Database(at: scratch.path + "/potluck.sqlite")] {
             #expect(try database.membership() == alone)
@@ -91,18 +91,6 @@ import Testing
             #expect(restored.news == [] && restored.holdings == [own] && restored.lastVersion == 7)
             #expect(restored.denials == [.publisher(node(5)): .unwanted] && restored.ledger == ledger(100))
         }
-    }
-
-    @Test func `leaving under another identity keeps nothing that the old one posted`() throws {
-        let (own, others) = (holding(of: [1], isOwn: true), holding(of: [2]))
-        try database.write([.holding(.holding(own)), .holding(.holding(others)), .ledger(ledger(100))])
-        let alone = NetworkMembership(
-            founder: node(7), networkKey: Bytes32(1, 2, 3, 4), certificate: nil, cardVersion: 4)
-        let dropped = try database.leaveNetwork(founding: alone, keepsPosted: false)
-        #expect(Set(dropped) == [own.file, others.file])
-        #expect(try database.leftovers() == [own.file, others.file])
-        let restored = try database.load()
-        #expect(restored.holdings == [] && restored.ledger == ledger(100))
     }
 
     @Test func `settings are kept replaced and forgotten`() throws {

@@ -90,7 +90,7 @@ import Testing
         try database.enter(network(2), certificates: [], table: [], settings: [:])
         #expect(try database.load().statements == [])
         try database.write([.member(.statement(try charter()))])
-        _ = try database.leaveNetwork(founding: network(3), keepsPosted: true)
+        _ = try database.leaveNetwork(founding: network(3))
         #expect(try database.load().statements == [])
     }
 }

@@ -38,6 +38,14 @@ struct VaultState: Codable, Equatable, Sendable {
         try database.set(String(decoding: JSONEncoder().encode(self), as: UTF8.self), for: Database.vaultKey)
     }
 
+    /// Members remove the vault of a node that has left.
+    /// - Parameter keepsStore: false if the node has a new key, which does not open the vault in its store.
+    static func noteLeaving(in database: Database, keepsStore: Bool) throws {
+        var state = try VaultState(in: database)
+        state.isKeptElsewhere = keepsStore && state.store != nil
+        try state.save(in: database)
+    }
+
     /// Whether a vault continues this copy's records. What another copy has written, such as a backup that was tried out, does
     /// not continue those of the node in service.
     func isBehind(_ note: VaultNote) -> Bool {

@@ -10,7 +10,6 @@ import Storage
 struct Leaver: Sendable {
     let inbox: Inbox
     let library: Library
-    let currentNetwork: CurrentNetwork
     let writeQueue: DurableWriteQueue
     let leaving: LeavingGate
     let clock: SystemClock
@@ -18,10 +17,6 @@ struct Leaver: Sendable {
     func leave(within limit: Duration) async throws -> HandoverProgress {
         try leaving.close()
         do {
-            if currentNetwork.membership.certificate == nil {
-                let posted = await inbox.ask { $0.catalogue }.map { $0.entries.stored.count(where: $0.isPosted) }
-                try LeavingGate.checkNothingPosted(posted ?? 0)
-            }
             try await library.prepareToLeave()
             try await remember(SystemClock.wallTime + limit)
         } catch {

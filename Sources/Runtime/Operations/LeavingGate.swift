@@ -36,17 +36,6 @@ final class LeavingGate: Sendable {
     /// only if the driver hangs.
     static let shutdownDeadline = Duration.seconds(15)
 
-    /// Throws if a founder that wants to leave has postings. A founder gives up its identity when it leaves. Without
-    /// the key that signed the postings, it could not withdraw them afterwards.
-    static func checkNothingPosted(_ count: Int) throws(AdminError) {
-        guard count > 0 else { return }
-        throw AdminError(
-            .conflict,
-            "This node founded its network and gets a new identity when it leaves; after that, it could not withdraw "
-                + "the \(count == 1 ? "file" : "\(count) files") that it posted. First use `\(program) unpost`; `\(program) list` "
-                + "shows what this node has posted.")
-    }
-
     init() {
         (left, end) = AsyncStream.makeStream()
     }

@@ -7,9 +7,7 @@ import Website
 /// Builds the operations, one part for each subject.
 extension NodeRunner {
     var leaver: Leaver {
-        Leaver(
-            inbox: inbox, library: library, currentNetwork: currentNetwork, writeQueue: writeQueue, leaving: leaving,
-            clock: clock)
+        Leaver(inbox: inbox, library: library, writeQueue: writeQueue, leaving: leaving, clock: clock)
     }
 
     func joiner(_ network: Network) -> Joiner {

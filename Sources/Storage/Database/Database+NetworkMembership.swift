@@ -62,22 +62,22 @@ extension Database {
     }
 
     /// Removes the node from its network and makes it the founder of a new network, in one transaction. Deletes the old
-    /// network's members, statements, invites and files. The allowance record stays.
-    /// - Parameter keepsPosted: whether to keep the files that this node posted. Pass false if the node gets a new
-    ///   identity.
+    /// network's members, statements, invites and copies. The allowance record and the files posted here stay.
+    /// - Parameter renewed: if the node gets a new identity, its postings signed anew, and the withdrawals of the old ones.
     /// - Returns: the files that are not kept. The caller should remove their bytes. Otherwise the next start removes
     ///   them, since the files are noted as leftovers.
     public func leaveNetwork(
-        founding own: NetworkMembership, keepsPosted: Bool
+        founding own: NetworkMembership, renewed: [StoredCatalogueChange] = []
     ) throws(StorageError) -> [FileID] {
-        try transaction { database in
-            let dropped = keepsPosted ? "is_own = 0" : "TRUE"
-            let files = try database.fileIDs("SELECT file FROM holdings WHERE \(dropped) ORDER BY file")
-            try database.run("DELETE FROM holdings WHERE \(dropped)")
+        let previous = try membership().map { $0.certificate?.subject ?? $0.founder } ?? own.founder
+        return try transaction { database in
+            let files = try database.fileIDs("SELECT file FROM holdings WHERE is_own = 0 ORDER BY file")
+            try database.run("DELETE FROM holdings WHERE is_own = 0")
             for file in files { try database.noteLeftover(file) }
             for table in ["withdrawals", "archived_withdrawals", "owed_withdrawals"] {
-                try database.run("DELETE FROM \(table) WHERE publisher <> ?", [own.founder.bytes.data])
+                try database.run("DELETE FROM \(table) WHERE publisher <> ?", [previous.bytes.data])
             }
+            for change in renewed { try database.write(change) }
             for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {
                 try database.run("DELETE FROM \(table)")
             }

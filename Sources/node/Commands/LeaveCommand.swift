@@ -25,8 +25,8 @@ struct LeaveCommand: AsyncParsableCommand {
             Members go on serving their copies of the files posted here until the files expire. To end that, use \
             `\(program) unpost` before you leave. If you use it later, members learn of it when this node joins their network again.
 
-            The founder of a network must withdraw its own files with `\(program) unpost` before it can leave. It then gets a new \
-            identity, because the network is named after the old one; the old identity is kept next to the new one.
+            The founder of a network keeps its files, links and feeds too. But it gets a new identity and a new recovery key, \
+            because the network is named after the old one; the old identity is kept next to the new one.
 
             If the node is stopped while it is leaving, it continues when you start it again. To stay instead, join the \
             network again with `\(program) join`.
@@ -59,9 +59,8 @@ struct LeaveCommand: AsyncParsableCommand {
         let status: StatusView = try await daemon.ask(AdminAPI.Path.status)
         let files: [FileView] = try await daemon.ask(AdminAPI.Path.files)
         let posted = files.filter { $0.isPostedHere }
-        // A node without other members cannot leave, and a founder must withdraw its files first. In these cases no
-        // warning is needed, because the node will refuse the request to leave.
-        if status.members.known > 0, !status.isFounder || posted.isEmpty {
+        // A node without other members cannot leave, and refuses the request.
+        if status.members.known > 0 {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onlyHere: try await Self.onlyHere(files, daemon)),
@@ -99,7 +98,7 @@ struct LeaveCommand: AsyncParsableCommand {
         }
         let (isFounder, posted) = (try LocalNode.isFounder(in: directory), try LocalNode.posted(in: directory))
         // Warns only if this node can leave. Otherwise `LocalNode.leave` throws an error, and no warning is needed.
-        if try !LocalNode.isAlone(in: directory), !isFounder || posted.isEmpty {
+        if try !LocalNode.isAlone(in: directory) {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onLinksAt: "this node's URL", hasPosted: !posted.isEmpty),
@@ -148,7 +147,8 @@ struct LeaveCommand: AsyncParsableCommand {
 
     static let announcedChange = "This node founded its network, so it gets a new identity when it leaves."
     static let change = """
-        This node founded the network that it left, so it has a new identity now; the old one is kept in identity.key.old-….
+        This node founded the network that it left, so it has a new identity now; the old one is kept in identity.key.old-…. \
+        The recovery key has changed with it: run `\(program) recovery-key` again, and make a new backup.
         """
 
     /// Explains that members go on serving the files posted here.

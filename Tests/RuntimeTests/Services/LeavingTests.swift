@@ -116,14 +116,19 @@ import Transport
         for text in [nil, "", "soon", "99999999999999999999"] { #expect(LeavingGate.deadline(text) == nil) }
     }
 
-    @Test func `a founder that has posted is told to take that back first`() throws {
+    @Test func `a founder keeps what it has posted, signed with its new key`() throws {
         try withFounder { founder in
             let file = try founder.hold([1], isOwn: true)
-            let error = try #require(throws: AdminError.self) { try LocalNode.leave(founder.data.path) }
-            #expect(error.sentence.contains("the file that it posted") && error.sentence.contains("node unpost"))
-            #expect(try founder.found.nodeID == founder.identity.nodeID)
-            #expect(try founder.database.membership() == founder.membership)
-            #expect(try founder.names == ["identity.key"] && founder.folder.files() == [file])
+            _ = try founder.hold([2], isOwn: false)
+            let before = try #require(try LocalNode.posted(in: founder.data.path).first)
+            try LocalNode.leave(founder.data.path)
+            let own = try founder.found.nodeID
+            let after = try LocalNode.posted(in: founder.data.path)
+            #expect(after.map(\.file) == [file] && after.map(\.publisher) == [own] && own != before.publisher)
+            #expect(throws: Never.self) { try after.map { try StatementVerifier(founder: own).verify($0) } }
+            #expect(try founder.folder.files() == [file])
+            #expect(try founder.database.load().withdrawals.map { $0.statement.value.voids(before) } == [true])
+            #expect(try LeftNetwork.all(in: founder.database).map(\.founder) == [founder.identity.nodeID])
         }
     }
 
@@ -165,11 +170,12 @@ import Transport
         }
     }
 
-    @Test func `what has expired keeps no founder`() throws {
+    @Test func `what has expired is not offered again by a founder's new key`() throws {
         try withFounder { founder in
             _ = try founder.hold([1], isOwn: true, expires: WallTime(milliseconds: 2))
             try LocalNode.leave(founder.data.path)
-            #expect(try founder.found.nodeID != founder.identity.nodeID && founder.folder.files() == [])
+            #expect(
+                try founder.found.nodeID != founder.identity.nodeID && LocalNode.posted(in: founder.data.path) == [])
         }
     }
 
@@ -181,7 +187,7 @@ import Transport
             try founder.data.prepare(successor: IdentityKeys(next))
             if step > 0 {
                 _ = try founder.database.leaveNetwork(
-                    founding: NetworkMembership(foundedBy: next, cardVersion: 1), keepsPosted: false)
+                    founding: NetworkMembership(foundedBy: next, cardVersion: 1))
             }
             if step > 1 {
                 try FileManager.default.linkItem(
