@@ -116,6 +116,23 @@ import Testing
         #expect(world[world.ids[0]].membership[victim] == nil)
     }
 
+    @Test(arguments: [(2, 1), (6, 3), (6, 2)], 1...3)
+    func `two sides find each other after a split that outlasts the memory of the dead`(
+        sizes: (all: Int, away: Int), seed: UInt64
+    ) {
+        var settings = MembershipProtocol.Settings(pulse: .seconds(1))
+        (settings.deadKept, settings.statusAge, settings.lostProbeSpacing) = (.seconds(60), .seconds(20), .seconds(30))
+        var world = World.settled(sizes.all, seed: seed, settings: settings)
+        let away = Array(world.ids.suffix(sizes.away))
+        for id in away { world.network.groups[id] = 1 }
+        world.run(for: .seconds(300))
+        let (first, last) = (world.ids[0], away[0])
+        #expect(world[last].membership.isLost(first, at: world.now))
+        #expect((world[first].membership[last] == nil) == (sizes.all > 2 * sizes.away))
+        world.network.groups = [:]
+        #expect(world.run(for: .seconds(120)) { $0.isAgreed })
+    }
+
     @Test func `who died elsewhere under a later version stays dead, in whatever order that is told`() {
         for verdictsFirst in [false, true] {
             var world = World.settled(6, seed: 5)

@@ -136,13 +136,14 @@ extension MembershipProtocol {
     mutating func reviewAbsentMembers(at now: Instant, _ effects: inout Effects) {
         guard let due = deadProbeDue, due <= now else { return }
         deadProbeDue = now + deadProbeInterval
-        for index in table.members.indices.reversed() where hasBeenGoneForLong(index, at: now) {
-            forget(index, &effects)
-        }
+        let lost = forgetLongGone(at: now, &effects)
+        search(among: lost, at: now, &effects)
         dropOldChanges(at: now)
         sampleShares()
         watchAccused(at: now)
-        let dead = table.members.indices.filter { table.members.condition($0) == .dead }
+        let dead = table.members.indices.filter {
+            table.members.condition($0) == .dead && !lost.contains(table.members.id($0))
+        }
         if let index = dead.randomElement(using: &generator) { probeAbsentMember(index, &effects) }
     }
 
@@ -215,17 +216,6 @@ extension MembershipProtocol {
         let oldest = view.slots.first { $0.role == .random }.flatMap { table.index(of: $0.id) }
         if let oldest, accused.contains(oldest), !isFresh(oldest, at: now) { return }
         if let index = accused.randomElement(using: &generator) { watch(index, at: now) }
-    }
-
-    /// Whether the member has been absent for too long. The time is counted from when this node noticed the absence, or
-    /// from the date of the member's last statement. The date is needed because a restart makes this node forget when
-    /// it noticed the absence. Also, this node might never notice the death of a banned member.
-    private func hasBeenGoneForLong(_ index: Int, at now: Instant) -> Bool {
-        guard !table.members.isPresent(index) else { return false }
-        let member = table.members[index]
-        let newestVersion = WallTime(milliseconds: Int64(clamping: member.newestVersion))
-        return !member.liveness.isPresent && now - member.conditionSince >= settings.deadKept
-            || wallTime(at: now) - newestVersion >= settings.deadKept + settings.statusAge
     }
 
     var deadProbeInterval: Duration { isLikelyPartitioned ? partitionProbeInterval : pulse * settings.deadProbeSpacing }

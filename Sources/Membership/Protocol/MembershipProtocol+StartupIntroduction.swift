@@ -32,8 +32,8 @@ extension MembershipProtocol {
             effects.append(.introduce(to: id))
         } else {
             // No member answered, perhaps because this node started before its network interface was ready. All members
-            // are asked again later.
-            let isAlone = introduction.asked.isEmpty
+            // are asked again later. Lost members are tried less often.
+            let isAlone = introduction.asked.allSatisfy { isLost($0, at: now) }
             self.introduction = isAlone ? nil : StartupTableRequests(due: now + deadProbeInterval, asked: [])
         }
     }

@@ -97,6 +97,7 @@ public struct MembershipProtocol: Sendable {
     var requests: [IndirectProbe] = []
     var introduction: StartupTableRequests?
     var deadProbeDue: Instant?
+    var lostProbeDue: Instant?
     /// When a member from another side of a partition last returned.
     var reunited: Instant?
     /// The last calendar time, and when it was read.

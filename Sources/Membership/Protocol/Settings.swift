@@ -107,6 +107,10 @@ extension MembershipProtocol {
         public var followsBans = true
         /// How long dead members are remembered, so that the two sides of a partition recognise each other again.
         public var deadKept: Duration = .seconds(30 * 86_400)
+        /// The most members that a node keeps beyond `deadKept` while it has lost half of its network.
+        public var lostLimit = 8
+        /// The time between two attempts to reach one of them. Each costs up to 2 kB.
+        public var lostProbeSpacing: Duration = .seconds(3_600)
         /// The number of intervals between two probes of a random dead member.
         public var deadProbeSpacing = 10
         /// If at least `1 / partitionDivisor` of the members are absent, a partition is likely, and the two sides look

@@ -11,12 +11,26 @@ struct SilentMemberAdvice {
 
     var problems: [Problem] {
         [
-            Problem("silentMembers", absence, end: "No member is missing any more."),
+            Problem("silentMembers", split ?? absence, end: "No member is missing any more."),
             Problem("membersWithoutHTTP", withoutHTTP, end: "The members answer over HTTP again."),
         ].compactMap(\.self)
     }
 
     private var absent: [SilentMemberView] { (status.silentMembers ?? []).filter { !$0.answersDatagrams } }
+
+    private var split: String? {
+        guard status.members.known > 0 || status.isFounder else {
+            return
+                "This node knows no other member of its network any more, and none of their addresses. Ask one of them "
+                + "for an invite and use `\(program) join\(option)`, or go on alone with `\(program) leave\(option) --now`."
+        }
+        let lost = absent.filter { $0.isLost == true }.map(\.node.shown)
+        guard !lost.isEmpty, status.ban == nil else { return nil }
+        return
+            "This node has lost touch with \(HumanReadable.list(lost)) for over a month, so the network may be split. It keeps "
+            + "trying \(lost.count == 1 ? "that address" : "their addresses"), one an hour. If the addresses have changed, join again with an "
+            + "invite; to stop looking for a node that is gone for good, use `\(program) ban\(option) <member>`."
+    }
 
     private var absence: String? {
         let members = status.members

@@ -23,7 +23,9 @@ extension NodeSnapshot {
 
     private func view(ofSilent member: Member) -> SilentMemberView? {
         if let since = silentSince(member) {
-            return SilentMemberView(node: name(of: member.id), since: since, hasStopped: member.hasStopped ? true : nil)
+            return SilentMemberView(
+                node: name(of: member.id), since: since, hasStopped: member.hasStopped ? true : nil,
+                isLost: overlay.membership.isLost(member.id, at: facts.now) ? true : nil)
         }
         guard let silence = silenceOverHTTP(member) else { return nil }
         return SilentMemberView(

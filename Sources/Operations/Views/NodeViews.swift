@@ -75,6 +75,8 @@ public struct SilentMemberView: Codable, Equatable, Sendable {
     public var leadsElsewhere: Bool?
     /// Whether the member has announced its shutdown.
     public var hasStopped: Bool?
+    /// Whether it has been away for over a month, and is kept only because this node has lost half of its network.
+    public var isLost: Bool?
 }
 
 /// The daily limit, and how much of it is used.
