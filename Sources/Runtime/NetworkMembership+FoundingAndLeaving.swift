@@ -40,6 +40,7 @@ extension NetworkMembership {
     /// files without a record remain on disk.
     func leave(_ identity: Identity, _ directory: DataDirectory, _ database: Database, _ folder: PieceFolder) throws {
         try LeftNetwork.note(founder, in: database)
+        try database.set("yes", for: NetworkName.doubtKey)
         let renewal = certificate == nil ? IdentityRenewal(old: identity) : nil
         let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
         if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }

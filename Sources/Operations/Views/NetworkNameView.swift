@@ -18,6 +18,8 @@ public struct NetworkNameView: Codable, Equatable, Sendable {
         public var answer: Answer
         /// When this node first saw the current value of `answer`. This is never before this node's last start.
         public var since: WallTime
+        /// True if the node that answers does not belong to this node's network, and so has none of its files.
+        public var isStranger: Bool?
 
         public init(address: String, node: NodeReference?, answer: Answer, since: WallTime) {
             self.address = address
@@ -33,6 +35,8 @@ public struct NetworkNameView: Codable, Equatable, Sendable {
     /// Members that accept requests for the name, but whose addresses are not in the DNS. Empty if enough nodes in the
     /// DNS answer with a valid certificate.
     public var candidates: [Address]
+    /// True if the name may belong to another network, so that new links do not have it.
+    public var isForeign: Bool?
 
     public init(name: String, addresses: [Address], candidates: [Address]) {
         self.name = name

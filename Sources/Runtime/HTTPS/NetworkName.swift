@@ -4,13 +4,20 @@ import Membership
 import Operations
 import Overlay
 import Primitives
+import Storage
 import Synchronization
 import Transport
 
 /// The host name that several members share (`Settings.networkName`). Also records which members answer at the name's
 /// addresses.
 final class NetworkName: Sendable {
+    /// The key of a setting that is stored from when the node has left a network, or has found a stranger at the name, until
+    /// all addresses of the name are those of members.
+    static let doubtKey = "name.isDoubtful"
+
     let host: String
+    private let isDoubtful: Atomic<Bool>
+    private let writeQueue: DurableWriteQueue
     private let certificates: CertificatesInUse
     private let client: PeerClient
     private let inbox: Inbox
@@ -25,8 +32,13 @@ final class NetworkName: Sendable {
         var present: Set<NodeID> = []
     }
 
-    init(_ host: String, _ certificates: CertificatesInUse, client: PeerClient, inbox: Inbox) {
+    init(
+        _ host: String, _ certificates: CertificatesInUse, client: PeerClient, inbox: Inbox,
+        _ writeQueue: DurableWriteQueue, isDoubtful: Bool
+    ) {
         self.host = host
+        self.isDoubtful = Atomic(isDoubtful)
+        self.writeQueue = writeQueue
         self.certificates = certificates
         self.client = client
         self.inbox = inbox
@@ -41,8 +53,23 @@ final class NetworkName: Sendable {
         set { last.withLock { $0 = newValue } }
     }
 
-    /// The base URL of new links, with the network's name; nil if no node would answer there over HTTPS.
-    var url: String? {
+    /// Takes the result of a check, and returns it as it is shown.
+    func note(_ check: NetworkNameView) async -> NetworkNameView {
+        var check = check
+        let before = isDoubtful.load(ordering: .relaxed)
+        let after = check.addresses.contains { $0.isStranger == true || before && $0.node == nil }
+        isDoubtful.store(after, ordering: .relaxed)
+        check.isForeign = after ? true : nil
+        report = check
+        if after != before { try? await writeQueue.perform { try $0.set(after ? "yes" : nil, for: Self.doubtKey) } }
+        return check
+    }
+
+    /// The base URL of new links, with the network's name; nil if no node would answer there over HTTPS, or if readers
+    /// might come to another network.
+    var url: String? { isDoubtful.load(ordering: .relaxed) ? nil : answeredURL }
+
+    var answeredURL: String? {
         let isAnswered =
             report.map { $0.addresses.contains { $0.answer == .secure } }
             ?? certificates[.networkName].map { SystemClock.wallTime < $0.notAfter } ?? false
@@ -77,7 +104,7 @@ final class NetworkName: Sendable {
         let addresses = (secure.isEmpty ? answering : secure).compactMap { IPAddress($0.address) }
         return led.withLock { led in
             defer { led = Led(addresses: addresses, present: present) }
-            let isLacking = secure.count < NetworkNameService.wanted
+            let isLacking = secure.count < NetworkNameService.wanted || report.isForeign == true
             return Set(led.addresses).isSubset(of: addresses) && !(isLacking && !present.isSubset(of: led.present))
         }
     }

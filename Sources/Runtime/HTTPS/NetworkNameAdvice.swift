@@ -25,7 +25,7 @@ struct NetworkNameAdvice {
     private var working: [NetworkNameView.Address] { report.addresses.filter { $0.answer == .secure } }
 
     /// Whether the name has at least two addresses, and each leads to a node with a certificate.
-    var isInOrder: Bool { working.count == report.addresses.count && working.count > 1 }
+    var isInOrder: Bool { working.count == report.addresses.count && working.count > 1 && report.isForeign != true }
 
     /// Tells the operator about a problem with the name; nil if there is none.
     func alert(at now: WallTime) -> String? {
@@ -34,6 +34,14 @@ struct NetworkNameAdvice {
         guard !report.addresses.isEmpty else {
             let records = added.map { "add a record for \($0)" } ?? "add records for the nodes with this name"
             return "\(name) has no address in the DNS, so links name only this node; \(records)."
+        }
+        if report.isForeign == true,
+            let list = Self.list(report.addresses.filter { $0.isStranger == true || $0.node == nil })
+        {
+            return
+                "The DNS sends readers of \(name) to \(list), where no member of this node's network answers, so new links "
+                + "name only this node. If the name belongs to another network, remove “networkName” from node.yaml, and use "
+                + "`\(program) restart`; otherwise correct the DNS."
         }
         let addition = added.map { ", and add \($0)" } ?? ""
         let useless = report.addresses.filter { $0.isUseless(at: now) }

@@ -57,7 +57,7 @@ struct NetworkNameService: Service {
                 server = await NameServer.open(at: current, for: name.host, allowance) { [name, card] in
                     // A node that has just started knows no addresses of other nodes yet, so it returns its own
                     // addresses.
-                    name.live.isEmpty && name.url != nil ? card.endpoints.map(\.address) : name.live
+                    name.live.isEmpty && name.answeredURL != nil ? card.endpoints.map(\.address) : name.live
                 }
                 addresses = Set(current)
             }
@@ -72,8 +72,8 @@ struct NetworkNameService: Service {
         var fewSince: ContinuousClock.Instant?
         while await timer.next(after: pause) != nil {
             let obstacle = await ports.openKept()
-            if let report = await check() {
-                name.report = report
+            if let found = await check() {
+                let report = await name.note(found)
                 let advice = NetworkNameAdvice(
                     report, obstacle: obstacle, own: card.identity.nodeID, listeningOn: settings.listen)
                 fewSince = report.addresses.count > 1 ? nil : fewSince ?? .now
@@ -131,10 +131,13 @@ struct NetworkNameService: Service {
         let last = name.report.flatMap { report in
             (report.addresses + report.candidates).first { $0.address == text && $0.answer == answer }
         }
-        return NetworkNameView.Address(
+        var found = NetworkNameView.Address(
             address: text,
             node: node.map { id in NodeReference(id: id, name: members.first { $0.id == id }?.card.value.name) },
             answer: answer, since: last?.since ?? SystemClock.wallTime)
+        let belongs = members.contains { $0.id == node && $0.condition != .left }
+        found.isStranger = answer != .none && !belongs ? true : nil
+        return found
     }
 
     /// The node that answers requests for the network's name at this address.

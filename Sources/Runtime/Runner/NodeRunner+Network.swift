@@ -49,7 +49,11 @@ extension NodeRunner {
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)
         let indexes = try IndexContext(of: self, client: client)
-        let networkName = settings.networkName.map { NetworkName($0, certificates, client: client, inbox: inbox) }
+        let networkName = try settings.networkName.map {
+            NetworkName(
+                $0, certificates, client: client, inbox: inbox, writeQueue,
+                isDoubtful: try database.setting(NetworkName.doubtKey) != nil)
+        }
         let vault = VaultService(indexes, vaultState, in: database, data, buckets: buckets)
         let names = networkName.map {
             NameService(

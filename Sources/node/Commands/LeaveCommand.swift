@@ -65,6 +65,7 @@ struct LeaveCommand: AsyncParsableCommand {
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onlyHere: try await Self.onlyHere(files, daemon)),
                 Self.remark(onLinksAt: status.url, hasPosted: !posted.isEmpty),
+                status.networkName.map { Self.remark(onName: $0.name) },
                 status.isFounder ? Self.announcedChange : nil,
             ])
         }
@@ -168,6 +169,11 @@ struct LeaveCommand: AsyncParsableCommand {
             }
         return "After this node has left, members that have \(copies) go on serving \(them)\(until). "
             + "To end that, use `\(program) unpost\(option)` before it leaves, or after it has joined that network again."
+    }
+
+    static func remark(onName name: String) -> String {
+        "New links will begin with this node's URL, and not with \(name). Earlier links with that name work only as long as the "
+            + "members keep their copies. Have this node's address removed from the name's DNS, and “networkName” from its node.yaml."
     }
 
     /// Explains which links stop working.

@@ -125,6 +125,9 @@ struct StatusCommand: AsyncParsableCommand {
 
     /// Says which nodes answer at the network's domain name, and which nodes could be added to the DNS.
     private static func links(_ name: NetworkNameView) -> String {
+        guard name.isForeign != true else {
+            return "the address of this node, since \(name.name) leads to other nodes than members"
+        }
         let working = name.addresses.filter { $0.answer == .secure }
         let nodes = working.map { "\(($0.node?.name ?? "").printable) (\($0.address))" }
         guard !nodes.isEmpty else { return "the address of this node, since no node answers at \(name.name) yet" }

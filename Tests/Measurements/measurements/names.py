@@ -96,7 +96,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     with ExitStack() as stack:
         world = World(program, folder.path, stack)
         stack.callback(world.run, "gpgconf --kill gpg-agent")
-        for part in (large_tree,) if LONG else (publishing, second_publisher, blocked_member, released_member, publisher_dies, ban):
+        for part in (large_tree,) if LONG else (publishing, second_publisher, blocked_member, released_member, publisher_dies, ban, leaving):
             figures.title((part.__doc__ or "").rstrip("."))
             part(world, figures)
 
@@ -242,6 +242,19 @@ def ban(world: World, figures: Figures) -> None:
     anna.succeed("ban", "--undo", carl.ask("status")["id"])
     until(3 * TIMEOUT, lambda: dora.get("/carls/a.mp3")[0] == 200, "its name works again")
     figures.expect("  once the ban is lifted", dora.get("/carls/a.mp3") == (200, content), True)
+
+
+def leaving(world: World, figures: Figures) -> None:
+    """A node leaves, and keeps the name in its settings and its address in the DNS."""
+    dora, content = world.nodes[3], write(world.folder / "alone.bin")
+    figures.expect("`leave` warns of the name", NAME in dora.command("leave", "--now").stderr, True)
+    dora.stop()
+    recovery.start(dora)
+    links = [dora.succeed("post", str(world.folder / "alone.bin"))]
+    until(TIMEOUT, lambda: "no member of this node's network" in dora.succeed("status"), "`status` says why")
+    links.append(dora.succeed("post", str(world.folder / "alone.bin")))
+    figures.expect("links that have the name, at once and later", [link for link in links if NAME in link], [])
+    figures.expect("  they work", [dora.get(link, "") == (200, content) for link in links], [True, True])
 
 
 def large_tree(world: World, figures: Figures) -> None:
