@@ -39,13 +39,14 @@ extension NetworkMembership {
     /// whether the node has left. If so, the change of identity is finished; otherwise, it is undone. At worst, some
     /// files without a record remain on disk.
     func leave(_ identity: Identity, _ directory: DataDirectory, _ database: Database, _ folder: PieceFolder) throws {
-        try LeftNetwork.note(founder, in: database)
+        try LeftNetwork.note(founder, isOwn: certificate == nil, in: database)
         try database.set("yes", for: NetworkName.doubtKey)
         let renewal = certificate == nil ? IdentityRenewal(old: identity) : nil
         let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
         if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }
         let own = NetworkMembership(foundedBy: renewal?.new ?? identity, cardVersion: cardVersion)
-        let files = try database.leaveNetwork(founding: own, renewed: renewed ?? [])
+        let earlier = try LeftNetwork.all(in: database).filter { $0.isOwn == true }.map(\.founder)
+        let files = try database.leaveNetwork(founding: own, renewed: renewed ?? [], after: earlier + [identity.nodeID])
         if renewal != nil { try directory.succeed(keepingOldAs: identity.nodeID.short.description) }
         try VaultState.noteLeaving(in: database, keepsStore: renewal == nil)
         for file in files { try folder.discard(file) }

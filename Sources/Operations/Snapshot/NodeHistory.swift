@@ -36,6 +36,8 @@ public struct LeftNetwork: Codable, Equatable, Sendable {
     /// The founder's name; nil if this node no longer knew it.
     public var founderName: String?
     public var at: WallTime
+    /// True if this node founded it, with an earlier identity.
+    public var isOwn: Bool?
 
     public init(founder: NodeID, founderName: String?, at: WallTime) {
         self.founder = founder

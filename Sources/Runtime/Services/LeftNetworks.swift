@@ -44,10 +44,11 @@ extension LeftNetwork {
 
     /// Records that the node is about to leave the network of `founder`. Does nothing if the node has no postings. The
     /// members may keep copies of the posted files, and `node unpost` later reminds the operator of this.
-    static func note(_ founder: NodeID, in database: Database) throws {
+    static func note(_ founder: NodeID, isOwn: Bool, in database: Database) throws {
         guard try !database.posted().isEmpty else { return }
         let name = try database.load().card(of: founder)?.name
-        let left = LeftNetwork(founder: founder, founderName: name, at: SystemClock.wallTime)
+        var left = LeftNetwork(founder: founder, founderName: name, at: SystemClock.wallTime)
+        left.isOwn = try isOwn ? true : all(in: database).first { $0.founder == founder }?.isOwn
         let networks = try all(in: database).filter { $0.founder != founder } + [left]
         let text = String(decoding: try JSONEncoder().encode(networks.suffix(limit)), as: UTF8.self)
         try database.set(text, for: key)

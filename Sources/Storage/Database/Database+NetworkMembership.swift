@@ -1,3 +1,4 @@
+public import Catalogue
 import GRDB
 public import Membership
 @_spi(Verification) public import Primitives
@@ -63,19 +64,23 @@ extension Database {
 
     /// Removes the node from its network and makes it the founder of a new network, in one transaction. Deletes the old
     /// network's members, statements, invites and copies. The allowance record and the files posted here stay.
-    /// - Parameter renewed: if the node gets a new identity, its postings signed anew, and the withdrawals of the old ones.
+    /// - Parameters:
+    ///   - renewed: if the node gets a new identity, its postings signed anew, and the withdrawals of the old ones.
+    ///   - earlier: the node's earlier identities, whose withdrawals stay like its own.
     /// - Returns: the files that are not kept. The caller should remove their bytes. Otherwise the next start removes
     ///   them, since the files are noted as leftovers.
     public func leaveNetwork(
-        founding own: NetworkMembership, renewed: [StoredCatalogueChange] = []
+        founding own: NetworkMembership, renewed: [StoredCatalogueChange] = [], after earlier: [NodeID] = []
     ) throws(StorageError) -> [FileID] {
-        let previous = try membership().map { $0.certificate?.subject ?? $0.founder } ?? own.founder
+        let publishers = ([own.founder] + earlier).map(\.bytes.data)
         return try transaction { database in
             let files = try database.fileIDs("SELECT file FROM holdings WHERE is_own = 0 ORDER BY file")
             try database.run("DELETE FROM holdings WHERE is_own = 0")
             for file in files { try database.noteLeftover(file) }
             for table in ["withdrawals", "archived_withdrawals", "owed_withdrawals"] {
-                try database.run("DELETE FROM \(table) WHERE publisher <> ?", [previous.bytes.data])
+                try database.run(
+                    "DELETE FROM \(table) WHERE publisher NOT IN (\(databaseQuestionMarks(count: publishers.count)))",
+                    StatementArguments(publishers))
             }
             for change in renewed { try database.write(change) }
             for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {

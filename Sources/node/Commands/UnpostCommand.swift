@@ -203,7 +203,7 @@ struct UnpostCommand: AsyncParsableCommand {
 
     /// Points out that the withdrawal does not reach the members of networks that this node has left.
     private static func elsewhere(_ left: [LeftNetwork]) -> String {
-        let founders = left.map { $0.founderName?.printable ?? $0.founder.short.description }
+        let founders = left.map { $0.isOwn == true ? "it" : $0.founderName?.printable ?? $0.founder.short.description }
         let (networks, those, their) =
             left.count == 1 ? ("network", "that network", "Its") : ("networks", "those networks", "Their")
         return "This node has left the \(networks) that \(HumanReadable.list(founders)) founded. \(their) members may "

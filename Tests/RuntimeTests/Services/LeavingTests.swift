@@ -125,7 +125,11 @@ import Transport
             let own = try founder.found.nodeID
             let after = try LocalNode.posted(in: founder.data.path)
             #expect(after.map(\.file) == [file] && after.map(\.publisher) == [own] && own != before.publisher)
-            #expect(throws: Never.self) { try after.map { try StatementVerifier(founder: own).verify($0) } }
+            #expect(throws: Never.self) {
+                try founder.database.load().holdings.map {
+                    try StatementVerifier(founder: own).verify($0.manifest.value)
+                }
+            }
             #expect(try founder.folder.files() == [file])
             #expect(try founder.database.load().withdrawals.map { $0.statement.value.voids(before) } == [true])
             #expect(try LeftNetwork.all(in: founder.database).map(\.founder) == [founder.identity.nodeID])
