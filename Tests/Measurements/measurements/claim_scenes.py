@@ -332,9 +332,27 @@ def other_owner_after_backup(scene: ClaimScene, figures: Figures) -> None:
     figures.expect("after a restore, a later owner's file outlasts an earlier", scene.get(second).body == audio, True)
 
 
+def source_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    node, archive, path = scene.node, str(scene.root / "before-source.tar"), f"/{SOURCE}/returned.mp3"
+    node.succeed("backup", archive)
+    scene.folder({"returned.mp3": mp3(5)}, SOURCE)
+    succeeded(scene.get(path))
+    until(TIMEOUT, lambda: any(file["name"] == "returned.mp3" for file in scene.posted()), "the source's file is posted")
+    [link] = [file["link"] for file in scene.posted() if file["name"] == "returned.mp3"]
+    until(TIMEOUT, lambda: scene.members[0].command("show", link).returncode == 0, "the member knows the posting")
+    node.stop()
+    shutil.rmtree(node.data)
+    node.succeed("restore", "--used", "1GB", "--no-catch-up", archive)
+    scene.start()
+    until(TIMEOUT, lambda: any(file["link"] == link for file in scene.posted()), "the member returns the posting")
+    succeeded(scene.get(path))
+    until(TIMEOUT, lambda: bool(scene.claims(link)), "the source claims it")
+    figures.expect("a source takes back a posting that its backup lacks", [claim["kind"] for claim in scene.claims(link)], ["source"])
+
+
 SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
     replaced_by_draft, member_posts_draft, denied_at_holder, member_is_away, other_owner_after_backup,
-    other_owner_without_vault, restricted_after_backup,
+    other_owner_without_vault, source_after_backup, restricted_after_backup,
 ]  # fmt: skip
