@@ -33,6 +33,8 @@ public enum AdminAPI {
         public static let invites = "/v1/invites"
         public static let revocations = "/v1/revocations"
         public static let network = "/v1/network"
+        public static let requests = "/v1/requests"
+        public static let ownRequest = "/v1/own-request"
         public static let why = "/v1/why"
         public static let withdrawals = "/v1/withdrawals"
         public static let denials = "/v1/denials"

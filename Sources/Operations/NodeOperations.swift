@@ -10,14 +10,15 @@ public struct NodeOperations: Sendable {
     public let lifecycle: any LifecycleOperations
     let notifications: (any NotificationOperations)?
     let vault: (any RecoveryOperations)?
+    let joinRequests: (any ApplicationOperations)?
 
     public init(
         status: any StatusOperations, publishing: any PublishingOperations, members: any MemberOperations,
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
         lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil,
-        recovery: (any RecoveryOperations)? = nil
+        recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil
     ) {
-        vault = recovery
+        (vault, joinRequests) = (recovery, applications)
         self.notifications = notifications
         self.status = status
         self.publishing = publishing

@@ -71,6 +71,9 @@ struct AdminRoutes: Sendable {
         accept(AdminAPI.Path.invites) { try await node.invite($0) }
         accept(AdminAPI.Path.revocations) { try await node.members.revoke(($0 as RevocationRequest).invites) }
         accept(AdminAPI.Path.network) { try await node.members.join(($0 as JoinNetworkRequest).peer) }
+        get(AdminAPI.Path.requests) { try node.applications.received() }
+        accept(AdminAPI.Path.requests) { try await node.applications.change($0) }
+        accept(AdminAPI.Path.ownRequest) { try await node.applications.apply($0) }
         accept(AdminAPI.Path.withdrawals) { try await node.withdraw($0) }
         get(AdminAPI.Path.denials) { await node.reading().denials() }
         accept(AdminAPI.Path.denials) { try await node.deny($0) }

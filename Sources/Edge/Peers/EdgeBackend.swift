@@ -39,3 +39,11 @@ public protocol IndexBackend: Sendable {
     /// - Parameter name: `PeerProtocol.indexName` or `vaultName`.
     func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8]
 }
+
+/// Takes the requests of strangers to be admitted.
+public protocol ApplicationBackend: Sendable {
+    /// - Parameter origin: the sender's address, and the block that one organisation usually has around it.
+    /// - Returns: also whether the operator has accepted the sender, which then gets an answer even if strangers get none.
+    func answer(_ body: [UInt8], signedBy: NodeID, from origin: (address: IPAddress, site: AddressRange)?)
+        async throws(HTTPError) -> (answer: ApplicationAnswer, isAccepted: Bool)
+}

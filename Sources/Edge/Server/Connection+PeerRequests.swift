@@ -159,13 +159,14 @@ extension Connection {
             // non-members count as strangers.
             let signer = body.signed.signer
             let isBanned = connection.services.statementVerifier.ban(of: signer) != nil
-            let isStranger = isBanned || response.isRefusal && connection.isStranger(signer)
+            let isStranger = isBanned || response.isForStranger || response.isRefusal && connection.isStranger(signer)
             // Statistics must not use up the allowance that keeps this node in the network.
             let isOptional =
                 isStranger
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
+                    PeerProtocol.applicationName,
                 ].contains(
                     body.name)
             var traffic: TrafficClass = isOptional ? .answers : .overlay
@@ -205,6 +206,11 @@ extension Connection {
             let (status, answer) = await services.backend.join(bytes, signedBy: signer, from: seenAs)
             return PeerResponse(
                 status: HTTPStatus(rawValue: status) ?? .internalError, body: answer, isRefusal: status != 200)
+        }
+        if body.name == PeerProtocol.applicationName, let applications = services.applications {
+            let (answer, isAccepted) = try await applications.answer(
+                bytes, signedBy: signer, from: seenAs.map { ($0, $0.sitePrefix) })
+            return PeerResponse(status: .ok, body: answer.wireBytes, isForStranger: !isAccepted)
         }
         if body.name == PeerProtocol.certificateCheckName {
             return try keepCheckAnswer(bytes, signedBy: signer, services)
@@ -323,6 +329,8 @@ private struct PeerResponse: Sendable {
     var isAboutCopies = false
     /// It belongs to the copying of an index.
     var isCopy = false
+    /// It is paid like a refusal to a stranger.
+    var isForStranger = false
 }
 
 extension HTTPRequestHead {

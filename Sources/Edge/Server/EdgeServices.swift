@@ -143,6 +143,7 @@ public struct EdgeServices: Sendable {
     public var operatorDetails = OperatorDetails()
     /// Without a website, browsers get the same plain texts as other programs.
     public var website: (any WebsiteBackend)?
+    public var applications: (any ApplicationBackend)?
     public var indexes: (any IndexBackend)?
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?

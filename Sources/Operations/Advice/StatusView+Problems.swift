@@ -41,6 +41,27 @@ extension StatusView {
         ]
         return alerts + [Problem("ban", banned, end: "This node is no longer excluded.")].compactMap(\.self)
             + SilentMemberAdvice(status: self, option: option).problems + others.compactMap(\.self)
+            + applications(option)
+    }
+
+    /// Each of the first requests is a problem of its own, so that `notify` tells of it, but a flood sends few messages.
+    private func applications(_ option: String) -> [Problem] {
+        let (waiting, command) = (requests ?? [], "\(program) requests\(option)")
+        let first = waiting.prefix(3).map {
+            Problem(
+                "request-\($0.id.short)",
+                "A node called “\($0.name)” in \($0.origin) asks to join, and offers \($0.offer). `\(command)` shows its "
+                    + "message; answer with `\(command) --accept \($0.id.short)`, or with --decline.",
+                end: "The request of “\($0.name)” no longer waits.")
+        }
+        let more =
+            "\(HumanReadable.count(waiting.count - first.count, "more node asks", "more nodes ask")) to join; `\(command)` lists all."
+        let own = ownRequest.flatMap { $0.hasEnded ? $0.sentence(option: option) : nil }
+        let rest = [
+            Problem("requests", waiting.count > first.count ? more : nil, end: "Few or no nodes ask to join now."),
+            Problem("ownRequest", own, end: "This node's earlier request to join is no longer shown."),
+        ]
+        return (first + rest).compactMap(\.self)
     }
 
     public var hasAdviceOnSilentMembers: Bool { !SilentMemberAdvice(status: self).problems.isEmpty }

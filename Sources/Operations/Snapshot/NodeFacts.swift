@@ -74,6 +74,8 @@ public struct NodeFacts: Equatable, Sendable {
     /// Files whose objects the store has lost.
     public var lostFiles: Set<FileID> = []
     public var offersTorrents = false
+    public var applications = ApplicationsView(isOn: false, requests: [])
+    public var ownApplication: OwnApplicationView?
     public var recovery: RecoveryView?
     /// Nil if the network has no name.
     public var names: NamesView?

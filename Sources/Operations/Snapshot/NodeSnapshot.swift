@@ -18,7 +18,7 @@ public struct NodeSnapshot: Sendable {
     }
 
     public func status() -> StatusView {
-        let allowance = allowance()
+        let (allowance, waiting) = (allowance(), facts.applications.requests.filter { $0.state == .waiting })
         return StatusView(
             id: facts.id, name: facts.name, url: facts.url, listen: facts.listen, dataDirectory: facts.dataDirectory,
             software: facts.software, place: facts.place, network: facts.network,
@@ -31,7 +31,8 @@ public struct NodeSnapshot: Sendable {
             }, outlook: allowance.outlook, today: allowance.today, rateBitsPerSecond: allowance.rateBitsPerSecond,
             silentMembers: silentMembers, roomForOthers: roomForOthers, secureURL: facts.secureURL,
             networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings,
-            store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names)
+            store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names,
+            requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer

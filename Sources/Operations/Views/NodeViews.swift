@@ -61,6 +61,10 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var recovery: RecoveryView?
     /// Nil if the network has no name.
     public var names: NamesView?
+    /// The strangers that wait for the operator to let them join; nil if there are none.
+    public var requests: [ApplicationView]?
+    /// This node's request to join another network.
+    public var ownRequest: OwnApplicationView?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

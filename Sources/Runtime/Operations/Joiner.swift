@@ -27,10 +27,17 @@ struct Joiner: Sendable {
     /// - Parameter waiting: called once, with a sentence, if the peer's host name does not resolve yet. Without this
     ///   closure, joining does not wait for the name.
     func join(_ peer: String, waiting: ((String) -> Void)? = nil) async throws -> JoinResult {
+        try await join(at: door(of: peer), waiting: waiting)
+    }
+
+    func join(acceptedBy member: NodeID, at url: String) async throws -> JoinResult {
+        try await join(at: .accepted(by: member, url: url), waiting: nil)
+    }
+
+    private func join(at door: PeerClient.JoinTarget, waiting: ((String) -> Void)?) async throws -> JoinResult {
         try leaving.enterJoining()
         defer { leaving.exitJoining() }
         let before = currentNetwork.membership
-        let door = try door(of: peer)
         // These checks come first, so that the invite is not used up if one of them fails.
         if case .invite(let invite) = door {
             if let result = await existingMembership(in: invite, isStarting: waiting != nil) { return result }
@@ -157,19 +164,24 @@ struct Joiner: Sendable {
     /// rely on this node's copies. A node may join at once only if it founded its network and never had another member.
     /// Any other founder must leave first, even if all members are dead or forgotten, because the old network still
     /// uses the founder's ID. Leaving gives the founder a new identity.
-    private func checkFree(for network: NodeID) async throws {
+    /// - Parameter network: nil if it is not known yet.
+    func checkFree(for network: NodeID?) async throws {
         let membership = currentNetwork.membership
-        guard network != membership.founder else { return }
-        let membershipProtocol = await inbox.ask { $0.membership }
-        let others = membershipProtocol?.members.count(where: \.isPresent) ?? 0
-        guard others > 0 || membership.certificate != nil || !statementVerifier.certificates.isEmpty else { return }
-        let founder = membershipProtocol?[membership.founder]?.card.value.name
+        guard network != membership.founder, await !isFree else { return }
+        let founder = await inbox.ask { $0.membership }?[membership.founder]?.card.value.name
         let name = founder.map { "“\(FileNameCheck.printable($0))” (\(membership.founder.short))" }
         throw AdminError(
             .conflict,
-            "This node belongs to the network of \(name ?? "\(membership.founder.short)"), and cannot also join the "
-                + "network of \(network.short); leave with `\(program) leave` first, or run a second node "
+            "This node belongs to the network of \(name ?? "\(membership.founder.short)"), and cannot also join "
+                + "\(network.map { "the network of \($0.short)" } ?? "another one"); leave with `\(program) leave` first, or run a second node "
                 + "with its own --data.")
+    }
+
+    var isFree: Bool {
+        get async {
+            let hasOthers = await inbox.ask { $0.membership.members.contains(where: \.isPresent) } ?? false
+            return !hasOthers && currentNetwork.membership.certificate == nil && !statementVerifier.hasCertificates
+        }
     }
 
     /// Makes this node a member of the network. The steps that can fail are done first.
@@ -205,14 +217,6 @@ struct Joiner: Sendable {
 }
 
 extension PeerClient.JoinTarget {
-    /// The URL of the node that is asked.
-    var url: String {
-        switch self {
-        case .invite(let invite): invite.url
-        case .open(let url): url
-        }
-    }
-
     /// The same host with Potluck's default port. The operator may have omitted the port, so this target is tried if no
     /// node answers at port 80. Nil for an invite, for HTTPS, and for any port other than 80.
     var atUsualPort: PeerClient.JoinTarget? {

@@ -36,6 +36,8 @@ struct StatusReader: StatusOperations {
     let buckets: BucketService
     let recovery: Recovery
     let names: NameService?
+    let applications: ApplicationInbox
+    let applicant: Applicant
     let parked: ParkedOverlay
     private let startedAt = SystemClock.wallTime
 
@@ -79,6 +81,7 @@ struct StatusReader: StatusOperations {
         facts.offersTorrents = settings.torrents
         (facts.recovery, facts.names) = (await recovery.view(of: overlay), names?.view)
         facts.namesOfMembers = library.names.ofMembers.union(facts.names?.taken ?? [])
+        (facts.applications, facts.ownApplication) = (applications.view, applicant.view)
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
 
@@ -95,6 +98,7 @@ struct StatusReader: StatusOperations {
         if alerts.current.contains(where: { [.portBlocked, .datagramsBlocked].contains($0.kind) }) {
             await checks.reachability.hasten(within: Self.checkPatience)
         }
+        if applicant.view?.hasEnded == false { await applicant.timer.hasten(within: Self.checkPatience) }
         await nameCheck
     }
 

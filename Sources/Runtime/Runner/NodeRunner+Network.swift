@@ -24,8 +24,10 @@ extension NodeRunner {
         /// Nil if the network has no name.
         let names: NameService?
         let recovery: Recovery
+        let joiner: Joiner
+        let applicant: Applicant
 
-        var services: [any Service] { [buckets, vault] + (names.map { [$0] } ?? []) }
+        var services: [any Service] { [buckets, vault, applicant] + (names.map { [$0] } ?? []) }
     }
 
     var cardUpdater: ContactCardUpdater {
@@ -45,7 +47,8 @@ extension NodeRunner {
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             fileStore: fileStore, writeQueue: writeQueue, archive: try WithdrawalArchive(database), dialBack: dialBack,
-            reports: FileReportInbox(try database.setting(FileReportInbox.key)), refusesPrivate: !settings.isPrivate,
+            reports: FileReportInbox(try database.setting(FileReportInbox.key)),
+            applications: try ApplicationInbox(of: self), refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)
         let indexes = try IndexContext(of: self, client: client)
@@ -78,6 +81,10 @@ extension NodeRunner {
         let bill = BillService(
             bill, limits: limits, inbox: inbox, allowance: allowance, writeQueue: writeQueue, alerts: alerts
         ) { server.counts.connections }
+        let joiner = Joiner(
+            inbox: inbox, client: client, statementVerifier: statementVerifier, datagrams: datagrams,
+            currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, leaving: leaving, advertised: advertised
+        )
         return Network(
             httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,
             datagrams: datagrams,
@@ -91,7 +98,8 @@ extension NodeRunner {
                 settings, limits: limits, bill: bill, inbox: inbox, allowance: allowance, server: server,
                 cardUpdater: cardUpdater,
                 alerts: alerts, logger: logger), vault: vault, names: names,
-            recovery: try Recovery(vault, buckets, database))
+            recovery: try Recovery(vault, buckets, database), joiner: joiner,
+            applicant: try Applicant(joiner, database, logger: logger))
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {

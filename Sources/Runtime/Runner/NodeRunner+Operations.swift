@@ -10,19 +10,13 @@ extension NodeRunner {
         Leaver(inbox: inbox, library: library, writeQueue: writeQueue, leaving: leaving, clock: clock)
     }
 
-    func joiner(_ network: Network) -> Joiner {
-        Joiner(
-            inbox: inbox, client: network.client, statementVerifier: statementVerifier, datagrams: network.datagrams,
-            currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, leaving: leaving, advertised: advertised
-        )
-    }
-
     func operations(_ network: Network) throws -> NodeOperations {
         try NodeOperations(
             status: status(network), publishing: library, members: members(network),
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
             lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
-            recovery: network.recovery)
+            recovery: network.recovery,
+            applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant))
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -53,7 +47,8 @@ extension NodeRunner {
             withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, library: library,
             leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
             bill: network.bill, savings: { [website] in website.savings },
-            buckets: network.buckets, recovery: network.recovery, names: network.names, parked: overlay)
+            buckets: network.buckets, recovery: network.recovery, names: network.names,
+            applications: network.peerRequests.applications, applicant: network.applicant, parked: overlay)
     }
 
     func publishing(_ network: Network) -> FilePublisher {
@@ -68,7 +63,7 @@ extension NodeRunner {
     private func members(_ network: Network) -> MemberAdmission {
         MemberAdmission(
             inbox: inbox, commands: commands, identity: identity, currentNetwork: currentNetwork,
-            writeQueue: writeQueue, card: card, joiner: joiner(network), leaver: leaver,
+            writeQueue: writeQueue, card: card, joiner: network.joiner, leaver: leaver,
             admitsNewcomers: settings.admitsNewcomers)
     }
 

@@ -72,6 +72,7 @@ extension NodeRunner {
         services.budgets = budgets
         services.buckets = buckets
         services.indexes = indexes
+        services.applications = peerRequests.applications
         services.torrents = TorrentService(
             isOn: settings.torrents,
             library: TorrentLibrary(

@@ -249,7 +249,8 @@ struct NodeRunner {
             opened.finish()
         }
         let startupTask = JoinAndLeaveTask(
-            opening: opening, joiner: joiner(network), leaver: leaver, goal: goal, card: card, data: settings.data,
+            opening: opening, joiner: network.joiner, applicant: network.applicant, leaver: leaver, goal: goal,
+            card: card, data: settings.data,
             unfinished: LeavingGate.deadline(try database.setting(LeavingGate.key)), logger: logger)
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(

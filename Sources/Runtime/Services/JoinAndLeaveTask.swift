@@ -8,7 +8,9 @@ import Transport
 struct JoinAtStart: Sendable {
     /// An invite or an address.
     let peer: String
-    /// Called once the node is a member.
+    /// Set if the node only asks to be admitted.
+    let message: String?
+    /// Called once the node is a member, or has asked.
     let joined: @Sendable () -> Void
 }
 
@@ -18,6 +20,7 @@ struct JoinAndLeaveTask: Service {
     /// This stream ends when the operator's API begins to accept requests.
     let opening: AsyncStream<Void>
     let joiner: Joiner
+    let applicant: Applicant
     let leaver: Leaver
     let goal: JoinAtStart?
     let card: OwnContactCard
@@ -28,10 +31,19 @@ struct JoinAndLeaveTask: Service {
 
     func run() async throws {
         for await _ in opening {}
-        if let goal {
+        if let goal, let message = goal.message {
+            let request = OwnApplicationRequest(link: goal.peer, message: message)
+            guard let view = try await onceAddressIsKnown({ try await applicant.apply(request) }) else { return }
+            goal.joined()
+            logger.notice("\(view.sentence())")
+        } else if let goal {
             // If the node is told to stop meanwhile, it is still in its old network or already in the new one. Either
             // state is valid, so nothing is reported.
-            guard let joined = try await cancelWhenGracefulShutdown({ try await join(goal.peer) }) else { return }
+            guard
+                let joined = try await onceAddressIsKnown({
+                    try await joiner.join(goal.peer) { [logger] in logger.warning("\($0)") }
+                })
+            else { return }
             goal.joined()
             if let advice = joined.advice { logger.warning("\(advice)") }
             logger.info(
@@ -58,15 +70,18 @@ struct JoinAndLeaveTask: Service {
         }
     }
 
-    /// Joins a network. Returns nil if the node was told to stop before it had joined.
-    private func join(_ peer: String) async throws -> JoinResult? {
-        do {
-            // This node tells its address to the member that admits it, so the address must be known first.
-            while card.isProvisional { try await Task.sleep(for: .seconds(1)) }
-            return try await joiner.join(peer) { [logger] in logger.warning("\($0)") }
-        } catch {
-            guard Task.isCancelled else { throw error }
-            return nil
+    /// This node tells its address to the member that it asks. Returns nil if the node was told to stop meanwhile.
+    private func onceAddressIsKnown<Value: Sendable>(_ ask: @escaping @Sendable () async throws -> Value) async throws
+        -> Value?
+    {
+        try await cancelWhenGracefulShutdown {
+            do {
+                while card.isProvisional { try await Task.sleep(for: .seconds(1)) }
+                return try await ask()
+            } catch {
+                guard Task.isCancelled else { throw error }
+                return nil
+            }
         }
     }
 }

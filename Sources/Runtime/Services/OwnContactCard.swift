@@ -8,7 +8,7 @@ import Transport
 /// The contents of this node's own contact card.
 final class OwnContactCard: Sendable {
     let identity: Identity
-    private let name: String
+    let name: String
     private let limits: SendingLimits
     /// Where others reach the node. This changes if the machine gets another address while the node runs.
     private let state: Mutex<(addresses: AdvertisedAddresses, place: Place?)>
@@ -23,6 +23,7 @@ final class OwnContactCard: Sendable {
     var endpoints: [Endpoint] { state.withLock(\.addresses.endpoints) }
     var url: String { state.withLock(\.addresses.url) }
     var place: Place? { state.withLock(\.place) }
+    var monthlyShare: ByteCount { limits.current.offer.share.monthly(every: limits.current.offer.period) }
 
     /// True until the node knows its current addresses. Until then, the card has the last known addresses, or
     /// placeholders.

@@ -17,6 +17,7 @@ struct PeerRequestService: EdgeBackend {
     let archive: WithdrawalArchive
     let dialBack: DialBackService
     let reports: FileReportInbox
+    let applications: ApplicationInbox
     let refusesPrivate: Bool
     let admitsNewcomers: Bool
     private let answers = PendingReplies<IncomingRequestID, PeerAnswer>()
@@ -108,7 +109,8 @@ struct PeerRequestService: EdgeBackend {
             // Without a charter, `CurrentNetwork.isOpen` decides whether an invite is needed.
             let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
             let request = try JoinAdmission.check(
-                body, signedBy: signer, own: identity.nodeID, isOpen: isOpen ?? currentNetwork.isOpen,
+                body, signedBy: signer, own: identity.nodeID,
+                isOpen: isOpen ?? currentNetwork.isOpen || applications.isAccepted(signer),
                 refusesPrivate: refusesPrivate, seenAs: address)
             guard statementVerifier.mayCertify(signer, by: identity.nodeID) else { throw JoinRefusal.issuerLimit }
             let now = SystemClock.wallTime
@@ -123,6 +125,7 @@ struct PeerRequestService: EdgeBackend {
                 request, by: identity, network: membership.founder, networkKey: membership.networkKey,
                 table: await inbox.ask { $0.membership.news } ?? [], certificates: statementVerifier.certificates,
                 seenAs: address, at: now)
+            await applications.noteJoined(signer)
             return (200, answer.value.wireBytes)
         } catch let refusal as JoinRefusal {
             return (refusal.status, Array("\(refusal)".utf8))

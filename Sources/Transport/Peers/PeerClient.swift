@@ -12,9 +12,6 @@ public struct PeerClient: Sendable {
     /// The time limit for a member's proof that it answers at its address (`prove`). It is short, since a reader may be
     /// waiting to be redirected to this member.
     private static let proofLimit: Duration = .seconds(5)
-    /// The time limit for joining. The answer may contain the cards of 10,000 members, which take long over a slow
-    /// line.
-    private static let joinLimit: Duration = .seconds(60)
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
     static let headSize = ByteCount.kibibytes(1)
     /// Most answers are no larger than this. Receiving an answer costs allowance too, since this node sends TCP
@@ -134,7 +131,7 @@ public struct PeerClient: Sendable {
         }
     }
 
-    private func post(
+    func post(
         _ body: [UInt8], to path: String, at url: String, receiver: NodeID?, paying traffic: TrafficClass = .overlay,
         adjust: (inout HTTPClientRequest) -> Void
     ) async -> Result<HTTPClientResponse, HTTPClientError> {
@@ -314,59 +311,6 @@ public struct PeerClient: Sendable {
         }
         _ = allowance.record(Self.ownerMessageSize, likely: .zero, for: .answers, in: usage.periodNumber)
         return true
-    }
-
-    // MARK: Joining
-
-    /// The way to join a network.
-    public enum JoinTarget: Hashable, Sendable {
-        case invite(Invite)
-        /// The URL of any member of an open network, which needs no invites: `"http://host:port"`. The node that
-        /// answers there is trusted without proof.
-        case open(url: String)
-    }
-
-    /// Asks a member to admit this node. Changes nothing here: the caller applies the result.
-    /// - Parameter reachedAt: the addresses that this node's card will name.
-    public func join(_ door: JoinTarget, reachedAt: [Endpoint] = []) async throws(JoinFailure) -> AcceptedJoin {
-        let invite: Invite?
-        let url: String
-        switch door {
-        case .invite(let given):
-            guard given.expires > now() else { throw .expired }
-            invite = given
-            url = given.url
-        case .open(let given):
-            invite = nil
-            url = given
-        }
-        let body = JoinRequest(by: identity, invite: invite, reachedAt: reachedAt).wireBytes
-        let path = PeerProtocol.prefix + PeerProtocol.joinName
-        let result = await post(body, to: path, at: url, receiver: invite?.inviter) { $0.timeLimit = Self.joinLimit }
-        let answer: HTTPClientResponse
-        switch result {
-        case .failure(.unaffordable): throw .unaffordable
-        case .failure(let error): throw .unreachable(url, error)
-        case .success(let given): answer = given
-        }
-        guard answer.status == 200 else { throw .refused(status: answer.status, Self.sentence(of: answer)) }
-        let joinAnswer: JoinAnswer
-        do throws(WireError) {
-            joinAnswer = try JoinAnswer(wireBytes: answer.body)
-        } catch {
-            throw .malformed(error)
-        }
-        return try AcceptedJoin(joinAnswer, for: identity, inviter: invite?.inviter, network: invite?.network)
-    }
-
-    /// The explanation in a node's refusal. Nil if it cannot be shown in a terminal, or if the server is not a node.
-    private static func sentence(of answer: HTTPClientResponse) -> String? {
-        guard answer.head.fields.value(of: PeerProtocol.refusalField) != nil,
-            answer.body.count <= PeerProtocol.refusalLimit,
-            let text = String(validating: answer.body, as: UTF8.self)
-        else { return nil }
-        let line = text.prefix { !$0.isNewline }
-        return !line.isEmpty && line.isPrintable ? String(line) : nil
     }
 }
 

@@ -6,9 +6,10 @@ public import Primitives
 public enum PeerProtocol {
     /// Every request, except one for a file's bytes, is a POST whose path is this prefix plus the request's name.
     public static let prefix = "/peer/v1/"
-    /// The name of the request to join, which is the only request that nodes outside the network may send. Its body is
-    /// a `JoinRequest`.
+    /// The name of the request to join. Its body is a `JoinRequest`.
     public static let joinName = "join"
+    /// Asks a member's operator for admission (`Application`). Older nodes refuse it.
+    public static let applicationName = "application"
     /// The name of the request with which a member passes on an `ACMEChallengeResponse`. Older nodes refuse it.
     public static let certificateCheckName = "certificate-check"
     /// The name of the request with which a member reports a file (`FileReport`). Older nodes refuse it.
@@ -27,11 +28,11 @@ public enum PeerProtocol {
     public static let indexName = "index"
     /// Asks a member for the signer's vault (`VaultRequest`). Older nodes refuse it.
     public static let vaultName = "vault"
-    /// The requests that this node accepts from unknown senders. These are the request to join, the introduction, and
+    /// The requests that this node accepts from unknown senders. These are those to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member. A node that asks for its vault may not know whom it asks.
     public static let requestsFromUnknownNodes: Set<String> = [
-        joinName, PeerRequest.introduction, PeerRequest.proof, vaultName,
+        joinName, applicationName, PeerRequest.introduction, PeerRequest.proof, vaultName,
     ]
     /// The requests that this node accepts even from banned members, so that they learn when they are banned and when
     /// the ban is lifted.

@@ -108,6 +108,12 @@ extension Visit {
             let names = silent.prefix(5).map(\.node.shown).joined(separator: ", ")
             problems.append("These members do not answer: <bdi>\(names)</bdi>. If that lasts, tell their owners.")
         }
+        if let count = status.requests?.count {
+            problems.append(
+                #"\#(NumberFormat.count(count, "node asks", "nodes ask")) to join. <a href="/-/network">Accept or decline.</a>"#
+            )
+        }
+        if let request = status.ownRequest, request.hasEnded { problems.append("\(request.sentence())") }
         if status.reportedFiles != nil {
             problems.append(#"Members have reported files here. <a href="/-/network">Read the reports.</a>"#)
         }

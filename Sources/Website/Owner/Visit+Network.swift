@@ -8,7 +8,7 @@ import Primitives
 
 // The owner's page for invites, for all files at this node, and for denials.
 extension Visit {
-    private static let networkPath = "/-/network"
+    static let networkPath = "/-/network"
 
     /// - Parameter invite: an invite that was just made. It is shown only once.
     func networkPage(invite: String? = nil) async throws -> WebResponse {
@@ -30,12 +30,13 @@ extension Visit {
                 title: "Network",
                 content: """
                     \(markup: notice)\(markup: invite == nil ? nil : .warning(reach))\(markup: try await membersSection(snapshot))
-                    \(markup: invites(try await site.node.operations.members.invites()))
+                    \(markup: requests(snapshot.facts.applications))
+                    \(markup: invites(try await site.node.operations.members.invites()))\(markup: inviteForm(snapshot))
                     \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
                     """, hasScript: true))
     }
 
-    private func action(_ label: String, _ action: String, on what: String, asking question: String? = nil) -> Markup {
+    func action(_ label: String, _ action: String, on what: String, asking question: String? = nil) -> Markup {
         button(label, to: Self.networkPath, [("action", action), ("what", what)], asking: question)
     }
 
@@ -116,6 +117,10 @@ extension Visit {
         switch form["action"] {
         case "invite": return try await networkPage(invite: node.members.invite(uses: 1, lifetime: AccessLink.lifetime))
         case "revoke": _ = try await node.members.revoke([what])
+        case "requests": _ = try await node.applications.change(ApplicationsChange(isOn: what == "on"))
+        case "accept": _ = try await node.applications.change(ApplicationsChange(accept: what))
+        case "decline": _ = try await node.applications.change(ApplicationsChange(decline: what))
+        case "join": try await join(with: what)
         case "deny", "allow":
             _ = try await node.deny(
                 DenialRequest(what: what, isUndone: form["action"] == "allow", forLegalReasons: !form["legal"].isEmpty))

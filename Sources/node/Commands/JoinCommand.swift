@@ -13,6 +13,9 @@ struct JoinCommand: AsyncParsableCommand {
             <peer> is an invite, which `\(program) invite` prints on a node of that network. If the network is open to everybody, \
             <peer> can also be the address of any of its nodes.
 
+            Without an invite, use --ask with any link of a node. Its operator then sees your node's name, place and share, and \
+            your message. Your node waits for up to 14 days, also across restarts, and joins when it is accepted.
+
             If your node is running, it joins at once. Otherwise this command starts it in the foreground, and creates it \
             first if there is none. Flags for settings are saved in its node.yaml.
 
@@ -23,11 +26,21 @@ struct JoinCommand: AsyncParsableCommand {
             Examples:
               \(program) join potluck1…
               \(program) join 192.0.2.1:8080
+              \(program) join --ask https://anna.example/show/ --message "I listen every week, and have a spare server"
               \(program) join - < invite.txt
             """)
 
     @Argument(help: "An invite, <host:port>, a URL, or - for standard input. Default: NODE_INVITE.")
     var peer: String?
+
+    @Flag(help: "Ask the operator of the node with the link <peer> to admit this node.")
+    var ask = false
+
+    @Option(help: ArgumentHelp("What to tell that operator, in up to 500 bytes.", valueName: "text"))
+    var message: String?
+
+    @Flag(help: "Stop asking.")
+    var cancel = false
 
     @OptionGroup var options: SettingsOptions
 
@@ -36,11 +49,28 @@ struct JoinCommand: AsyncParsableCommand {
     /// The maximum number of bytes that are read from standard input. An e-mail with an invite is shorter.
     private static let inputLimit = 1 << 16
 
+    func validate() throws {
+        guard !cancel || peer == nil && !ask else { throw ValidationError("Use --cancel by itself.") }
+        guard message == nil || ask else { throw ValidationError("--message is only for --ask.") }
+        guard !ask || peer != nil else { throw ValidationError("Say whom to ask: give any link of that node.") }
+    }
+
     mutating func run() async throws {
-        let peer = try Self.peer(peer, environment: ProcessInfo.processInfo.environment) {
-            Self.input { readLine(strippingNewline: true) }
+        guard !cancel else {
+            let view: OwnApplicationView = try await options.data.daemon().tell(
+                AdminAPI.Path.ownRequest, OwnApplicationRequest(link: nil))
+            return Terminal.print("This node no longer asks “\(view.node.shown)” to be admitted.")
         }
-        if Self.isBareWord(peer), await !LocalNode.canLookUp(host: peer) { throw Self.refusal(of: peer) }
+        let peer =
+            try (ask ? peer : nil)
+            ?? Self.peer(peer, environment: ProcessInfo.processInfo.environment) {
+                Self.input { readLine(strippingNewline: true) }
+            }
+        if ask, (try? Invite(peer)) != nil {
+            throw CommandError("With an invite, there is no need to ask; leave out --ask.")
+        }
+        if !ask, Self.isBareWord(peer), await !LocalNode.canLookUp(host: peer) { throw Self.refusal(of: peer) }
+        let message = ask ? message ?? "" : nil
         let daemon = try options.data.daemon()
         let data = try options.data.directory()
         let isRunning = try await daemon.answers() || LocalNode.isRunning(in: data)
@@ -66,7 +96,7 @@ struct JoinCommand: AsyncParsableCommand {
             // The flags are saved only for an existing node. A new node gets a node.yaml that already contains them.
             let saved = LocalNode.exists(in: settings.data) ? overrides : [:]
             return try await options.data.addingOptionToErrors {
-                try await LocalNode.join(peer, settings, overrides: overrides) { [terms] in
+                try await LocalNode.join(peer, asking: message, settings, overrides: overrides) { [terms] in
                     if let terms { Terminal.remark(terms) }
                     guard !saved.isEmpty else { return }
                     let isSaved = Settings.save(saved, in: settings.data)
@@ -81,6 +111,11 @@ struct JoinCommand: AsyncParsableCommand {
                 "The node is already running, and reads its settings only when it starts; write "
                     + "\(Settings.lines(saying: changes)) into \(file), restart the node, and join again without these "
                     + "flags.")
+        }
+        if let message {
+            let view: OwnApplicationView = try await daemon.tell(
+                AdminAPI.Path.ownRequest, OwnApplicationRequest(link: peer, message: message))
+            return Terminal.print(view.sentence())
         }
         let joined: JoinResult = try await daemon.tell(AdminAPI.Path.network, JoinNetworkRequest(peer: peer))
         let members = HumanReadable.count(joined.memberCount, "member", "members")

@@ -38,7 +38,8 @@ struct NodeCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "RUNNING A NODE",
                 subcommands: [
-                    InitCommand.self, RunCommand.self, JoinCommand.self, InviteCommand.self, NetworkCommand.self,
+                    InitCommand.self, RunCommand.self, JoinCommand.self, InviteCommand.self, RequestsCommand.self,
+                    NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
                     RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self,
                 ]),

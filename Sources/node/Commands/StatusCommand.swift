@@ -78,6 +78,9 @@ struct StatusCommand: AsyncParsableCommand {
         sheet.append("Place", status.place?.description ?? unknownPlace(status))
         sheet.append("Network", network(status))
         sheet.append("Members", members(status, option))
+        if let request = status.ownRequest, !request.hasEnded {
+            sheet.append("Joining", request.sentence(option: option))
+        }
         sheet.append("Files", files(status.files))
         sheet.append(
             "Disk",

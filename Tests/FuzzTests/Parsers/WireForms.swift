@@ -68,6 +68,19 @@ extension Subject {
             try claimPrintable(report.reason, "the reason of a report")
             try claim(report.reason.utf8.count <= FileReport.reasonLimit, "a reason that is too long")
         },
+        wire(
+            "application",
+            Application(
+                Samples.joinRequests[0], name: "Kellertür", url: "https://b.example", place: nil,
+                monthlyShare: .gigabytes(8), message: "<b>Hi"),
+            limit: 1200
+        ) { try claimPrintable($0.name + $0.url + $0.message, "a request to join") },
+        wire(
+            "application-answer",
+            ApplicationAnswer(.waiting, by: Samples.founder.nodeID, name: "anna", url: "http://a:1"), limit: 400
+        ) {
+            try claimPrintable($0.name + $0.url, "the answer to a request to join")
+        },
         wire("join-answer", all: Samples.joinAnswers, limit: 4096),
         wire("certificate", Samples.certificate, limit: 300),
         wire("announcement", Samples.announcement, limit: 300),

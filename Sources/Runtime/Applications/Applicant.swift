@@ -1,0 +1,173 @@
+import Foundation
+import Logging
+import Membership
+import Operations
+import Primitives
+import ServiceLifecycle
+import Storage
+import Synchronization
+import Transport
+
+/// Asks another node's operator to admit this node, goes on asking across restarts, and joins when it is accepted.
+final class Applicant: Service {
+    private static let key = "network.ownRequest"
+    /// The pause between two questions is a twentieth of the time since the first, within these bounds. A node takes ten
+    /// requests a minute from a stranger.
+    private static let pauses = Duration.seconds(10)...Duration.seconds(900)
+
+    let timer = CheckTimer(shortest: .seconds(8))
+    private let joiner: Joiner
+    private let logger: Logger
+    private let current: Mutex<OwnApplicationView?>
+
+    init(_ joiner: Joiner, _ database: Database, logger: Logger) throws {
+        (self.joiner, self.logger) = (joiner, logger)
+        current = Mutex(
+            try database.setting(Self.key).flatMap {
+                try? JSONDecoder().decode(OwnApplicationView.self, from: Data($0.utf8))
+            })
+    }
+
+    var view: OwnApplicationView? { current.withLock(\.self) }
+
+    func apply(_ request: OwnApplicationRequest) async throws -> OwnApplicationView {
+        guard let link = request.link else {
+            guard let view else { throw AdminError(.conflict, "This node is not asking to join anywhere.") }
+            try await replace(with: nil)
+            return view
+        }
+        let message = (request.message ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        guard message.utf8.count <= Application.messageLimit, message.isPrintable else {
+            throw AdminError(
+                .unusable,
+                "A message has at most \(Application.messageLimit) bytes, and no control characters; shorten it.")
+        }
+        try await joiner.checkFree(for: nil)
+        let (answer, now) = (try await firstAnswer(at: link, message), SystemClock.wallTime)
+        var view = OwnApplicationView(
+            to: NodeReference(id: answer.member, name: answer.name), at: answer.url, message: message, askedAt: now,
+            expires: now + ApplicationList.lifetime)
+        view.state = OwnApplicationView.State(answer.decision)
+        guard !view.hasEnded else {
+            throw AdminError(.conflict, "The operator of “\(answer.name)” has declined this node's request to join.")
+        }
+        try await replace(with: view)
+        await timer.hasten(within: .zero)
+        return view
+    }
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown { [self] in
+            var pause = Duration.zero
+            while await timer.next(after: pause) != nil {
+                pause = Self.pauses.upperBound
+                if let before = view, !before.hasEnded, !joiner.card.isProvisional {
+                    let after = await follow(before)
+                    // A request that is cut off by the node's end has not failed.
+                    if !Task.isCancelled || after == nil, after != before { try? await replace(before, with: after) }
+                }
+                if let view, !view.hasEnded {
+                    pause = min(max((SystemClock.wallTime - view.askedAt) / 20, Self.pauses.lowerBound), pause)
+                }
+                timer.checked()
+            }
+        }
+    }
+
+    /// Returns nil once this node is a member of any other network.
+    private func follow(_ before: OwnApplicationView) async -> OwnApplicationView? {
+        guard joiner.currentNetwork.membership.certificate == nil else { return nil }
+        var view = before
+        guard SystemClock.wallTime < view.expires else {
+            view.state = .expired
+            return view
+        }
+        do {
+            try await joiner.checkFree(for: nil)
+            let answer = try await joiner.client.submit(application(view.message), to: view.node.id, at: view.url)
+            (view.state, view.problem) = (OwnApplicationView.State(answer.decision), nil)
+            guard view.state == .accepted, self.view == before else { return view }
+            let joined = try await joiner.join(acceptedBy: view.node.id, at: view.url)
+            logger.notice(
+                "Joined.", metadata: ["network": "\(joined.network)", "through": "\(joined.peerName.printable)"])
+            return nil
+        } catch let failure as JoinFailure {
+            if case .refused(status: 403, _?) = failure { view.state = .failed }
+            view.problem = "At the last attempt, \(failure)."
+        } catch {
+            if await !joiner.isFree { view.state = .failed }
+            view.problem = "\(error)"
+        }
+        return view
+    }
+
+    private func firstAnswer(at link: String, _ message: String) async throws -> ApplicationAnswer {
+        let urls = Self.urls(in: link)
+        guard !urls.isEmpty else {
+            throw AdminError(
+                .unusable, "“\(link.excerpt)” is not a link; give any link of the node, such as https://anna.example/.")
+        }
+        var reason =
+            "no node of version 0.4 or later answers at \(ItemLookup.choice(of: urls)); check the link, or ask for an invite"
+        for url in urls {
+            do throws(JoinFailure) {
+                return try await joiner.client.submit(application(message), to: nil, at: url)
+            } catch {
+                guard !error.isAboutAddress else { continue }
+                reason = "\(error)"
+                break
+            }
+        }
+        throw AdminError(.failed, "This node could not ask to join: \(reason).")
+    }
+
+    /// Where the node of a link may answer. Its path is not sent, since it may have a private file's key.
+    static func urls(in link: String) -> [String] {
+        let text = link.asciiFolded.trimmingCharacters(
+            in: .whitespacesAndNewlines.union(CharacterSet(charactersIn: "<>\"'“”")))
+        let parts = text.split(separator: "://", maxSplits: 1)
+        let host = String((parts.last ?? "").prefix { !"/?#".contains($0) })
+        let usual = HostAndPort(host) == nil ? ["http://\(host):\(Settings.listenDefault.port)"] : []
+        let urls = parts.count == 2 ? ["\(parts[0])://\(host)"] : ["https://\(host)", "http://\(host)"] + usual
+        return urls.compactMap { NodeURL($0)?.description }
+    }
+
+    private func application(_ message: String) -> Application {
+        let card = joiner.card
+        return Application(
+            JoinRequest(by: card.identity, invite: nil, reachedAt: joiner.advertised().addresses), name: card.name,
+            url: card.url,
+            place: card.place, monthlyShare: card.monthlyShare, message: message)
+    }
+
+    /// - Parameter expected: if it is given, nothing changes unless this still is the request.
+    private func replace(_ expected: OwnApplicationView? = nil, with new: OwnApplicationView?) async throws {
+        try await joiner.writeQueue.perform { [self] database in
+            guard expected == nil || expected == view else { return }
+            try database.set(new.map { String(decoding: try JSONEncoder().encode($0), as: UTF8.self) }, for: Self.key)
+            current.withLock { $0 = new }
+        }
+    }
+}
+
+extension OwnApplicationView.State {
+    fileprivate init(_ decision: ApplicationAnswer.Decision) {
+        switch decision {
+        case .waiting: self = .waiting
+        case .accepted: self = .accepted
+        case .declined: self = .declined
+        }
+    }
+}
+
+/// Both sides of asking to join, for the operator.
+struct Applications: ApplicationOperations {
+    let inbox: ApplicationInbox
+    let applicant: Applicant
+
+    func received() -> ApplicationsView { inbox.view }
+    func change(_ change: ApplicationsChange) async throws -> ApplicationsView { try await inbox.change(change) }
+    func apply(_ request: OwnApplicationRequest) async throws -> OwnApplicationView {
+        try await applicant.apply(request)
+    }
+}

@@ -1,0 +1,157 @@
+import Edge
+import Foundation
+import Geography
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Storage
+import Synchronization
+import Transport
+
+/// Keeps the requests of strangers to join, and tells them what the operator has decided.
+final class ApplicationInbox: ApplicationBackend {
+    private static let keys = (isOn: "owner.takesRequests", list: "network.requests")
+
+    private let inbox: Inbox
+    private let card: OwnContactCard
+    private let currentNetwork: CurrentNetwork
+    private let writeQueue: DurableWriteQueue
+    private let locator: AddressLocator
+    private let settings: Settings
+    private let state: Mutex<(isOn: Bool, list: ApplicationList)>
+
+    init(of runner: NodeRunner) throws {
+        (inbox, card, currentNetwork) = (runner.inbox, runner.card, runner.currentNetwork)
+        (writeQueue, locator, settings) = (runner.writeQueue, runner.locator, runner.settings)
+        let saved = try runner.database.setting(Self.keys.list).flatMap {
+            try? JSONDecoder().decode(ApplicationList.self, from: Data($0.utf8))
+        }
+        let isOn = try runner.database.setting(Self.keys.isOn) != nil && settings.admitsNewcomers
+        state = Mutex((isOn, saved ?? ApplicationList(in: currentNetwork.membership.founder)))
+    }
+
+    // MARK: For the operator
+
+    var view: ApplicationsView {
+        ApplicationsView(isOn: state.withLock(\.isOn), requests: withList { $0.views(at: SystemClock.wallTime) })
+    }
+
+    func change(_ change: ApplicationsChange) async throws -> ApplicationsView {
+        guard settings.admitsNewcomers || change.isOn != true && change.accept == nil else {
+            throw AdminError(
+                .conflict,
+                "This node admits no newcomers; remove “admitNewcomers” from its settings, and use `\(program) restart`."
+            )
+        }
+        try withList { list in
+            if let text = change.accept { try list.decide(.accepted, on: text, at: SystemClock.wallTime) }
+            if let text = change.decline { try list.decide(.declined, on: text, at: SystemClock.wallTime) }
+        }
+        do {
+            if let isOn = change.isOn {
+                try await writeQueue.perform { try $0.set(isOn ? "yes" : nil, for: Self.keys.isOn) }
+                state.withLock { $0.isOn = isOn }
+            }
+            try await save()
+        } catch {
+            throw AdminError(.failed, "The change could not be saved: \(error)")
+        }
+        return view
+    }
+
+    // MARK: For strangers
+
+    func isAccepted(_ node: NodeID) -> Bool { withList { $0.state(of: node, at: SystemClock.wallTime) } == .accepted }
+
+    func noteJoined(_ node: NodeID) async {
+        guard withList({ $0.state(of: node, at: SystemClock.wallTime) }) != nil else { return }
+        withList { $0.noteJoined(node, at: SystemClock.wallTime) }
+        try? await save()
+    }
+
+    func answer(_ body: [UInt8], signedBy signer: NodeID, from origin: (address: IPAddress, site: AddressRange)?)
+        async throws(HTTPError) -> (answer: ApplicationAnswer, isAccepted: Bool)
+    {
+        let application = try checked(body, signedBy: signer, from: origin?.address)
+        let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
+        let decided = (isOpen ?? currentNetwork.isOpen) ? nil : try await keep(application, from: origin)
+        let decision: ApplicationAnswer.Decision =
+            switch decided {
+            case .waiting: .waiting
+            case .accepted, nil: .accepted
+            case .declined: .declined
+            }
+        return (
+            ApplicationAnswer(decision, by: card.identity.nodeID, name: settings.name, url: card.url),
+            decided == .accepted
+        )
+    }
+
+    /// Refuses at once what would be refused after the operator has accepted it.
+    private func checked(_ body: [UInt8], signedBy signer: NodeID, from address: IPAddress?) throws(HTTPError)
+        -> Application
+    {
+        do {
+            guard settings.admitsNewcomers else { throw JoinRefusal.notHere }
+            let application: Application
+            do throws(WireError) { application = try Application(wireBytes: body) } catch {
+                throw JoinRefusal.malformed(error)
+            }
+            _ = try JoinAdmission.check(
+                application.request.wireBytes, signedBy: signer, own: card.identity.nodeID, isOpen: true,
+                refusesPrivate: !settings.isPrivate, seenAs: address)
+            return application
+        } catch {
+            throw HTTPError(.forbidden, "\(error)")
+        }
+    }
+
+    private func keep(_ application: Application, from origin: (address: IPAddress, site: AddressRange)?)
+        async throws(HTTPError) -> ApplicationView.State
+    {
+        let (node, now) = (application.request.newcomer, SystemClock.wallTime)
+        func describe(_ view: inout ApplicationView) {
+            (view.name, view.url, view.message) = (application.name, application.url, application.message)
+            (view.monthlyShare, view.place) = (application.monthlyShare, application.place)
+        }
+        var new = ApplicationView(of: node, askedAt: now, expires: now + ApplicationList.lifetime)
+        describe(&new)
+        (new.address, new.country) = (origin?.address.description, origin.flatMap { locator.country(of: $0.address) })
+        let isOn = state.withLock(\.isOn)
+        let (known, isAdded) = withList { list -> (ApplicationView.State?, Bool) in
+            guard let known = list.state(of: node, at: now) else {
+                return (nil, isOn && list.add(new, from: origin.map { "\($0.site)" }))
+            }
+            // It is saved with the next change, so that a stranger cannot keep the disk busy.
+            list.revise(node, describe)
+            return (known, false)
+        }
+        if let known { return known }
+        guard isOn else {
+            throw HTTPError(.forbidden, "This node takes no requests to join; ask its operator for an invite.")
+        }
+        guard isAdded else {
+            throw HTTPError(.tooManyRequests, "This node has too many requests to join; ask again in a few days.")
+        }
+        // The stranger repeats its request, so nothing is lost if this fails.
+        try? await save()
+        return .waiting
+    }
+
+    // MARK: -
+
+    private func withList<Value>(_ body: (inout ApplicationList) throws -> Value) rethrows -> Value {
+        let network = currentNetwork.membership.founder
+        return try state.withLock { state in
+            if state.list.network != network { state.list = ApplicationList(in: network) }
+            return try body(&state.list)
+        }
+    }
+
+    private func save() async throws {
+        try await writeQueue.perform { [self] in
+            try $0.set(String(decoding: JSONEncoder().encode(withList { $0 }), as: UTF8.self), for: Self.keys.list)
+        }
+    }
+}

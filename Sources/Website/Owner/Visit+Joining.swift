@@ -1,0 +1,56 @@
+import Drawing
+import Library
+import Operations
+import Primitives
+
+// The parts of the owner's page *Network* for requests to join, and for joining another network.
+extension Visit {
+    func requests(_ view: ApplicationsView) -> Markup {
+        let items: [Markup] = view.requests.filter { $0.state != .declined }.map { request in
+            let accept = action(
+                "Accept", "accept", on: "\(request.id)",
+                asking:
+                    "Let “\(request.name)” join? As a member, it holds copies, also of private files, and can invite others."
+            )
+            let message: Markup? = request.message.isEmpty ? nil : #"<p dir="auto">\#(request.message)</p>"#
+            return """
+                <li><bdi>\(request.name)</bdi><small>in \(request.origin) · offers \(request.offer) · \(request.url) · \
+                \(request.state == .accepted ? "accepted, and about to join" : "waits until \(request.expires.shownTime)")</small>\
+                \(markup: request.state == .waiting ? accept : nil)\(markup: action("Decline", "decline", on: "\(request.id)"))\
+                \(markup: message)</li>
+                """
+        }
+        let change =
+            view.isOn
+            ? action("Take no new requests", "requests", on: "off") : action("Take requests", "requests", on: "on")
+        return .section(
+            "Requests to join",
+            view.isOn
+                ? "Others can ask with “potluck join --ask” and any link of this node. Names and messages are their own claims."
+                : "You can let strangers ask to join, and decide on each.",
+            "\(markup: .list(items))\(markup: change)")
+    }
+
+    /// Nil for a node that would have to leave its network first.
+    func inviteForm(_ snapshot: NodeSnapshot) -> Markup? {
+        guard snapshot.facts.network == snapshot.facts.id, !snapshot.facts.history.hadMembers else { return nil }
+        let fields: Markup = """
+            \(markup: .hidden("action", "join"))
+            \(markup: .field("The invite", "what", hint: "It begins with potluck1.", #"required autocomplete="off""#))
+            """
+        return .section(
+            "Join another network",
+            snapshot.facts.ownApplication?.sentence()
+                ?? "Paste an invite from one of its members. Your files and links stay.",
+            postForm(to: Self.networkPath, fields, button: "Join"))
+    }
+
+    /// Text around the invite does no harm.
+    func join(with text: String) async throws {
+        let text = text.lowercased()
+        guard let start = text.firstRange(of: "potluck1")?.lowerBound else {
+            throw AdminError(.unusable, "This is not an invite; one begins with “potluck1”.")
+        }
+        _ = try await site.node.operations.members.join(String(text[start...]))
+    }
+}

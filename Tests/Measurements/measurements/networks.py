@@ -1,0 +1,132 @@
+"""Nodes ask to join a network, and a founder moves into another one."""
+
+import re
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+from harness import shows
+from harness.figures import Broken, Figures
+from harness.network import Folder, Network, Node, Plan, free_ports, until
+from harness.source_scene import Reading
+from harness.visitors import account
+from measurements.recovery import SmallNode, start
+
+TIMEOUT = 90
+MARKUP = '<script>alert("hi")</script> & $(id)'
+
+
+class Scene:
+    def __init__(self, program: str, folder: Path, stack: ExitStack, figures: Figures) -> None:
+        self.program, self.folder, self.stack, self.expect = program, folder, stack, figures.expect
+
+    def network(self, *names: str) -> list[Node]:
+        plans = [Plan(name, "DE", "10GB/month") for name in names]
+        return self.stack.enter_context(Network(self.program, plans, self.folder, SmallNode, TIMEOUT)).nodes
+
+    def post(self, node: Node, name: str, *options: str) -> tuple[str, bytes]:
+        (self.folder / name).write_bytes(content := shows.mp3(5))
+        return node.succeed("post", *options, str(self.folder / name)).split()[-1], content
+
+
+def alive(node: Node) -> int:
+    return int(node.ask("status")["members"]["alive"])
+
+
+def offered(node: Node) -> set[str]:
+    return {file["name"] for file in node.ask("list") if file["standing"] == "offered" and file["copy"]["state"] == "complete"}
+
+
+def asking(scene: Scene) -> None:
+    """A stranger asks, and the owner accepts on the website."""
+    [anna], told = scene.network("anna"), scene.folder / "told"
+    anna.stop()
+    with (anna.data / "node.yaml").open("a") as settings:
+        settings.write(f"\nnotify: cat >>{told}\n")
+    start(anna)
+    link, _ = scene.post(anna, "talk.mp3", "--private")
+    ben = SmallNode(scene.program, Plan("<i>ben", "FR", "10GB/month"), scene.folder, free_ports(1)[0])
+    scene.stack.callback(ben.stop)
+    refusal = ben.command("join", "--ask", link, *ben.settings)
+    scene.expect("while requests are off: status, reason, a node stays", (refusal.returncode, "takes no requests" in refusal.stderr, ben.data.exists()), (1, True, False))
+
+    owner = account(anna, "anna")
+    owner.submit("/-/network", action="requests", what="on")
+    ben.start("join", "--ask", link, "--message", MARKUP, *ben.settings)
+    until(TIMEOUT, lambda: "asks to join" in anna.succeed("status"), "`status` shows the request")
+    until(TIMEOUT, lambda: told.exists() and "<i>ben" in told.read_text(), "`notify` tells of it")
+    [request] = anna.ask("requests")["requests"]
+    scene.expect("the request has the message and a place", (request["message"], "place" in request), (MARKUP, True))
+    page = owner.page("/-/network").text
+    scene.expect("its text stays text on the website", ("&lt;script&gt;" in page, "<script>alert" in page, "<i>" in page), (True, False, False))
+    scene.expect("joining before the answer", ben.command("join", anna.url).returncode, 1)
+
+    for node in anna, ben:
+        node.kill()
+        start(node)
+    scene.expect("both know of it after a crash", (len(anna.ask("requests")["requests"]), ben.ask("status")["ownRequest"]["state"]), (1, "waiting"))
+    owner.submit("/-/network", action="accept", what=request["id"])
+    until(TIMEOUT, lambda: alive(anna) == alive(ben) == 1 and "ownRequest" not in ben.ask("status"), "the stranger joins")
+    scene.expect("afterwards: requests, the network is open", (anna.ask("requests")["requests"], ben.ask("status")["isOpen"]), ([], False))
+    scene.expect("a member asks elsewhere", "leave" in ben.command("join", "--ask", "http://127.0.0.1:1").stderr, True)
+
+
+def declining(scene: Scene) -> None:
+    """The owner declines, and later sends an invite."""
+    [anna], [carl] = scene.network("anna"), scene.network("carl")
+    anna.succeed("requests", "--on")
+    mistakes = ("--ask", "http://127.0.0.1:1/a"), ("--ask", "two words"), ("--ask", carl.url), ("--ask", anna.url, "--message", "a" * 501), ("--cancel",)
+    outcomes = [carl.command("join", *words) for words in mistakes]
+    scene.expect("mistakes: statuses, lines", {(each.returncode, each.stderr.count("\n")) for each in outcomes}, {(1, 1)})
+    carl.succeed("join", "--ask", anna.url)
+    anna.succeed("requests", "--off", "--decline", "carl")
+    until(TIMEOUT, lambda: "has declined" in carl.succeed("status"), "the stranger learns of it")
+    scene.expect("asking again", "has declined" in carl.command("join", "--ask", anna.url).stderr, True)
+    carl.succeed("join", "--cancel")
+    scene.expect("nothing needs attention", ["Nothing needs attention" in node.succeed("status") for node in (anna, carl)], [True, True])
+    owner = account(carl, "carl")
+    statuses = [owner.submit("/-/network", action="join", what=text).status for text in (anna.url, f"Run: potluck join {anna.succeed('invite')} Bye")]
+    scene.expect("an address and an invite are pasted on the website", statuses, [400, 303])
+    until(TIMEOUT, lambda: alive(anna) == 1, "the node joins")
+
+
+def moving(scene: Scene) -> None:
+    """A founder moves into another network, and back."""
+    (xena, yuri), [anna] = scene.network("xena", "yuri"), scene.network("anna")
+    files = dict(scene.post(xena, name, "--wait", *options) for name, *options in (
+        ("secret.mp3", "--private"), ("episode.mp3", "--as", "show/latest.mp3", "--title", "First"), ("early.mp3",), ("late.mp3",),
+    ))  # fmt: skip
+
+    def feed() -> list[bytes]:
+        return re.findall(rb"<(?:guid|title|enclosure).*?<", Reading(f"{xena.url}/show/feed.xml").finish().body)
+
+    def move(to: Node) -> None:
+        xena.succeed("leave", "--now")
+        xena.stop()
+        start(xena)
+        xena.succeed("join", to.succeed("invite"))
+
+    before, names, key = feed(), offered(xena), xena.succeed("recovery-key")
+    move(anna)
+    until(TIMEOUT, lambda: offered(anna) == names, "the new network has copies")
+    scene.expect("links that fail", [link for link, content in files.items() if Reading(link).finish().body != content], [])
+    scene.expect("the feed is the same", len(before) > 2 and feed() == before, True)
+    scene.expect("`status` reminds of the key, which is new", ("recovery-key" in xena.succeed("status"), xena.succeed("recovery-key") != key), (True, True))
+    scene.expect("the old network still has its copies", offered(yuri), names)
+    scene.expect("`unpost` names it", "has left the network" in xena.succeed("unpost", "early.mp3"), True)
+    move(yuri)
+    xena.succeed("unpost", "late.mp3")
+    until(TIMEOUT, lambda: offered(yuri) == {"secret.mp3", "episode.mp3"}, "back there, the withdrawn files end and the others stay")
+
+
+PARTS: list[Callable[[Scene], None]] = [asking, declining, moving]
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    for part in PARTS:
+        figures.title((part.__doc__ or "").rstrip("."))
+        with ExitStack() as stack:
+            try:
+                part(Scene(program, folder.folder(part.__name__), stack, figures))
+            except Broken as reason:
+                figures.broken(reason)
