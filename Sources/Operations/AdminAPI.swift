@@ -35,6 +35,7 @@ public enum AdminAPI {
         public static let network = "/v1/network"
         public static let requests = "/v1/requests"
         public static let ownRequest = "/v1/own-request"
+        public static let lists = "/v1/lists"
         public static let why = "/v1/why"
         public static let withdrawals = "/v1/withdrawals"
         public static let denials = "/v1/denials"

@@ -238,6 +238,8 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
 
     func change(_ values: [String: String]) async throws -> [String] { values.map { "\($0) is \($1)." } }
 
+    func save(_ change: ListChange) throws { throw AdminError(.conflict, "This node has no settings.") }
+
     func leave(within: Duration) async throws -> HandoverProgress {
         state.withLock { $0.left.append(within) }
         return HandoverProgress(left: 1, of: 3)

@@ -11,6 +11,12 @@ extension NodeSnapshot {
             deputies: rules.deputies.map { name(of: $0) })
     }
 
+    var needsDeputy: Bool {
+        let members = overlay.membership.members.lazy.filter { $0.condition != .left && $0.condition != .banned }
+        return facts.id == facts.network && members.dropFirst().first != nil
+            && !members.contains { [deputies = rules.deputies] in deputies.contains($0.id) }
+    }
+
     /// The charter with the change that the operator wants, unsigned.
     func charter(after request: CharterRequest) throws(AdminError) -> Charter {
         if let isOpen = request.isOpen { return try charter(isOpen: isOpen) }

@@ -11,10 +11,40 @@ extension NodeSnapshot {
                 .unknown,
                 "There is no list “\(list.excerpt)” in node.yaml; "
                     + (known.isEmpty
-                        ? "write one under “lists:”, such as “lists: {friends: [<node>, <node>]}” with the 52 letters "
-                            + "of each, as `\(program) peers --json` shows them, and start the node again."
+                        ? "make one with `\(program) lists friends --add <member>`."
                         : "its lists are \(known)."))
         }
         return .named(nodes)
+    }
+
+    public func lists() -> [ListView] {
+        facts.lists.sorted { $0.key < $1.key }.map { ListView(name: $0, nodes: $1.map { name(of: $0) }) }
+    }
+
+    func change(for request: ListRequest) throws -> ListChange {
+        let (list, added) = (request.name, request.add ?? [])
+        guard
+            facts.lists[list] != nil
+                || (1...64).contains(list.utf8.count) && list.isPrintable && list == list.withoutOuterQuotes
+        else {
+            throw AdminError(
+                .unusable, "“\(list.excerpt)” cannot be the name of a list; give a short word, such as friends.")
+        }
+        if added.isEmpty { _ = try audience(named: list) }
+        let nodes = facts.lists[list] ?? []
+        // A node on the list may no longer be a member.
+        let removed = try (request.remove ?? []).map { text in
+            let meant = ItemLookup.items(named: text, in: nodes, name: { name(of: $0).name }, id: \.description)
+            guard meant.count == 1 else {
+                throw AdminError(
+                    .unknown,
+                    "“\(text.excerpt)” is not exactly one node of “\(list.excerpt)”; `\(program) lists` shows their IDs."
+                )
+            }
+            return meant[0]
+        }
+        return ListChange(
+            of: list, adding: try added.map { try NodeID($0) ?? node(named: $0) },
+            removing: request.delete == true ? nodes : removed)
     }
 }

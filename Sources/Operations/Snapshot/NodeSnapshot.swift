@@ -32,6 +32,7 @@ public struct NodeSnapshot: Sendable {
             silentMembers: silentMembers, roomForOthers: roomForOthers, secureURL: facts.secureURL,
             networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings,
             store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names,
+            needsDeputy: needsDeputy ? true : nil,
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication)
     }
 

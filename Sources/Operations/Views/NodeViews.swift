@@ -61,6 +61,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var recovery: RecoveryView?
     /// Nil if the network has no name.
     public var names: NamesView?
+    /// True if this node has founded a network of three or more members, and has named no deputy.
+    public var needsDeputy: Bool?
     /// The strangers that wait for the operator to let them join; nil if there are none.
     public var requests: [ApplicationView]?
     /// This node's request to join another network.

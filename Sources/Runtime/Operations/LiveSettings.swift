@@ -123,6 +123,18 @@ final class LiveSettings: LimitOperations {
         return notes
     }
 
+    func save(_ change: ListChange) async throws(AdminError) {
+        try check()
+        do {
+            try SettingsFile.edit(Settings.Key.lists, in: data) { text throws(SettingsError) in
+                try SettingsFile.text(text, after: change)
+            }
+        } catch {
+            throw AdminError(.unusable, "\(error)")
+        }
+        await reload()
+    }
+
     /// Returns false if the node is stopping.
     @discardableResult
     private func tellRemaining() async -> Bool {

@@ -47,7 +47,8 @@ struct NodeCommand: AsyncParsableCommand {
                 name: "SHARING FILES",
                 subcommands: [
                     PostCommand.self, UnpostCommand.self, ListCommand.self, ShowCommand.self, GetCommand.self,
-                    DenyCommand.self, ReportCommand.self, AccountCommand.self, SourceCommand.self, ImportCommand.self,
+                    ListsCommand.self, DenyCommand.self, ReportCommand.self, AccountCommand.self, SourceCommand.self,
+                    ImportCommand.self,
                 ]),
             CommandGroup(
                 name: "MONITORING",

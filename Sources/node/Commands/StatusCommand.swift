@@ -78,6 +78,12 @@ struct StatusCommand: AsyncParsableCommand {
         sheet.append("Place", status.place?.description ?? unknownPlace(status))
         sheet.append("Network", network(status))
         sheet.append("Members", members(status, option))
+        if status.needsDeputy == true {
+            sheet.append(
+                "Deputies",
+                "none, so nobody could exclude a member if this node were gone; name one with `\(program) network\(option) --add-deputy <member>`"
+            )
+        }
         if let request = status.ownRequest, !request.hasEnded {
             sheet.append("Joining", request.sentence(option: option))
         }

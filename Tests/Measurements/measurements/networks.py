@@ -1,4 +1,4 @@
-"""Nodes ask to join a network, and a founder moves into another one."""
+"""Nodes ask to join a network, a founder moves into another one, and lists are changed."""
 
 import re
 from collections.abc import Callable
@@ -119,7 +119,28 @@ def moving(scene: Scene) -> None:
     until(TIMEOUT, lambda: offered(yuri) == {"secret.mp3", "episode.mp3"}, "back there, the withdrawn files end and the others stay")
 
 
-PARTS: list[Callable[[Scene], None]] = [asking, declining, moving]
+def lists(scene: Scene) -> None:
+    """The founder makes a list, and names a deputy."""
+    anna, ben, carl = scene.network("anna", "ben", "carl")
+    advised = ["--add-deputy" in node.succeed("status") for node in (anna, ben)]
+    anna.succeed("network", "--add-deputy", "ben")
+    scene.expect("who is advised to name a deputy; afterwards", (advised, "--add-deputy" in anna.succeed("status")), ([True, False], False))
+    before, name = (anna.data / "node.yaml").read_text(), "Anna's: #1"
+    anna.succeed("lists", name, "--add", "ben", "Carl", "ben")
+    [changed] = anna.ask("lists", name, "--remove", "carl")
+    scene.expect("the list", [node["name"] for node in changed["nodes"]], ["ben"])
+    mistakes = (name, "--add", "nobody"), (name, "--remove", "carl"), ("other", "--delete"), ("other",), ("a\nb", "--add", "ben")
+    scene.expect("mistakes: statuses, lines", {((each := anna.command("lists", *words)).returncode, each.stderr.count("\n")) for words in mistakes}, {(1, 1)})
+    scene.post(anna, "listed.mp3", "--wait", "--to", name)
+    scene.expect("who has its file", [offered(ben), offered(carl)], [{"listed.mp3"}, set()])
+    anna.stop()
+    start(anna)
+    scene.expect("it outlasts a restart", anna.ask("lists"), [changed])
+    anna.succeed("lists", name, "--delete")
+    scene.expect("without it, the settings are as before", (anna.data / "node.yaml").read_text().strip() == before.strip(), True)
+
+
+PARTS: list[Callable[[Scene], None]] = [asking, declining, moving, lists]
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:

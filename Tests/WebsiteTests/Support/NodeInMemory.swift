@@ -66,6 +66,8 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     func repeatFailedChecks() {}
     func open(_ file: FileID) throws -> BlockingReader { try folder.blockingReader(of: file) }
 
+    func save(_ change: ListChange) throws { throw AdminError(.conflict, "This node has no lists.") }
+
     func change(_ values: [String: String]) throws -> [String] {
         guard values["daily"] != "much" else { throw AdminError(.unusable, "--daily: “much” is not an amount.") }
         changes.withLock { $0.append(values) }
