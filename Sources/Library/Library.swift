@@ -89,6 +89,7 @@ public final class Library: Sendable {
     /// Does what has become due, and what a crash or a failure has left undone. Call it every few seconds.
     public func maintain() async {
         guard (try? await gate.pass()) != nil else { return }
+        await background.attempt("keep private files within their network") { try await confinePrivateFiles() }
         await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
         await background.attempt("record denied files") { try await saveDeniedContents() }

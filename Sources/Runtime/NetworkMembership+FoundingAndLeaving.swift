@@ -1,3 +1,4 @@
+import Library
 import Membership
 import Operations
 import Primitives
@@ -44,7 +45,9 @@ extension NetworkMembership {
         let renewal = certificate == nil ? IdentityRenewal(old: identity) : nil
         let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
         if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }
+        let members = try database.load(withHoldings: false).cards.map(\.nodeID).filter { $0 != identity.nodeID }
         let own = NetworkMembership(foundedBy: renewal?.new ?? identity, cardVersion: cardVersion)
+        try EarlierCircle([own.founder] + members, leftAt: SystemClock.wallTime).save(in: database)
         let earlier = try LeftNetwork.all(in: database).filter { $0.isOwn == true }.map(\.founder)
         let files = try database.leaveNetwork(founding: own, renewed: renewed ?? [], after: earlier + [identity.nodeID])
         if renewal != nil { try directory.succeed(keepingOldAs: identity.nodeID.short.description) }

@@ -1,3 +1,4 @@
+import Library
 import Membership
 import Operations
 import Overlay
@@ -14,6 +15,7 @@ struct Joiner: Sendable {
     let currentNetwork: CurrentNetwork
     let writeQueue: DurableWriteQueue
     let card: OwnContactCard
+    let library: Library
     let leaving: LeavingGate
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
 
@@ -45,6 +47,7 @@ struct Joiner: Sendable {
         }
         try checkUsable(door, isRunning: waiting == nil)
         if let waiting { try await waitForName(in: door, waiting) }
+        try await library.confinePrivateFiles()
         let joined = try await requestAdmission(at: door)
         // The founder's ID is not enough to compare networks: the same node may later create another network, with a
         // new network key.

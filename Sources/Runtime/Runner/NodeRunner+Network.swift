@@ -83,7 +83,8 @@ extension NodeRunner {
         ) { server.counts.connections }
         let joiner = Joiner(
             inbox: inbox, client: client, statementVerifier: statementVerifier, datagrams: datagrams,
-            currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, leaving: leaving, advertised: advertised
+            currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, library: library, leaving: leaving,
+            advertised: advertised
         )
         return Network(
             httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,

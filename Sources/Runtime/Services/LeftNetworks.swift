@@ -23,10 +23,9 @@ extension Database {
 }
 
 extension RestoredState {
-    func card(of node: NodeID) -> ContactCard? {
-        for entry in news { if case .card(let card) = entry.value, card.nodeID == node { return card } }
-        return nil
-    }
+    var cards: [ContactCard] { news.compactMap { if case .card(let card) = $0.value { card } else { nil } } }
+
+    func card(of node: NodeID) -> ContactCard? { cards.first { $0.nodeID == node } }
 }
 
 /// The networks that this node has left. They are stored among the settings in the database. When a node leaves its

@@ -65,6 +65,7 @@ struct LeaveCommand: AsyncParsableCommand {
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onlyHere: try await Self.onlyHere(files, daemon)),
                 Self.remark(onLinksAt: status.url, hasPosted: !posted.isEmpty),
+                posted.contains { $0.isPrivate == true } ? Self.privateFiles : nil,
                 status.networkName.map { Self.remark(onName: $0.name) },
                 status.isFounder ? Self.announcedChange : nil,
             ])
@@ -103,6 +104,7 @@ struct LeaveCommand: AsyncParsableCommand {
             try Self.warn([
                 Self.remark(on: posted.map { ($0.name, $0.expires) }, option: option),
                 Self.remark(onLinksAt: "this node's URL", hasPosted: !posted.isEmpty),
+                posted.contains(where: \.file.isPrivate) ? Self.privateFiles : nil,
                 isFounder ? Self.announcedChange : nil,
             ])
         }
@@ -146,6 +148,10 @@ struct LeaveCommand: AsyncParsableCommand {
             + "working when this node has left."
     }
 
+    static let privateFiles = """
+        Private files stay within this network's members: their links go on working, but they get no copies in another network \
+        until you post them again with --private and --to a list.
+        """
     static let announcedChange = "This node founded its network, so it gets a new identity when it leaves."
     static let change = """
         This node founded the network that it left, so it has a new identity now; the old one is kept in identity.key.old-…. \

@@ -97,6 +97,10 @@ def moving(scene: Scene) -> None:
         ("secret.mp3", "--private"), ("episode.mp3", "--as", "show/latest.mp3", "--title", "First"), ("early.mp3",), ("late.mp3",),
     ))  # fmt: skip
 
+    private, upload = {"secret.mp3", "upload.mp3"}, shows.mp3(5)
+    files[account(xena, "xena").publish("upload.mp3", upload, audience="private")["link"]] = upload
+    until(TIMEOUT, lambda: offered(yuri) >= private, "the member has the private files")
+
     def feed() -> list[bytes]:
         return re.findall(rb"<(?:guid|title|enclosure).*?<", Reading(f"{xena.url}/show/feed.xml").finish().body)
 
@@ -108,15 +112,19 @@ def moving(scene: Scene) -> None:
 
     before, names, key = feed(), offered(xena), xena.succeed("recovery-key")
     move(anna)
-    until(TIMEOUT, lambda: offered(anna) == names, "the new network has copies")
+    until(TIMEOUT, lambda: offered(anna) >= names - private, "the new network has copies")
+    scene.expect("private files that it knows of", private & {file["name"] for file in anna.ask("list")}, set())
     scene.expect("links that fail", [link for link, content in files.items() if Reading(link).finish().body != content], [])
     scene.expect("the feed is the same", len(before) > 2 and feed() == before, True)
     scene.expect("`status` reminds of the key, which is new", ("recovery-key" in xena.succeed("status"), xena.succeed("recovery-key") != key), (True, True))
     scene.expect("the old network still has its copies", offered(yuri), names)
     scene.expect("`unpost` names it", "has left the network" in xena.succeed("unpost", "early.mp3"), True)
+    xena.succeed("lists", "new", "--add", "anna")
+    again = xena.succeed("post", "--wait", "--private", "--to", "new", str(scene.folder / "secret.mp3"))
+    scene.expect("posted to a list, a private file keeps its link and gets a copy", (again in files, "secret.mp3" in offered(anna)), (True, True))
     move(yuri)
     xena.succeed("unpost", "late.mp3")
-    until(TIMEOUT, lambda: offered(yuri) == {"secret.mp3", "episode.mp3"}, "back there, the withdrawn files end and the others stay")
+    until(TIMEOUT, lambda: offered(yuri) == {"upload.mp3", "episode.mp3"}, "back there, the withdrawn files end and the others stay")
 
 
 def lists(scene: Scene) -> None:
