@@ -19,6 +19,12 @@ private struct VaultTable {
     /// The most rows of download counts. Those of the latest days are kept.
     private static let countLimit = 100_000
 
+    /// Among these withdrawals are those of the node's earlier keys, without which their postings could never end.
+    private static let ofOwnFiles = """
+        EXISTS (SELECT 1 FROM holdings h WHERE h.file = row.file AND h.is_own)
+            OR EXISTS (SELECT 1 FROM withdrawals w WHERE w.file = row.file AND w.publisher = :own)
+        """
+
     static let all = [
         VaultTable(name: "network", order: "id"), VaultTable(name: "own_version", order: "id", merging: .kept),
         VaultTable(name: "certificates", order: "subject, issuer", merging: .kept),
@@ -38,8 +44,10 @@ private struct VaultTable {
         VaultTable(name: "unreconciled_files", order: "file", merging: .kept),
         VaultTable(name: "holdings", order: "file", rows: "is_own", merging: .overwritten),
         VaultTable(name: "remote_files", order: "file, store", merging: .overwritten),
-        VaultTable(name: "withdrawals", order: "file, publisher", rows: "publisher = :own", merging: .overwritten),
-        VaultTable(name: "archived_withdrawals", order: "number", rows: "is_own", merging: .kept),
+        VaultTable(
+            name: "withdrawals", order: "file, publisher", rows: "publisher = :own OR \(ofOwnFiles)",
+            merging: .overwritten),
+        VaultTable(name: "archived_withdrawals", order: "number", rows: "is_own OR \(ofOwnFiles)", merging: .kept),
         VaultTable(name: "owed_withdrawals", order: "file", merging: .overwritten),
         VaultTable(
             name: "downloads", order: "day, file, country, server",
