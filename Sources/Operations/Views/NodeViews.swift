@@ -300,6 +300,8 @@ public struct JoinResult: Codable, Equatable, Sendable {
     public var memberCount: Int
     /// Whether this node was already a member, so that nothing changed.
     public var wasMember: Bool
+    /// True if it was a member, and has nevertheless reached the peer and learned the members' addresses.
+    public var hasRejoined: Bool?
     /// Advice in one sentence, if the peer saw this node at an address that this node does not advertise.
     public var advice: String?
 

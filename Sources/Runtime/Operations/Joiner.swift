@@ -62,7 +62,9 @@ struct Joiner: Sendable {
                 cardVersion: before.cardVersion)
         let joinedOpenNetwork = if case .open = door { true } else { false }
         try await enter(membership, joined, isOpen: wasMember ? currentNetwork.isOpen : joinedOpenNetwork)
-        return await result(joined.founder, through: joined.issuer, wasMember: wasMember, seenAs: joined.seenAs)
+        var result = await result(joined.founder, through: joined.issuer, wasMember: wasMember, seenAs: joined.seenAs)
+        result.hasRejoined = wasMember ? true : nil
+        return result
     }
 
     private func result(
@@ -76,10 +78,14 @@ struct Joiner: Sendable {
     }
 
     /// Returns a result if this node is already in the invite's network and need not join again; otherwise nil. A node
-    /// that has just started and hears from no member does join again, to learn the members' current addresses.
+    /// that hears from no member does join again, to learn the members' current addresses. So does a running node that has
+    /// lost the inviter; a starting one may be given the same old invite each time.
     private func existingMembership(in invite: Invite, isStarting: Bool) async -> JoinResult? {
-        guard invite.network == currentNetwork.membership.founder else { return nil }
-        if isStarting, await !isInTouch() { return nil }
+        guard invite.network == currentNetwork.membership.founder, await isInTouch() else { return nil }
+        let knowsInviter = await inbox.ask {
+            $0.membership[invite.inviter].map { $0.condition != .dead && $0.card.value.url == invite.url } ?? false
+        }
+        guard isStarting || knowsInviter == true else { return nil }
         let result = await result(invite.network, through: invite.inviter, wasMember: true)
         return result.memberCount > 1 ? result : nil
     }

@@ -124,6 +124,9 @@ struct JoinCommand: AsyncParsableCommand {
             joined.wasMember
                 ? "This node is already a member of that network, which has \(members)."
                 : "Joined through \(name): the network has \(members).")
+        if joined.hasRejoined == true {
+            Terminal.remark("It has reached \(name), and has learned the members' present addresses.")
+        }
         if let advice = joined.advice { Terminal.print(advice) }
     }
 
