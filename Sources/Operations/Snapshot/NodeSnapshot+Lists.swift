@@ -38,7 +38,7 @@ extension NodeSnapshot {
             guard meant.count == 1 else {
                 throw AdminError(
                     .unknown,
-                    "“\(text.excerpt)” is not exactly one node of “\(list.excerpt)”; `\(program) lists` shows their IDs."
+                    "\(meant.isEmpty ? "No node" : "More than one node") on “\(list.excerpt)” is called “\(text.excerpt)”; `\(program) lists` shows their IDs."
                 )
             }
             return meant[0]

@@ -18,7 +18,7 @@ public struct NodeSnapshot: Sendable {
     }
 
     public func status() -> StatusView {
-        let (allowance, waiting) = (allowance(), facts.applications.requests.filter { $0.state == .waiting })
+        let (allowance, waiting) = (allowance(), facts.applications.requests.filter(\.isWaiting))
         return StatusView(
             id: facts.id, name: facts.name, url: facts.url, listen: facts.listen, dataDirectory: facts.dataDirectory,
             software: facts.software, place: facts.place, network: facts.network,

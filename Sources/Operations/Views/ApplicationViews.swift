@@ -26,14 +26,29 @@ public struct ApplicationView: Codable, Equatable, Sendable {
     public let askedAt: WallTime
     public var expires: WallTime
     public var state = State.waiting
+    /// False if the node has withdrawn its request, has learned that it is declined, or has been silent for an hour.
+    public var isAsking = true
 
     public init(of id: NodeID, askedAt: WallTime, expires: WallTime) {
         (self.id, self.askedAt, self.expires) = (id, askedAt, expires)
     }
 
+    /// Whether the operator has to decide.
+    public var isWaiting: Bool { state == .waiting && isAsking }
+
+    public var progress: String {
+        switch (state, isAsking) {
+        case (.declined, _): "declined"
+        case (.waiting, true): "waits for your answer"
+        case (.waiting, false): "it has stopped asking"
+        case (.accepted, true): "accepted; it joins within 15 minutes"
+        case (.accepted, false): "accepted, but it has stopped asking; it joins if it asks again"
+        }
+    }
+
     /// `"DE (198.51.100.7)"`.
     public var origin: String {
-        (country ?? place?.description ?? "an unknown place") + (address.map { " (\($0))" } ?? "")
+        (country ?? place.map { "the region of \($0)" } ?? "an unknown place") + (address.map { " (\($0))" } ?? "")
     }
 
     public var offer: String {

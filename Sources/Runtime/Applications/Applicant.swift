@@ -34,13 +34,14 @@ final class Applicant: Service {
         guard let link = request.link else {
             guard let view else { throw AdminError(.conflict, "This node is not asking to join anywhere.") }
             try await replace(with: nil)
+            await withdraw(view)
             return view
         }
         let message = (request.message ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
         guard message.utf8.count <= Application.messageLimit, message.isPrintable else {
             throw AdminError(
                 .unusable,
-                "A message has at most \(Application.messageLimit) bytes, and no control characters; shorten it.")
+                "A message has at most \(Application.messageLimit) bytes, and no control characters; change it.")
         }
         try await joiner.checkFree(for: nil)
         let (answer, now) = (try await firstAnswer(at: link, message), SystemClock.wallTime)
@@ -51,7 +52,9 @@ final class Applicant: Service {
         guard !view.hasEnded else {
             throw AdminError(.conflict, "The operator of “\(answer.name)” has declined this node's request to join.")
         }
+        let earlier = self.view
         try await replace(with: view)
+        if let earlier, earlier.node.id != view.node.id { await withdraw(earlier) }
         await timer.hasten(within: .zero)
         return view
     }
@@ -76,7 +79,10 @@ final class Applicant: Service {
 
     /// Returns nil once this node is a member of any other network.
     private func follow(_ before: OwnApplicationView) async -> OwnApplicationView? {
-        guard joiner.currentNetwork.membership.certificate == nil else { return nil }
+        guard joiner.currentNetwork.membership.certificate == nil else {
+            await withdraw(before)
+            return nil
+        }
         var view = before
         guard SystemClock.wallTime < view.expires else {
             view.state = .expired
@@ -95,10 +101,20 @@ final class Applicant: Service {
             if case .refused(status: 403, _?) = failure { view.state = .failed }
             view.problem = "At the last attempt, \(failure)."
         } catch {
-            if await !joiner.isFree { view.state = .failed }
             view.problem = "\(error)"
+            guard await !joiner.isFree else { return view }
+            await withdraw(view)
+            view.state = .failed
         }
         return view
+    }
+
+    /// If this fails, the other node notices the silence.
+    private func withdraw(_ view: OwnApplicationView) async {
+        guard !view.hasEnded else { return }
+        var application = application(view.message)
+        application.isWithdrawn = true
+        _ = try? await joiner.client.submit(application, to: view.node.id, at: view.url)
     }
 
     private func firstAnswer(at link: String, _ message: String) async throws -> ApplicationAnswer {
@@ -114,7 +130,11 @@ final class Applicant: Service {
                 return try await joiner.client.submit(application(message), to: nil, at: url)
             } catch {
                 guard !error.isAboutAddress else { continue }
-                reason = "\(error)"
+                // An older node takes this request only from members, which name their receiver.
+                reason =
+                    if case .refused(status: 421, _) = error {
+                        "the node at \(url) is older than version 0.4; ask its operator for an invite"
+                    } else { "\(error)" }
                 break
             }
         }

@@ -24,9 +24,10 @@ final class ApplicationInbox: ApplicationBackend {
     init(of runner: NodeRunner) throws {
         (inbox, card, currentNetwork) = (runner.inbox, runner.card, runner.currentNetwork)
         (writeQueue, locator, settings) = (runner.writeQueue, runner.locator, runner.settings)
-        let saved = try runner.database.setting(Self.keys.list).flatMap {
+        var saved = try runner.database.setting(Self.keys.list).flatMap {
             try? JSONDecoder().decode(ApplicationList.self, from: Data($0.utf8))
         }
+        saved?.noteStart(at: SystemClock.wallTime)
         let isOn = try runner.database.setting(Self.keys.isOn) != nil && settings.admitsNewcomers
         state = Mutex((isOn, saved ?? ApplicationList(in: currentNetwork.membership.founder)))
     }
@@ -118,13 +119,13 @@ final class ApplicationInbox: ApplicationBackend {
         var new = ApplicationView(of: node, askedAt: now, expires: now + ApplicationList.lifetime)
         describe(&new)
         (new.address, new.country) = (origin?.address.description, origin.flatMap { locator.country(of: $0.address) })
-        let isOn = state.withLock(\.isOn)
+        let isOn = state.withLock(\.isOn) && !application.isWithdrawn
         let (known, isAdded) = withList { list -> (ApplicationView.State?, Bool) in
             guard let known = list.state(of: node, at: now) else {
                 return (nil, isOn && list.add(new, from: origin.map { "\($0.site)" }))
             }
             // It is saved with the next change, so that a stranger cannot keep the disk busy.
-            list.revise(node, describe)
+            list.repeated(by: node, at: application.isWithdrawn ? nil : now, describe)
             return (known, false)
         }
         if let known { return known }

@@ -3,7 +3,7 @@ import Primitives
 
 /// The strangers that have asked to join through this node. See Sources/Decisions/0064-Requests-to-join.md.
 struct ApplicationList: Codable, Equatable, Sendable {
-    /// Beyond this many, the oldest declined one is forgotten, or else the new one is refused.
+    /// Beyond this many, the oldest one that was declined or is no longer asked is forgotten, or else the new one is refused.
     static let limit = 50
     /// The most from the addresses of one organisation. Further ones are refused.
     static let limitPerSite = 3
@@ -11,10 +11,17 @@ struct ApplicationList: Codable, Equatable, Sendable {
     /// For so long after it has joined, a node may do so again, since the answer may have been lost.
     private static let repetitionTime = Duration.seconds(600)
 
+    /// A node that waits asks four times as often.
+    private static let silenceLimit = Duration.seconds(3600)
+
     private struct Entry: Codable, Equatable {
         var view: ApplicationView
         let site: String?
         var hasJoined = false
+        /// Nil if the node has stopped asking.
+        var heardAt: WallTime?
+
+        func isAsking(at now: WallTime) -> Bool { heardAt.map { now - $0 < ApplicationList.silenceLimit } ?? false }
     }
 
     /// The founder. A request does not hold for another network.
@@ -24,7 +31,11 @@ struct ApplicationList: Codable, Equatable, Sendable {
     init(in network: NodeID) { self.network = network }
 
     func views(at now: WallTime) -> [ApplicationView] {
-        entries.filter { !$0.hasJoined && $0.view.expires > now }.map(\.view)
+        entries.filter { !$0.hasJoined && $0.view.expires > now }.map {
+            var view = $0.view
+            view.isAsking = $0.isAsking(at: now)
+            return view
+        }
     }
 
     func state(of node: NodeID, at now: WallTime) -> ApplicationView.State? {
@@ -38,18 +49,29 @@ struct ApplicationList: Codable, Equatable, Sendable {
             return false
         }
         if entries.count >= Self.limit {
-            guard let declined = entries.firstIndex(where: { $0.view.state == .declined }) else { return false }
-            entries.remove(at: declined)
+            guard
+                let ended = entries.firstIndex(where: {
+                    $0.view.state == .declined || $0.view.state == .waiting && !$0.isAsking(at: view.askedAt)
+                })
+            else { return false }
+            entries.remove(at: ended)
         }
-        entries.append(Entry(view: view, site: site))
+        entries.append(Entry(view: view, site: site, heardAt: view.askedAt))
         return true
     }
 
-    /// Takes the texts of a repeated request. What the operator has decided on stays as it was.
-    mutating func revise(_ node: NodeID, _ change: (inout ApplicationView) -> Void) {
-        for index in entries.indices where entries[index].view.id == node && entries[index].view.state == .waiting {
-            change(&entries[index].view)
+    /// Takes a repeated request. The texts on which the operator has decided stay as they were.
+    /// - Parameter time: nil if the node withdraws it.
+    mutating func repeated(by node: NodeID, at time: WallTime?, _ change: (inout ApplicationView) -> Void) {
+        for index in entries.indices where entries[index].view.id == node {
+            entries[index].heardAt = entries[index].view.state == .declined ? nil : time
+            if entries[index].view.state == .waiting { change(&entries[index].view) }
         }
+    }
+
+    /// Repetitions are not saved, so the time of silence begins anew at each start.
+    mutating func noteStart(at now: WallTime) {
+        for index in entries.indices where entries[index].heardAt != nil { entries[index].heardAt = now }
     }
 
     /// - Parameter text: see `ApplicationsChange`.
@@ -71,7 +93,9 @@ struct ApplicationList: Codable, Equatable, Sendable {
                 "Several requests match “\(text.excerpt)”; give the ID: \(ItemLookup.choice(of: meant.map { "\($0.id)" }))."
             )
         }
-        for index in entries.indices where meant.contains(entries[index].view) { entries[index].view.state = state }
+        for index in entries.indices where meant.contains(where: { $0.id == entries[index].view.id }) {
+            entries[index].view.state = state
+        }
     }
 
     mutating func noteJoined(_ node: NodeID, at now: WallTime) {

@@ -16,6 +16,8 @@ public struct Application: Hashable, Sendable {
     /// What it offers to send for the network.
     public let monthlyShare: ByteCount
     public let message: String
+    /// Whether the stranger stops asking.
+    public var isWithdrawn = false
 
     public init(
         _ request: JoinRequest, name: String, url: String, place: Place?, monthlyShare: ByteCount, message: String
@@ -47,6 +49,7 @@ extension Application: WireCodable {
         for text in [name, url, message] { writer.write(text) }
         writer.write(optional: place)
         writer.write(monthlyShare)
+        writer.write(isWithdrawn)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
@@ -54,7 +57,7 @@ extension Application: WireCodable {
         request = try reader.value()
         (name, url) = try reader.nameAndURL()
         message = try reader.text(limit: Self.messageLimit, what: "a message")
-        (place, monthlyShare) = try (reader.optional(), reader.byteCount())
+        (place, monthlyShare, isWithdrawn) = try (reader.optional(), reader.byteCount(), reader.bool())
     }
 }
 

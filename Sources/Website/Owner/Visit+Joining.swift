@@ -14,10 +14,9 @@ extension Visit {
             )
             let message: Markup? = request.message.isEmpty ? nil : #"<p dir="auto">\#(request.message)</p>"#
             return """
-                <li><bdi>\(request.name)</bdi><small>in \(request.origin) · offers \(request.offer) · \(request.url) · \
-                \(request.state == .accepted ? "accepted, and about to join" : "waits until \(request.expires.shownTime)")</small>\
-                \(markup: request.state == .waiting ? accept : nil)\(markup: action("Decline", "decline", on: "\(request.id)"))\
-                \(markup: message)</li>
+                <li><bdi>\(request.name)</bdi>\(markup: request.state == .waiting ? accept : nil)\
+                \(markup: action("Decline", "decline", on: "\(request.id)"))\(markup: message)\
+                <p>In \(request.origin) · offers \(request.offer) · \(request.url) · \(request.progress)</p></li>
                 """
         }
         let change =

@@ -120,7 +120,9 @@ extension Visit {
         case "requests": _ = try await node.applications.change(ApplicationsChange(isOn: what == "on"))
         case "accept": _ = try await node.applications.change(ApplicationsChange(accept: what))
         case "decline": _ = try await node.applications.change(ApplicationsChange(decline: what))
-        case "join": try await join(with: what)
+        case "join":
+            try await join(with: what)
+            return .redirect(to: Self.networkPath, .joined)
         case "deny", "allow":
             _ = try await node.deny(
                 DenialRequest(what: what, isUndone: form["action"] == "allow", forLegalReasons: !form["legal"].isEmpty))

@@ -93,7 +93,7 @@ struct Visit {
 
 /// The confirmation on the page that follows a change. The link names it, so that no text from a link is ever shown.
 enum Notice: String {
-    case saved, posted, withdrawn, shared, removed, notified
+    case saved, posted, withdrawn, shared, removed, notified, joined
 
     var markup: Markup {
         switch self {
@@ -102,6 +102,7 @@ enum Notice: String {
         case .withdrawn: "The file is withdrawn. Other nodes delete their copies."
         case .shared: "The file is off your pages. Its copies stay, since the same content is also published here."
         case .removed: "It is removed."
+        case .joined: "This node is now a member of that network."
         case .notified: "The test notification was delivered."
         }
     }

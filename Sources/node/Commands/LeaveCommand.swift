@@ -155,7 +155,8 @@ struct LeaveCommand: AsyncParsableCommand {
     static let announcedChange = "This node founded its network, so it gets a new identity when it leaves."
     static let change = """
         This node founded the network that it left, so it has a new identity now; the old one is kept in identity.key.old-…. \
-        The recovery key has changed with it: run `\(program) recovery-key` again, and make a new backup.
+        The recovery key has changed with it: run `\(program) recovery-key` again, and make a new backup. People have to sign in \
+        to its website again.
         """
 
     /// Explains that members go on serving the files posted here.

@@ -49,7 +49,7 @@ struct RequestsCommand: AsyncParsableCommand {
             Terminal.print(
                 view.isOn
                     ? "Others can ask to join with `\(program) join --ask` and any link of this node."
-                        + (view.requests.contains { $0.state == .waiting } ? "" : " No request waits now.")
+                        + (view.requests.contains(where: \.isWaiting) ? "" : " No request waits now.")
                     : "This node takes no new requests to join; `\(program) requests\(option) --on` changes that.")
         }
     }
@@ -60,13 +60,8 @@ struct RequestsCommand: AsyncParsableCommand {
         sheet.append("Asked", "\(HumanReadable.time(request.askedAt)), from \(request.origin)")
         sheet.append("Offers", request.offer)
         if !request.message.isEmpty { sheet.append("Message", "“\(request.message)”") }
-        let state =
-            switch request.state {
-            case .waiting: "waits until \(HumanReadable.time(request.expires))"
-            case .accepted: "accepted; it joins within 15 minutes, if it is running"
-            case .declined: "declined"
-            }
-        sheet.append("State", state)
+        sheet.append("State", request.progress)
+        sheet.append("Expires", HumanReadable.time(request.expires))
         return sheet.lines + [""]
     }
 }

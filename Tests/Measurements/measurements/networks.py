@@ -10,7 +10,7 @@ from harness.figures import Broken, Figures
 from harness.network import Folder, Network, Node, Plan, free_ports, until
 from harness.source_scene import Reading
 from harness.visitors import account
-from measurements.recovery import SmallNode, start
+from measurements.recovery import SmallNode, erase, restore, start
 
 TIMEOUT = 90
 MARKUP = '<script>alert("hi")</script> & $(id)'
@@ -79,6 +79,9 @@ def declining(scene: Scene) -> None:
     outcomes = [carl.command("join", *words) for words in mistakes]
     scene.expect("mistakes: statuses, lines", {(each.returncode, each.stderr.count("\n")) for each in outcomes}, {(1, 1)})
     carl.succeed("join", "--ask", anna.url)
+    carl.succeed("join", "--cancel")
+    scene.expect("the owner is asked after the stranger has cancelled", "asks to join" in anna.succeed("status"), False)
+    carl.succeed("join", "--ask", anna.url)
     anna.succeed("requests", "--off", "--decline", "carl")
     until(TIMEOUT, lambda: "has declined" in carl.succeed("status"), "the stranger learns of it")
     scene.expect("asking again", "has declined" in carl.command("join", "--ask", anna.url).stderr, True)
@@ -122,6 +125,12 @@ def moving(scene: Scene) -> None:
     xena.succeed("lists", "new", "--add", "anna")
     again = xena.succeed("post", "--wait", "--private", "--to", "new", str(scene.folder / "secret.mp3"))
     scene.expect("posted to a list, a private file keeps its link and gets a copy", (again in files, "secret.mp3" in offered(anna)), (True, True))
+    key = xena.succeed("recovery-key")
+    until(TIMEOUT, lambda: bool((view := xena.ask("status")["recovery"])["holders"]) and "unsavedSince" not in view, "all is saved")
+    erase(xena)
+    scene.expect("`restore --from` a new member", restore(xena, key, "--from", anna.url).returncode, 0)
+    start(xena)
+    until(TIMEOUT, lambda: offered(xena) >= {"secret.mp3", "episode.mp3", "late.mp3"}, "its files are back")
     move(yuri)
     xena.succeed("unpost", "late.mp3")
     until(TIMEOUT, lambda: offered(yuri) == {"upload.mp3", "episode.mp3"}, "back there, the withdrawn files end and the others stay")
@@ -148,7 +157,21 @@ def lists(scene: Scene) -> None:
     scene.expect("without it, the settings are as before", (anna.data / "node.yaml").read_text().strip() == before.strip(), True)
 
 
-PARTS: list[Callable[[Scene], None]] = [asking, declining, moving, lists]
+def new_addresses(scene: Scene) -> None:
+    """Both members get new addresses while they are stopped."""
+    nodes = scene.network("anna", "ben")
+    for node in nodes:
+        node.stop()
+    for node, port in zip(nodes, free_ports(2), strict=True):
+        node.start("run", "--listen", f"{node.host}:{port}")
+        until(TIMEOUT, node.is_up, "it answers")
+    outcome = nodes[0].command("join", nodes[1].succeed("invite"))
+    scene.expect("`join` with an invite reaches the other", "It has reached ben" in outcome.stderr, True)
+    scene.post(nodes[0], "again.mp3")
+    until(TIMEOUT, lambda: offered(nodes[1]) == {"again.mp3"}, "they work together again")
+
+
+PARTS: list[Callable[[Scene], None]] = [asking, declining, moving, lists, new_addresses]
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:

@@ -42,6 +42,18 @@ import Testing
         #expect(list.views(at: start).map(\.state) == [.accepted, .waiting, .waiting, .waiting])
     }
 
+    @Test mutating func `a request waits only while it is repeated`() throws {
+        _ = [add(1), add(2), add(3), add(4)]
+        try list.decide(.declined, on: "\(id(4))", at: start)
+        for (number, time) in [(1, start + .seconds(900)), (2, nil), (4, start + .seconds(900))] as [(Int, WallTime?)] {
+            list.repeated(by: id(number), at: time) { _ in }
+        }
+        try list.decide(.accepted, on: "\(id(4))", at: start)
+        #expect(list.views(at: start + .seconds(3600)).map(\.isAsking) == [true, false, false, false])
+        list.noteStart(at: start + .seconds(9000))
+        #expect(list.views(at: start + .seconds(9000)).map(\.isWaiting) == [true, false, true, false])
+    }
+
     @Test mutating func `an acceptance ends soon after the node has joined`() throws {
         _ = add(1)
         try list.decide(.accepted, on: "a", at: start)
