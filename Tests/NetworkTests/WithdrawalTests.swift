@@ -223,12 +223,6 @@ extension NetworkTests {
                 let (founder, member) = (network.founder, network.nodes[1])
                 let identity = try await founder.status().id
                 let link = try await founder.post(try network.makeFile("deed.bin", .mebibytes(1)), replicas: 1)
-                let refused = try await founder.run(["leave", "--now"])
-                #expect(refused.status == 1 && refused.errors.contains("node unpost"), "\(refused.errors)")
-                _ = try await founder.succeed(["unpost", link])
-                let listed: [View.File] = try await founder.ask(["list"])
-                #expect(listed.map(\.standing) == ["withdrawn"])
-
                 let left = try await founder.run(["leave", "--within", "10s"])
                 #expect(left.status == 0 && left.errors.contains("so it has a new identity now"), "\(left.errors)")
                 #expect(await founder.stop() == 0)
@@ -249,6 +243,11 @@ extension NetworkTests {
                 try await eventually("it is a member", within: .seconds(10)) {
                     let (here, there) = try await (founder.status(), member.status())
                     return here.network == identity && here.members.alive == 1 && there.members.alive == 1
+                }
+                #expect(try await founder.holds("deed.bin"))
+                _ = try await founder.succeed(["unpost", link])
+                try await eventually("the copy that the old identity has posted is gone", within: .seconds(30)) {
+                    try await !member.holds("deed.bin")
                 }
             }
         }

@@ -55,6 +55,7 @@ final class Applicant: Service {
         let earlier = self.view
         try await replace(with: view)
         if let earlier, earlier.node.id != view.node.id { await withdraw(earlier) }
+        if view.state == .waiting { timer.checked() }
         await timer.hasten(within: .zero)
         return view
     }

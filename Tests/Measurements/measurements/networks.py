@@ -72,14 +72,14 @@ def asking(scene: Scene) -> None:
 
 
 def declining(scene: Scene) -> None:
-    """The owner declines, and later sends an invite."""
-    [anna], [carl] = scene.network("anna"), scene.network("carl")
+    """The owner declines one node, and invites another."""
+    [anna], [carl], [dora] = (scene.network(name) for name in ("anna", "carl", "dora"))
     anna.succeed("requests", "--on")
     mistakes = ("--ask", "http://127.0.0.1:1/a"), ("--ask", "two words"), ("--ask", carl.url), ("--ask", anna.url, "--message", "a" * 501), ("--cancel",)
     outcomes = [carl.command("join", *words) for words in mistakes]
     scene.expect("mistakes: statuses, lines", {(each.returncode, each.stderr.count("\n")) for each in outcomes}, {(1, 1)})
-    carl.succeed("join", "--ask", anna.url)
-    carl.succeed("join", "--cancel")
+    dora.succeed("join", "--ask", anna.url)
+    dora.succeed("join", "--cancel")
     scene.expect("the owner is asked after the stranger has cancelled", "asks to join" in anna.succeed("status"), False)
     carl.succeed("join", "--ask", anna.url)
     anna.succeed("requests", "--off", "--decline", "carl")
@@ -87,7 +87,7 @@ def declining(scene: Scene) -> None:
     scene.expect("asking again", "has declined" in carl.command("join", "--ask", anna.url).stderr, True)
     carl.succeed("join", "--cancel")
     scene.expect("nothing needs attention", ["Nothing needs attention" in node.succeed("status") for node in (anna, carl)], [True, True])
-    owner = account(carl, "carl")
+    owner = account(dora, "dora")
     statuses = [owner.submit("/-/network", action="join", what=text).status for text in (anna.url, f"Run: potluck join {anna.succeed('invite')} Bye")]
     scene.expect("an address and an invite are pasted on the website", statuses, [400, 303])
     until(TIMEOUT, lambda: alive(anna) == 1, "the node joins")
