@@ -1,5 +1,6 @@
 """Who may delete in a store, and when."""
 
+import json
 import random
 import shutil
 import time
@@ -8,6 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from harness.bucket_scene import BucketNode, Files, Scene
+from harness.figures import Broken
 from harness.network import free_ports, until
 from harness.source_scene import SMALL, TIMEOUT
 from measurements import recovery
@@ -152,10 +154,20 @@ def try_out(scene: Scene, origin: Path | BucketNode, places: list[dict[str, obje
     with copy_of(scene, origin) as copy:
         copy.configure(store=chance.choice(places))
         time.sleep(2)
-        for file in copy.ask("list"):
+        for file in json.loads(once_up(copy, "list", "--json")):
             if chance.random() < 0.5 and file["standing"] == "offered":
-                copy.succeed("unpost", file["id"])
+                once_up(copy, "unpost", file["id"])
         time.sleep(PATIENCE)
+
+
+def once_up(node: BucketNode, *words: str) -> str:
+    """A copy starts again when it finds newer records in its new store, and these may lack a file that it has listed."""
+    for _ in range(60):
+        outcome = node.command(*words)
+        if outcome.returncode == 0 or "withdrawn" in outcome.stderr:
+            return str(outcome.stdout)
+        time.sleep(1)
+    raise Broken(f"node {words[0]} at a copy: {outcome.stderr.strip()}")
 
 
 def back_up(scene: Scene, node: BucketNode) -> Path:
