@@ -215,7 +215,7 @@ import Testing
         facts.lists = [:]
         let without = NodeSnapshot(facts: facts, overlay: try Sample.overlay(), usage: Sample.usage)
         #expect(
-            try sentence { () throws(AdminError) in try without.audience(named: "x") }.contains("under “lists:”"))
+            try sentence { () throws(AdminError) in try without.audience(named: "x") }.contains("lists friends --add"))
     }
 
     @Test func `no more copies are wanted than a list has other nodes`() throws {
