@@ -69,7 +69,11 @@ enum DatagramAttacks {
                 stage.mallory.send(datagram + [UInt8](repeating: 0, count: size - datagram.count), to: stage.victim)
             }
         }
-        try await control(4_001, stage)
+        // A single probe could be lost in a buffer that is still full.
+        try await eventually("an honest probe is answered", within: .seconds(5)) {
+            stage.mallory.send(try probe(4_001, stage), to: stage.victim)
+            return stage.mallory.answers(to: 4_001) > 0
+        }
         #expect(stage.mallory.answers(to: 4_000) == 0)
         return "100 sent, none answered"
     }
