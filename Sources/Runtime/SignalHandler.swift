@@ -27,6 +27,8 @@ final class SignalHandler: @unchecked Sendable {
     static let patienceSeconds = 20
 
     private let phase = Mutex(Phase.starting)
+    /// Whether a SIGHUP may have come after the node that starts next has read its settings.
+    private let isReloadOwed = Atomic(false)
     private let queue = DispatchQueue(label: "potluck.interruption")
     private let sources: [any DispatchSourceSignal]
     private let hasTerminal = isatty(STDERR_FILENO) == 1 || isatty(STDIN_FILENO) == 1
@@ -47,6 +49,7 @@ final class SignalHandler: @unchecked Sendable {
     /// `reload`.
     func begin(stop: @escaping @Sendable () -> Void, reload: @escaping @Sendable () -> Void) {
         phase.withLock { $0 = .running(stop: stop, reload: reload) }
+        if isReloadOwed.exchange(false, ordering: .sequentiallyConsistent) { reload() }
     }
 
     /// Call this before the process starts its node once more. Returns false if a signal has told the process to stop.
@@ -60,7 +63,7 @@ final class SignalHandler: @unchecked Sendable {
 
     private func interrupt(_ number: Int32) {
         guard number != SIGHUP || hasTerminal else {
-            // A node that is starting or stopping has no use for new settings.
+            isReloadOwed.store(true, ordering: .sequentiallyConsistent)
             if case .running(_, let reload) = phase.withLock(\.self) { reload() }
             return
         }
