@@ -30,7 +30,9 @@ struct JoinAndLeaveTask: Service {
     let logger: Logger
 
     func run() async throws {
-        for await _ in opening {}
+        // The API of a restored node does not open if the node has to start again with newer records.
+        await cancelWhenGracefulShutdown { for await _ in opening {} }
+        guard !Task.isShuttingDownGracefully else { return }
         if let goal, let message = goal.message {
             let request = OwnApplicationRequest(link: goal.peer, message: message)
             guard let view = try await onceAddressIsKnown({ try await applicant.apply(request) }) else { return }
