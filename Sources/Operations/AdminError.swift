@@ -29,4 +29,8 @@ public struct AdminError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 
     public var description: String { sentence }
+
+    /// Nothing has been changed, so commands send their request again.
+    public static let catchingUp = AdminError(
+        .conflict, "This node is catching up with newer records; try again in a moment.")
 }

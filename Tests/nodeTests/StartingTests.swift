@@ -21,7 +21,7 @@ import Testing
 
         #expect(LocalNode.isRunning(in: data) == isTaken)
         let complaint = await #expect(throws: CommandError.self) {
-            let _: [String] = try await DaemonClient(dataDirectory: data, option: "").ask("/v1/files")
+            let _: [String] = try await DaemonClient(dataDirectory: data, option: "", patience: .zero).ask("/v1/files")
         }
         let what =
             isTaken

@@ -8,6 +8,8 @@ public final class CatchUpGate: Sendable {
         case open
         /// The node is asking for newer records. Changes wait for the result.
         case asking
+        /// The node has fetched newer records, and is about to start again with them.
+        case outdated
         /// With the reason, as a sentence.
         case closed(String)
     }
@@ -28,9 +30,7 @@ public final class CatchUpGate: Sendable {
         while state == .asking, .now < end { try await Task.sleep(for: .milliseconds(50)) }
         switch state {
         case .open: return
-        case .asking:
-            throw AdminError(
-                .conflict, "This node is still asking for newer records; try again soon.")
+        case .asking, .outdated: throw AdminError.catchingUp
         case .closed(let reason): throw AdminError(.conflict, reason)
         }
     }

@@ -64,9 +64,7 @@ final class Recovery: RecoveryOperations {
 
     func takeOver() async throws -> TakeoverView {
         try? await vault.context.library.gate.pass()
-        guard !vault.wantsRestart, vault.context.library.gate.state != .asking else {
-            throw AdminError(.conflict, "This node is catching up with newer records; try again in a moment.")
-        }
+        guard ![.asking, .outdated].contains(vault.context.library.gate.state) else { throw AdminError.catchingUp }
         let wasHeld = !vault.context.library.gate.isOpen || vault.shared.withLock(\.saved.isRestored)
         await vault.becomeCurrent()
         let urls = try await buckets.takeOver()

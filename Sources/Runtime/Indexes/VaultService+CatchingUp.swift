@@ -105,6 +105,7 @@ extension VaultService {
                 try files.catchUp(with: index, after: saved.settingsDigest, replacesSettings: saved.isRestored)
             }
         }
+        context.library.gate.state = .outdated
         shared.withLock { shared in
             shared.restart.isWanted = true
             return shared.restart.stop
@@ -156,7 +157,7 @@ struct CaughtUpService<Inner: Service>: Service {
 
     func run() async throws {
         try? await cancelWhenGracefulShutdown { try await gate?.pass() }
-        guard !Task.isShuttingDownGracefully else { return }
+        guard gate?.state != .outdated, !Task.isShuttingDownGracefully else { return try await gracefulShutdown() }
         try await service.run()
     }
 }

@@ -12,6 +12,8 @@ struct DaemonClient: Sendable {
     let option: String
     private let socket: String
     private let httpClient: HTTPClient
+    /// How long a command waits for a node that is starting, or starting again.
+    private let patience: Duration
 
     /// The longest answer that is read: enough for the list of all files.
     static let answerLimit = ByteCount.mebibytes(512)
@@ -20,7 +22,8 @@ struct DaemonClient: Sendable {
     /// for another node's answer.
     static let joinTimeLimit = Duration.seconds(120)
 
-    init(dataDirectory: String, option: String) throws {
+    init(dataDirectory: String, option: String, patience: Duration = .seconds(10)) throws {
+        self.patience = patience
         self.dataDirectory = dataDirectory
         self.option = option
         socket = try AdminAPI.socketPath(dataDirectory: dataDirectory)
@@ -61,6 +64,7 @@ struct DaemonClient: Sendable {
     ) async throws -> PostedView {
         let parameters = postingOptions.merging(["name": source.name, "type": source.mediaType]) { _, own in own }
         let path = isPrivate ? AdminAPI.Path.privatePosts : AdminAPI.Path.posts
+        try await waitWhileStarting()
         return try await value(
             of: httpClient.upload(
                 file, as: source, request("POST", path, parameters), progress: progress, or: complaint))
@@ -103,6 +107,7 @@ struct DaemonClient: Sendable {
     func print(_ path: String) async throws -> Bool {
         var request = request("GET", path)
         request.timeLimit = nil
+        try await waitWhileStarting()
         do {
             return try await httpClient.download(request, into: Terminal.print(bytes:)).status == 200
         } catch .declined {
@@ -123,10 +128,23 @@ struct DaemonClient: Sendable {
     }
 
     private func send(_ request: HTTPClientRequest) async throws -> HTTPClientResponse {
-        do {
-            return try await httpClient.send(request)
-        } catch {
-            throw complaint(about: error)
+        let end = ContinuousClock.now + patience
+        while true {
+            try await waitWhileStarting()
+            let answer: HTTPClientResponse
+            do { answer = try await httpClient.send(request) } catch { throw complaint(about: error) }
+            guard answer.status != 200, .now < end,
+                (try? JSONDecoder().decode(EmptyAnswer.self, from: Data(answer.body)))?.error
+                    == AdminError.catchingUp.sentence
+            else { return answer }
+            try await Task.sleep(for: .milliseconds(250))
+        }
+    }
+
+    private func waitWhileStarting() async throws {
+        let end = ContinuousClock.now + patience
+        while !canConnect(), errno != EACCES, LocalNode.isRunning(in: dataDirectory), .now < end {
+            try await Task.sleep(for: .milliseconds(50))
         }
     }
 
@@ -216,7 +234,8 @@ extension DaemonClient: TreeReceiver {
     }
 
     func stage(_ file: StableFile, as source: PostSource, _ parameters: [String: String]) async throws -> [FileID] {
-        try await value(
+        try await waitWhileStarting()
+        return try await value(
             of: httpClient.upload(file, as: source, request("POST", AdminAPI.Path.treeFiles, parameters), or: complaint)
         )
     }

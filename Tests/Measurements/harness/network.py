@@ -187,11 +187,7 @@ class Node:
         )  # fmt: skip
 
     def succeed(self, *arguments: str) -> str:
-        outcome, deadline = self.command(*arguments), time.monotonic() + 30
-        # A restored or copied node starts again when it finds newer records, and says to try again.
-        while outcome.returncode != 0 and "is starting or stopping" in outcome.stderr and time.monotonic() < deadline:
-            time.sleep(0.5)
-            outcome = self.command(*arguments)
+        outcome = self.command(*arguments)
         if outcome.returncode != 0:
             raise Broken(f"node {arguments[0]} at {self.name}: {outcome.stderr.strip()}")
         return outcome.stdout.strip()

@@ -1,6 +1,5 @@
 """Who may delete in a store, and when."""
 
-import json
 import random
 import shutil
 import time
@@ -112,8 +111,10 @@ def vault(scene: Scene) -> None:
     publisher.expect_state("with a bucket and no member", wanted, scene.figures)
     recovery.erase(node)
     node.succeed("restore", "--used", "100MB", str(backup))
+    before = node.log.read_text().count("] Ready.")
     recovery.start(node)
     publisher.expect_state("an older backup", wanted, scene.figures)
+    scene.figures.expect("  times that it was ready, also before it had caught up", node.log.read_text().count("] Ready.") - before, 1)
 
 
 def mixtures(scene: Scene) -> None:
@@ -154,20 +155,13 @@ def try_out(scene: Scene, origin: Path | BucketNode, places: list[dict[str, obje
     with copy_of(scene, origin) as copy:
         copy.configure(store=chance.choice(places))
         time.sleep(2)
-        for file in json.loads(once_up(copy, "list", "--json")):
+        for file in copy.ask("list"):
             if chance.random() < 0.5 and file["standing"] == "offered":
-                once_up(copy, "unpost", file["id"])
+                # A copy starts again when it finds newer records in its new store, and these may lack the file.
+                outcome = copy.command("unpost", file["id"])
+                if outcome.returncode != 0 and "withdrawn" not in outcome.stderr:
+                    raise Broken(f"node unpost at a copy: {outcome.stderr.strip()}")
         time.sleep(PATIENCE)
-
-
-def once_up(node: BucketNode, *words: str) -> str:
-    """A copy starts again when it finds newer records in its new store, and these may lack a file that it has listed."""
-    for _ in range(60):
-        outcome = node.command(*words)
-        if outcome.returncode == 0 or "withdrawn" in outcome.stderr:
-            return str(outcome.stdout)
-        time.sleep(1)
-    raise Broken(f"node {words[0]} at a copy: {outcome.stderr.strip()}")
 
 
 def back_up(scene: Scene, node: BucketNode) -> Path:
