@@ -11,14 +11,18 @@ public struct NodeOperations: Sendable {
     let notifications: (any NotificationOperations)?
     let vault: (any RecoveryOperations)?
     let joinRequests: (any ApplicationOperations)?
+    let supporters: (any SupportOperations)?
+    let moves: (any MoveOperations)?
 
     public init(
         status: any StatusOperations, publishing: any PublishingOperations, members: any MemberOperations,
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
         lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil,
-        recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil
+        recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil,
+        moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil
     ) {
-        (vault, joinRequests) = (recovery, applications)
+        supporters = support
+        (vault, joinRequests, self.moves) = (recovery, applications, moves)
         self.notifications = notifications
         self.status = status
         self.publishing = publishing

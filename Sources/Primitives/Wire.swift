@@ -289,3 +289,8 @@ extension UInt32: WireCodable {
     public func encode(into writer: inout WireWriter) { writer.write(self) }
     public init(from reader: inout WireReader) throws(WireError) { self = try reader.uint32() }
 }
+
+extension FileID: WireCodable {
+    public func encode(into writer: inout WireWriter) { writer.write(bytes) }
+    public init(from reader: inout WireReader) throws(WireError) { self = try reader.fileID() }
+}

@@ -26,6 +26,7 @@ public struct Router: Sendable {
     var borrowed: [NodeID: ByteCount] = [:]
     /// See `takeLineDemand`.
     var recentDecisions = RecentDecisions()
+    var supporters = Supporters()
     private let layout = PassedByAddress()
 
     /// If a node has the file, it serves responses below this size itself: a redirect would cost about as much as the
@@ -54,9 +55,11 @@ public struct Router: Sendable {
             nodes[node.id] = NodeEntry(node, after: nodes[node.id])
         case .nodeGone(let id):
             secureURLs[id] = nil
+            supporters.set(nil, of: id)
             guard let before = nodes.removeValue(forKey: id) else { return }
             coordinateEstimator.remove(before.node)
         case .secureURL(let id, let url): secureURLs[id] = nodes[id] == nil && id != own ? nil : url
+        case .supporter(let id, let files): supporters.set(files, of: id)
         case .file(let file):
             set(file, for: file.id)
             absences[file.id] = nil
@@ -89,7 +92,7 @@ public struct Router: Sendable {
     public mutating func grantCopy(
         of file: RoutingFile, size: ByteCount, to member: NodeID, at now: Instant
     ) -> CopyGrant? {
-        let branch = branch(of: member)
+        let branch = supporters.contains(member) ? member : branch(of: member)
         return copyQuotas.take(size, of: file.id, length: file.length, for: branch, at: now)
     }
 
@@ -127,6 +130,7 @@ public struct Router: Sendable {
         {
             let size = Self.size(of: query, in: file)
             redirectRates.count(size, to: node.id, at: now)
+            supporters.noteRedirect(of: size, of: file.id, to: node.id)
             let request =
                 query.network.map { recent.note(query.file, from: $0, at: now, for: NodeEntry.redirectLifetime) }
                 ?? .first
@@ -175,7 +179,7 @@ public struct Router: Sendable {
         let size = Self.size(of: query, in: file)
         // The holder's allowance pays for packet headers too.
         let cost = size + size / 16
-        return file.holders.contains { holder in
+        return (file.holders + supportingHolders(of: file)).contains { holder in
             guard let entry = nodes[holder.id], holder.id != own else { return false }
             let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
             return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)
@@ -196,7 +200,7 @@ public struct Router: Sendable {
         guard let most = retryAfter.mostLeft?.size, most >= least else { return false }
         let holders = Set(file.holders.map(\.id))
         return nodes.contains { id, entry in
-            entry.isReachable && entry.node.remaining >= least && file.isPermitted(id)
+            entry.isReachable && entry.node.remaining >= least && file.isPermitted(id) && !supporters.contains(id)
                 && (id == own ? file.own == .none : !holders.contains(id))
                 && (!query.isSecure || id == own || secureURL(of: entry.node) != nil)
         }
@@ -229,6 +233,7 @@ public struct Router: Sendable {
         for holder in file.holders where holder.id != own {
             consider(holder, of: file, for: query, at: now, in: &selection)
         }
+        for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
         if file.publisher == own, withheld.kept > .zero, selection.hasCandidate(own) {
             // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.

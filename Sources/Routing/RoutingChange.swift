@@ -100,6 +100,8 @@ public enum RoutingChange: Equatable, Sendable {
     /// The node's URL for clients that use HTTPS: `"https://cdn.example.org:8080"`. Nil if the node does not answer
     /// there with a valid certificate.
     case secureURL(NodeID, String?)
+    /// The files of this node that a supporter has. A supporter is a node like a member, but only this node knows it.
+    case supporter(NodeID, files: Set<FileID>)
     case file(RoutingFile)
     /// A file was offered, and no longer is.
     case fileEnded(FileID, GoneReason)

@@ -54,9 +54,9 @@ struct IdentityRenewal: Sendable {
         guard membership.certificate != nil else {
             throw AdminError(
                 .conflict,
-                "This node founded its network, which is named after its key, so the key cannot be replaced; if it was "
-                    + "stolen, use `\(program) leave`, which gives this node a new key and a new network, and invite the "
-                    + "members to that.")
+                "This node founded its network, which is named after its key, so the key cannot be replaced; first "
+                    + "hand over to a member with `\(program) network --founder <member>`. Without members, `\(program) leave` "
+                    + "gives this node a new key.")
         }
         guard try database.setting(LeavingGate.key) == nil else {
             throw AdminError(

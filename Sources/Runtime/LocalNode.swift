@@ -82,20 +82,17 @@ public enum LocalNode {
 
     /// Runs the node of a data directory and makes it join a network. If the directory has no node, creates one. This
     /// new node is deleted again if the network does not admit it.
-    /// - Parameters:
-    ///   - peer: an invite, or the address of a member of an open network.
-    ///   - message: if it is given, `peer` is any link of a node, whose operator is asked for admission.
-    ///   - joined: called once the node is a member, or has asked.
+    /// - Parameter joined: called once the node is a member, or has asked.
     /// - Throws: a sentence for the operator if the node cannot start or cannot join.
     public static func join(
-        _ peer: String, asking message: String? = nil, _ settings: Settings, overrides: [String: String],
+        _ goal: JoinGoal, _ settings: Settings, overrides: [String: String],
         joined: @escaping @Sendable () -> Void = {}
     ) async throws {
         let rollback = exists(in: settings.data) ? nil : InitRollback(at: settings.data)
         if rollback != nil { _ = try initialise(settings, overrides: overrides) }
         let hasJoined = Atomic(false)
         defer { if !hasJoined.load(ordering: .relaxed) { rollback?.erase() } }
-        let goal = JoinAtStart(peer: peer, message: message) {
+        let goal = JoinAtStart(goal: goal) {
             hasJoined.store(true, ordering: .relaxed)
             joined()
         }

@@ -32,7 +32,7 @@ extension NetworkMembership {
     /// The node that this membership belongs to.
     var member: NodeID { certificate?.subject ?? founder }
 
-    /// Makes a stopped node leave this network. If the node founded the network, it gets a new identity, since members
+    /// Makes a stopped node leave this network. If the node founded this or an earlier network, it gets a new identity, since members
     /// recognise a network by its founder's ID. If a founder kept its identity and founded another network, members of
     /// the old network could enter the new network too.
     ///
@@ -40,9 +40,11 @@ extension NetworkMembership {
     /// whether the node has left. If so, the change of identity is finished; otherwise, it is undone. At worst, some
     /// files without a record remain on disk.
     func leave(_ identity: Identity, _ directory: DataDirectory, _ database: Database, _ folder: PieceFolder) throws {
+        let hasFounded = try certificate == nil || EarlierNetwork.all(in: database).haveFounder(identity.nodeID)
         try LeftNetwork.note(founder, isOwn: certificate == nil, in: database)
+        try EarlierNetwork.noteLeaving(in: database)
         try database.set("yes", for: NetworkName.doubtKey)
-        let renewal = certificate == nil ? IdentityRenewal(old: identity) : nil
+        let renewal = hasFounded ? IdentityRenewal(old: identity) : nil
         let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
         if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }
         let members = try database.load(withHoldings: false).cards.map(\.nodeID).filter { $0 != identity.nodeID }

@@ -16,6 +16,8 @@ public final class Website: Sendable {
         public var networkName: String?
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
+        /// Nil unless the owner wants help.
+        public var appeal: @Sendable () -> Appeal? = { nil }
         public var timeZone: @Sendable () -> TimeZone = { .gmt }
 
         public init(node: NodeID, name: String) {
@@ -83,6 +85,6 @@ extension Website: WebsiteBackend {
 
     public func page(explaining error: HTTPError, languages: String?) -> WebResponse {
         let text = preferredLanguage(in: languages)
-        return Page(explaining: error, in: text).response(error.status, at: settings)
+        return Page(explaining: error, in: text, appeal: settings.appeal()).response(error.status, at: settings)
     }
 }

@@ -21,7 +21,7 @@ extension FileCatalogue {
         let draft = replaced.flatMap { withdrawal(of: $0, for: manifest.value.posting) }
         if let draft, let replaced {
             withdrawals.toSign[file] = draft
-            withdrawals.audiencesToSign[file] = replaced.audience
+            withdrawals.audiencesToSign[file] = audience(of: replaced)
         }
         // The new posting and the withdrawal of the replaced one are written in one transaction. Otherwise a crash
         // could lose only the withdrawal. The replaced posting, which ends later than the new one, could then stay

@@ -81,6 +81,12 @@ extension FileCatalogue {
         case wanted(FileID)
         /// This node has not run for a while, as in a suspended machine, and may have missed withdrawals.
         case wasSuspended
+        /// The networks with which this node has merged into others. Must come before `start`, and before each merge.
+        case circles([Circle])
+        /// These nodes are moving into this network together.
+        case arriving([NodeID])
+        /// This node has moved, and its new trackers now know the publishers of its copies.
+        case moved
         /// The result of `readHolderLists`. It is empty at the end, or if the disk fails.
         case holderLists([Verified<HolderList>])
         /// The withdrawals on disk for the `offeredFiles` of the request that comes next. The runtime need not look for them

@@ -45,7 +45,7 @@ extension FileCatalogue {
 
     /// A posting of a file that this node can serve, which the asker is allowed to see.
     private func posting(of file: FileID, for asker: NodeID) -> Posting? {
-        guard let held = servable(file)?.posting.value else { return nil }
+        guard let held = servable(file)?.posting.value, !wouldLeaveCircle(held, at: asker) else { return nil }
         if held.isVisible(to: asker) { return held }
         return files[file]?.postings.map(\.value).first {
             $0.isVisible(to: asker) && ContentClaim($0) == ContentClaim(held)
@@ -225,7 +225,8 @@ extension FileCatalogue {
         let kept = Array(withdrawals(of: file, for: asker).prefix(CatalogueAnswer.withdrawalLimit))
         let nothing = kept.isEmpty ? CatalogueAnswer.unknown : .withdrawn(kept)
         let postings = files[file]?.postings.map(\.value).filter { $0.isVisible(to: asker) } ?? []
-        guard let entry = files[file], !postings.isEmpty else { return nothing }
+        guard let entry = files[file], !postings.isEmpty, confinement(of: entry.postings)?.permits(asker) ?? true
+        else { return nothing }
         // This node itself is still asking whether the file is offered.
         guard entry.revalidation == nil else { return .declined(.busy) }
         // If this node knows the file only from a look-up and a posting is still valid, the answer is `unknown`. It is

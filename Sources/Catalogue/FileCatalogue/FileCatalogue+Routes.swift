@@ -45,7 +45,8 @@ extension FileCatalogue {
         let shown = inForce.filter { $0.value.publisher == own || !rules.isDenied($0.value) }
         guard let first = shown.first else { return .ended(.denied(rules.reason(against: inForce))) }
         let posting = entry.holding.map(\.posting.value) ?? first.value
-        var route = entry.route(posting, audience: Self.audience(of: shown), isBlocked: rules.isBlocked(file)) {
+        let audience = confinement(of: shown) ?? Self.audience(of: shown)
+        var route = entry.route(posting, audience: audience, isBlocked: rules.isBlocked(file)) {
             $0 == own || isExcluded($0)
         }
         route.isClaimedByMember =

@@ -33,6 +33,10 @@ public struct FileCatalogue: Sendable {
     var holderLists: HolderLists
     var resumption: Resumption?
     var leaving: Leaving?
+    /// The earliest first.
+    var circles: [Circle] = []
+    /// The members of a network that is moving into this one.
+    var arrivals = (nodes: Set<NodeID>(), until: Instant.zero)
     /// The files that were posted here last, at most `Limits.announced`.
     var latestPosts: [FileID] = []
     var clock = ExpiryClock()
@@ -159,6 +163,9 @@ public struct FileCatalogue: Sendable {
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
         case .wasSuspended: makeSureOfCopies()
+        case .circles(let circles): self.circles = circles
+        case .arriving(let nodes): expect(arriving: nodes)
+        case .moved: readmitted()
         case .holderLists(let lists): restore(lists)
         case .archived(let withdrawals): bringBack(withdrawals)
         case .prepared(let file): prepared(file)

@@ -9,7 +9,7 @@ extension FileCatalogue {
     /// The members that may learn that the file exists, as far as this node knows.
     func audience(of file: FileID) -> PermittedHolders {
         guard let postings = files[file]?.postings, !postings.isEmpty else { return withdrawals.audience(of: file) }
-        return PermittedHolders(knowing: postings.lazy.map(\.value))
+        return confinement(of: postings) ?? PermittedHolders(knowing: postings.lazy.map(\.value))
     }
 
     /// The members that keep the list of a file's holders. The first tracker is responsible for the file's copies.
@@ -34,6 +34,7 @@ extension FileCatalogue {
     func mayOffer(_ posting: Posting, _ tracker: NodeID) -> Bool {
         tracker == own || members.isNearTracker(tracker, of: posting.file, among: PermittedHolders(knowing: [posting]))
             || members.isNearTracker(tracker, of: posting.file)
+            || !circles.isEmpty && members.isNearTracker(tracker, of: posting.file, among: audience(of: posting))
     }
 
     /// Notes that a member refused these private files, because its version of Potluck does not know such files. Other

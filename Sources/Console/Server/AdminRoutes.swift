@@ -74,6 +74,10 @@ struct AdminRoutes: Sendable {
         get(AdminAPI.Path.requests) { try node.applications.received() }
         accept(AdminAPI.Path.requests) { try await node.applications.change($0) }
         accept(AdminAPI.Path.ownRequest) { try await node.applications.apply($0) }
+        get(AdminAPI.Path.supporters) { try node.support.view() }
+        accept(AdminAPI.Path.supporters) { try await node.support.change($0) }
+        accept(AdminAPI.Path.ownSupport) { try await node.support.offer($0) }
+        accept(AdminAPI.Path.moves) { try await node.move($0) }
         get(AdminAPI.Path.lists) { await node.reading().lists() }
         accept(AdminAPI.Path.lists) { (request: ListRequest) in try await node.change(request) }
         accept(AdminAPI.Path.withdrawals) { try await node.withdraw($0) }

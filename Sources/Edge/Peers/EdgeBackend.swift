@@ -47,3 +47,12 @@ public protocol ApplicationBackend: Sendable {
     func answer(_ body: [UInt8], signedBy: NodeID, from origin: (address: IPAddress, site: AddressRange)?)
         async throws(HTTPError) -> (answer: ApplicationAnswer, isAccepted: Bool)
 }
+
+/// Answers the requests about networks that move.
+public protocol MoveBackend: Sendable {
+    /// Whether members are changing networks just now, so that a file without a holder will probably have one in a moment.
+    var isSettling: Bool { get }
+
+    /// - Parameter name: `PeerProtocol.moveName` or `arrivalsName`.
+    func answer(_ name: String, _ body: [UInt8], signedBy: NodeID) async throws(HTTPError) -> [UInt8]
+}

@@ -6,6 +6,8 @@ struct CurrentRequest {
     var client: IPAddress?
     /// Set if it is for a path of a tree or a source.
     var path: PathFile?
+    /// The publisher's URL, if this node sends the file as a supporter.
+    var home: String?
     /// Set once a response with several ranges has begun.
     var ranges: RangeParts?
     /// How often a request for a web seed has been made to wait.

@@ -23,7 +23,7 @@ extension JSONText {
                     json.key("complete")
                     json.value(
                         node.id == own
-                            ? file.own == .complete : file.holders.contains { $0.id == node.id && $0.isComplete })
+                            ? file.own == .complete : !file.holders.contains { $0.id == node.id && !$0.isComplete })
                     json.key("length")
                     json.value(file.length.bytes)
                     if let digest = file.sha256 {

@@ -140,6 +140,7 @@ extension Connection {
         } catch {
             return refuse(error)
         }
+        if let signer, !services.statementVerifier.isAdmitted(signer) { return answer(partner: signer, at: link) }
         if let signer, let name = head.queryValue("object") { return answer(object: head.text(name), to: signer) }
         let asksForPage =
             link.name.isEmpty && (head.only("range") == nil && wantsPage || head.isForPreview && mayGetPage)
@@ -149,6 +150,9 @@ extension Connection {
             ) { _ in }
         }
         guard let file = file(link, for: signer) else {
+            if signer == nil, let supported = services.support?.supported(link.file, isSecure: isSecure) {
+                return answer(supported, at: link)
+            }
             return answerUnknownFile(link, isMember: signer != nil, outcome)
         }
         if outcome == nil, signer == nil, file.publisher != services.own, file.own == .complete,
@@ -285,6 +289,7 @@ extension Connection {
         case .postponed(let pause):
             return askToRetry(
                 after: .seconds(pause.secondsRoundedUp), "This node does not know yet whether this file exists.")
+        case nil where services.moves?.isSettling == true: return wait(for: link)
         case nil: guard shared.negativeCache.contains(id, at: services.now()) else { return lookUp(link) }
         }
         refuse(HTTPError(.notFound, "No node of this network knows this file."))
@@ -305,11 +310,11 @@ extension Connection {
 
     // MARK: Members
 
-    /// The member that signed the request; nil if it is not signed by a node.
+    /// The member or partner that signed the request; nil if it is not signed by a node.
     private func signer() throws(HTTPError) -> NodeID? {
         guard head.isSignedByNode else { return nil }
         do throws(RequestRefusal) {
-            return try verify(from: .members).signer
+            return try verify(from: .partners).signer
         } catch {
             throw HTTPError(error)
         }

@@ -34,16 +34,17 @@ extension Connection {
         let signed: SignedRequest
         do throws(RequestRefusal) {
             signed = try verify(
-                from: isJoinRequest ? .anyone : .members,
+                from: isJoinRequest ? .anyone : PeerProtocol.requestsFromPartners.contains(name) ? .partners : .members,
                 acceptsBanned: PeerProtocol.requestsFromBannedMembers.contains(name))
         } catch {
             head.keepsAlive = false
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
-        let isStranger = isStranger(signed.signer)
+        let isStranger = isStranger(signed.signer) && !PeerProtocol.requestsFromPartners.contains(name)
         let isAnswered =
             services.allowance.canAnswerRequests || name == PeerProtocol.fileBudgetName
-            || [PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName].contains(name)
+            || [PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName, PeerProtocol.supportName]
+                .contains(name)
         let mayWithdraw =
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
@@ -116,7 +117,7 @@ extension Connection {
             RequestHead(method: head.methodText, target: signedTarget, fields: fields), from: audience,
             acceptsBanned: acceptsBanned, in: settings.trustedProxies.sitePrefix(of: client, from: peer),
             at: services.wallTime())
-        if let slot, audience == .members, !isStranger(signed.signer) {
+        if let slot, audience != .anyone, !isStranger(signed.signer) {
             shared.recognise(slot.ticket, as: signed.signer)
         }
         return signed
@@ -166,7 +167,7 @@ extension Connection {
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
-                    PeerProtocol.applicationName,
+                    PeerProtocol.applicationName, PeerProtocol.supportName,
                 ].contains(
                     body.name)
             var traffic: TrafficClass = isOptional ? .answers : .overlay
@@ -212,6 +213,12 @@ extension Connection {
                 bytes, signedBy: signer, from: seenAs.map { ($0, $0.sitePrefix) })
             return PeerResponse(status: .ok, body: answer.wireBytes, isForStranger: !isAccepted)
         }
+        if [PeerProtocol.moveName, PeerProtocol.arrivalsName].contains(body.name), let moves = services.moves {
+            return PeerResponse(status: .ok, body: try await moves.answer(body.name, bytes, signedBy: signer))
+        }
+        if body.name == PeerProtocol.supportName, let support = services.support {
+            return PeerResponse(status: .ok, body: try await support.answer(bytes, from: signer))
+        }
         if body.name == PeerProtocol.certificateCheckName {
             return try keepCheckAnswer(bytes, signedBy: signer, services)
         }
@@ -219,7 +226,7 @@ extension Connection {
             return try await keepReport(bytes, signedBy: signer, services)
         }
         if body.name == PeerProtocol.downloadCountsName, let downloads = services.downloads {
-            try checkMembership(of: signer, services)
+            if services.support?.isSupporter(signer) != true { try checkMembership(of: signer, services) }
             try await downloads.accept(counts: bytes, from: signer)
             return PeerResponse(status: .ok, body: [])
         }

@@ -13,7 +13,7 @@ extension Connection {
                 after: pause,
                 "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
         }
-        if request.isForWebSeed || isSentAtPath(request) {
+        if request.isForWebSeed || isSentAtPath(request) || current.home != nil {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
         let (response, query, back) = route(request)
@@ -58,6 +58,7 @@ extension Connection {
 
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
+        if let home = current.home { return sendBack(to: home) }
         guard !request.isForWebSeed else {
             if failure == .unaffordable, current.heldTimes == 0 {
                 services.routing.traffic.turnedAway(from: request.file.id)
@@ -123,6 +124,7 @@ extension Connection {
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
         case .serve, .exhausted: refuseExhausted(request, query)
+        case .retry where !request.isResolved && services.moves?.isSettling == true: wait(for: request.link)
         case .retry(let pause, let reason): askToRetry(after: pause, "\(reason.sentence).")
         }
     }

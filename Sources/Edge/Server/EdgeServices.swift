@@ -77,6 +77,11 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.settle(grant, sent: sent) }
     }
 
+    /// See `Router.takeUse`.
+    public func takeUse(ofSupporter node: NodeID) -> SupporterUse? { router.withLock { $0.takeUse(ofSupporter: node) } }
+
+    public var ownLine: LineReport? { router.withLock { $0.ownLine } }
+
     /// The nodes that many clients were redirected to since the last call.
     public func takeBusy(at now: Instant) -> [RedirectTraffic] {
         router.withLock { $0.takeBusy(at: now) }
@@ -144,6 +149,8 @@ public struct EdgeServices: Sendable {
     /// Without a website, browsers get the same plain texts as other programs.
     public var website: (any WebsiteBackend)?
     public var applications: (any ApplicationBackend)?
+    public var support: (any SupportBackend)?
+    public var moves: (any MoveBackend)?
     public var indexes: (any IndexBackend)?
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?

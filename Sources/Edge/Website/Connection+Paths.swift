@@ -60,10 +60,7 @@ extension Connection {
     /// that they have asked for. So a redirect's address ends with that path.
     /// - Returns: whether the request is of this kind, and has been sent back to the publisher.
     func followNeighbour(of file: RoutingFile, at link: RequestedLink) -> Bool {
-        guard let path = head.decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
-            name.count > link.name.count, name.starts(with: link.name),
-            let url = url(of: path, by: file.publisher)
-        else { return false }
+        guard let path = neighbour(of: link), let url = url(of: path, by: file.publisher) else { return false }
         respond(bare: .found, contentLength: 0) {
             $0.writeStaticString("Location: ")
             $0.write(url: url.utf8)
@@ -71,6 +68,14 @@ extension Connection {
             $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
         }
         return true
+    }
+
+    /// The path that the request means, if it is that of a neighbour.
+    func neighbour(of link: RequestedLink) -> [UInt8]? {
+        guard let path = head.decodedQueryValue("at"), let name = path.split(separator: UInt8(ascii: "/")).last,
+            name.count > link.name.count, name.starts(with: link.name)
+        else { return nil }
+        return path
     }
 
     private func url(of path: [UInt8], by publisher: NodeID) -> String? {

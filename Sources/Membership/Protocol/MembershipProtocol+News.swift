@@ -23,7 +23,8 @@ extension MembershipProtocol {
         for item in news.sorted(by: { $0.value.precedence < $1.value.precedence }) {
             let isUrgent =
                 switch item.value {
-                case .card(let card): take(card, item, forwarding, at: now, &effects)
+                // A card of an earlier network may have been verified just before this node moved.
+                case .card(let card): card.network == rules.founder && take(card, item, forwarding, at: now, &effects)
                 case .status(let status): take(status, item, forwarding, at: now, &effects)
                 case .vote(let vote): take(vote, item.part { _ in vote }, forwarding, at: now, &effects)
                 case .departure(let departure):

@@ -37,11 +37,13 @@ extension StatusView {
         let others = [
             Problem("unconfirmedFiles", unconfirmed, end: "The files that are held here are served again."),
             Problem("reportedFiles", reported, end: "No file here is reported any more."), warning(option)?.problem,
+            Problem(
+                "move", move?.obstacle.map(addingOption), end: "This node is in one network with its members again."),
             Problem("readersHeldBack", line?.warning, end: "This node's speed no longer holds readers back."),
         ]
         return alerts + [Problem("ban", banned, end: "This node is no longer excluded.")].compactMap(\.self)
             + SilentMemberAdvice(status: self, option: option).problems + others.compactMap(\.self)
-            + applications(option)
+            + applications(option) + (support?.problems(option: option) ?? [])
     }
 
     /// Each of the first requests is a problem of its own, so that `notify` tells of it, but a flood sends few messages.
@@ -50,7 +52,7 @@ extension StatusView {
         let first = waiting.prefix(3).map {
             Problem(
                 "request-\($0.id.short)",
-                "A node called “\($0.name)” in \($0.origin) asks to join, and offers \($0.offer). `\(command)` shows its "
+                "A node called “\($0.name)” in \($0.origin) asks to \($0.wish), and offers \($0.offer). `\(command)` shows its "
                     + "message; answer with `\(command) --accept \($0.id.short)`, or with --decline.",
                 end: "The request of “\($0.name)” no longer waits.")
         }

@@ -76,6 +76,8 @@ public struct NodeFacts: Equatable, Sendable {
     public var offersTorrents = false
     public var applications = ApplicationsView(isOn: false, requests: [])
     public var ownApplication: OwnApplicationView?
+    public var support = SupportView()
+    public var move: MoveView?
     public var recovery: RecoveryView?
     /// Nil if the network has no name.
     public var names: NamesView?

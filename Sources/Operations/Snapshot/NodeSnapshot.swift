@@ -33,7 +33,8 @@ public struct NodeSnapshot: Sendable {
             networkName: facts.networkName, ban: ownBan, reportedFiles: reportedFiles, savings: facts.savings,
             store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names,
             needsDeputy: needsDeputy ? true : nil,
-            requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication)
+            requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
+            support: facts.support == SupportView() ? nil : facts.support)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer
@@ -83,7 +84,9 @@ public struct NodeSnapshot: Sendable {
 
     /// A node with the name from its card.
     public func name(of id: NodeID) -> NodeReference {
-        NodeReference(id: id, name: id == facts.id ? facts.name : overlay.membership[id]?.card.value.name)
+        let name = id == facts.id ? facts.name : overlay.membership[id]?.card.value.name
+        let partners = facts.support.supporters.map(\.node) + facts.support.supported.map(\.node)
+        return NodeReference(id: id, name: name ?? partners.first { $0.id == id }?.name)
     }
 
     /// The name of a file that is known here, or was withdrawn here.

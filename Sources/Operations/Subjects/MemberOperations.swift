@@ -5,7 +5,7 @@ import Primitives
 /// Changes who belongs to the network.
 public protocol MemberOperations: Sendable {
     /// Makes an invite that can be used this many times within its lifetime.
-    func invite(uses: Int, lifetime: Duration) async throws -> String
+    func invite(uses: Int, lifetime: Duration, for purpose: InvitePurpose?) async throws -> String
     /// The invites that this node made and that can still be used, ordered by expiry.
     func invites() async throws -> [InviteUsageView]
     /// Revokes invites. `RevocationRequest` describes how they are named. Revokes nothing unless each word identifies
@@ -30,7 +30,7 @@ extension NodeOperations {
             throw AdminError(.unusable, "An invite is valid for at most 31 days; give a shorter time with --expires.")
         }
         let lifetime = Duration.seconds(question.lifetimeSeconds)
-        let invite = try await members.invite(uses: question.uses, lifetime: lifetime)
+        let invite = try await members.invite(uses: question.uses, lifetime: lifetime, for: question.purpose)
         return InviteView(invite: invite, uses: question.uses, expires: await reading().facts.wallClock + lifetime)
     }
 

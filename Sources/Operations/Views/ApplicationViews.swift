@@ -28,6 +28,8 @@ public struct ApplicationView: Codable, Equatable, Sendable {
     public var state = State.waiting
     /// False if the node has withdrawn its request, has learned that it is declined, or has been silent for an hour.
     public var isAsking = true
+    /// Set if the node offers to be a supporter, and not a member.
+    public var support: SupportTerms?
 
     public init(of id: NodeID, askedAt: WallTime, expires: WallTime) {
         (self.id, self.askedAt, self.expires) = (id, askedAt, expires)
@@ -35,6 +37,9 @@ public struct ApplicationView: Codable, Equatable, Sendable {
 
     /// Whether the operator has to decide.
     public var isWaiting: Bool { state == .waiting && isAsking }
+
+    /// `"join"`, or `"serve all public files as a supporter"`.
+    public var wish: String { support.map { "serve \($0.files) as a supporter" } ?? "join" }
 
     public var progress: String {
         switch (state, isAsking) {

@@ -4,13 +4,16 @@ public import Primitives
 public struct InviteRequest: Codable, Equatable, Sendable {
     public var uses: Int
     public var lifetimeSeconds: Int
+    /// Nil for a member.
+    public var purpose: InvitePurpose?
 
     /// A month. Whoever finds an invite can join with it, so it must not be valid for very long.
     public static let longestLifetimeSeconds = 31 * 86_400
     /// A network has at most this many members.
     public static let mostUses = 10_000
 
-    public init(uses: Int, lifetimeSeconds: Int) {
+    public init(uses: Int, lifetimeSeconds: Int, purpose: InvitePurpose? = nil) {
+        self.purpose = purpose
         self.uses = uses
         self.lifetimeSeconds = lifetimeSeconds
     }
@@ -35,6 +38,8 @@ public struct InviteUsageView: Codable, Equatable, Sendable {
     public var expires: WallTime
     /// The nodes that have joined with the invite, sorted by name.
     public var joined: [NodeReference]
+    /// Nil for members.
+    public var purpose: InvitePurpose?
 
     public init(id: String, uses: Int, usesLeft: Int, expires: WallTime, joined: [NodeReference]) {
         self.id = id
@@ -55,5 +60,20 @@ public struct RevocationRequest: Codable, Equatable, Sendable {
 
     public init(invites: [String]) {
         self.invites = invites
+    }
+}
+
+/// What an invite is for, if not for a single member.
+public struct InvitePurpose: Codable, Equatable, Sendable, CustomStringConvertible {
+    public enum Kind: String, Codable, Sendable { case merge, supporter }
+
+    public var kind: Kind
+    /// The account whose files a supporter serves; nil for all public files of the node.
+    public var account: String?
+
+    public init(_ kind: Kind, account: String? = nil) { (self.kind, self.account) = (kind, account) }
+
+    public var description: String {
+        kind == .merge ? "a whole network" : "supporters" + (account.map { " of \($0)" } ?? "")
     }
 }

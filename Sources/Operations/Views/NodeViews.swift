@@ -67,6 +67,10 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var requests: [ApplicationView]?
     /// This node's request to join another network.
     public var ownRequest: OwnApplicationView?
+    /// Nil unless the network is moving, has just moved, or may replace its founder.
+    public var move: MoveView?
+    /// Nil unless this node has supporters, wants some, or is one.
+    public var support: SupportView?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

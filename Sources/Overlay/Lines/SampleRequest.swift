@@ -8,12 +8,16 @@ public struct SampleRequest: Equatable, Sendable {
     public let length: ByteCount
     public let size: ByteCount
 
+    public init(holder: NodeID, file: FileID, length: ByteCount, size: ByteCount) {
+        (self.holder, self.file, self.length, self.size) = (holder, file, length, size)
+    }
+
     /// The download is ended after this time, and what has arrived is used.
     public static let timeLimit = Duration.seconds(3)
     public static let sizes = ByteCount.kibibytes(256)...ByteCount.mebibytes(2)
 
     /// The size of the samples of a holder with this share; nil if it cannot afford any.
-    static func size(forShare share: ByteCount) -> ByteCount? {
+    public static func size(forShare share: ByteCount) -> ByteCount? {
         share >= .megabytes(100) ? min(max(share / 1000, sizes.lowerBound), sizes.upperBound) : nil
     }
 }
@@ -47,7 +51,7 @@ public struct SampleTiming: Equatable, Sendable {
     /// TCP starts slowly and shapers allow a burst, so the first quarter is left out. Of the others, the median counts,
     /// because a disk or a lost packet can hold up one of them. While TCP is still starting, none takes longer than a
     /// round trip.
-    func speed(roundTrip: Duration?) -> LineSpeed? {
+    public func speed(roundTrip: Duration?) -> LineSpeed? {
         guard marks.count >= 4, let first = marks.first, let last = marks.last else { return nil }
         let quarter = (last.received - first.received) / 4
         let times = (1...4).map { time(of: first.received + quarter * Double($0)) }

@@ -13,7 +13,7 @@ final class Applicant: Service {
     private static let key = "network.ownRequest"
     /// The pause between two questions is a twentieth of the time since the first, within these bounds. A node takes ten
     /// requests a minute from a stranger.
-    private static let pauses = Duration.seconds(10)...Duration.seconds(900)
+    static let pauses = Duration.seconds(10)...Duration.seconds(900)
 
     let timer = CheckTimer(shortest: .seconds(8))
     private let joiner: Joiner
@@ -28,6 +28,8 @@ final class Applicant: Service {
             })
     }
 
+    private var sender: ApplicationSender { ApplicationSender(joiner: joiner) }
+
     var view: OwnApplicationView? { current.withLock(\.self) }
 
     func apply(_ request: OwnApplicationRequest) async throws -> OwnApplicationView {
@@ -37,14 +39,11 @@ final class Applicant: Service {
             await withdraw(view)
             return view
         }
-        let message = (request.message ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
-        guard message.utf8.count <= Application.messageLimit, message.isPrintable else {
-            throw AdminError(
-                .unusable,
-                "A message has at most \(Application.messageLimit) bytes, and no control characters; change it.")
-        }
+        let message = try ApplicationSender.checked(request.message)
         try await joiner.checkFree(for: nil)
-        let (answer, now) = (try await firstAnswer(at: link, message), SystemClock.wallTime)
+        let (answer, now) = (
+            try await sender.firstAnswer(to: sender.application(message), at: link), SystemClock.wallTime
+        )
         var view = OwnApplicationView(
             to: NodeReference(id: answer.member, name: answer.name), at: answer.url, message: message, askedAt: now,
             expires: now + ApplicationList.lifetime)
@@ -56,7 +55,7 @@ final class Applicant: Service {
         try await replace(with: view)
         if let earlier, earlier.node.id != view.node.id { await withdraw(earlier) }
         if view.state == .waiting { timer.checked() }
-        await timer.hasten(within: .zero)
+        timer.wake()
         return view
     }
 
@@ -91,7 +90,8 @@ final class Applicant: Service {
         }
         do {
             try await joiner.checkFree(for: nil)
-            let answer = try await joiner.client.submit(application(view.message), to: view.node.id, at: view.url)
+            let answer = try await joiner.client.submit(
+                sender.application(view.message), to: view.node.id, at: view.url)
             (view.state, view.problem) = (OwnApplicationView.State(answer.decision), nil)
             guard view.state == .accepted, self.view == before else { return view }
             let joined = try await joiner.join(acceptedBy: view.node.id, at: view.url)
@@ -113,52 +113,9 @@ final class Applicant: Service {
     /// If this fails, the other node notices the silence.
     private func withdraw(_ view: OwnApplicationView) async {
         guard !view.hasEnded else { return }
-        var application = application(view.message)
+        var application = sender.application(view.message)
         application.isWithdrawn = true
         _ = try? await joiner.client.submit(application, to: view.node.id, at: view.url)
-    }
-
-    private func firstAnswer(at link: String, _ message: String) async throws -> ApplicationAnswer {
-        let urls = Self.urls(in: link)
-        guard !urls.isEmpty else {
-            throw AdminError(
-                .unusable, "“\(link.excerpt)” is not a link; give any link of the node, such as https://anna.example/.")
-        }
-        var reason =
-            "no node of version 0.4 or later answers at \(ItemLookup.choice(of: urls)); check the link, or ask for an invite"
-        for url in urls {
-            do throws(JoinFailure) {
-                return try await joiner.client.submit(application(message), to: nil, at: url)
-            } catch {
-                guard !error.isAboutAddress else { continue }
-                // An older node takes this request only from members, which name their receiver.
-                reason =
-                    if case .refused(status: 421, _) = error {
-                        "the node at \(url) is older than version 0.4; ask its operator for an invite"
-                    } else { "\(error)" }
-                break
-            }
-        }
-        throw AdminError(.failed, "This node could not ask to join: \(reason).")
-    }
-
-    /// Where the node of a link may answer. Its path is not sent, since it may have a private file's key.
-    static func urls(in link: String) -> [String] {
-        let text = link.asciiFolded.trimmingCharacters(
-            in: .whitespacesAndNewlines.union(CharacterSet(charactersIn: "<>\"'“”")))
-        let parts = text.split(separator: "://", maxSplits: 1)
-        let host = String((parts.last ?? "").prefix { !"/?#".contains($0) })
-        let usual = HostAndPort(host) == nil ? ["http://\(host):\(Settings.listenDefault.port)"] : []
-        let urls = parts.count == 2 ? ["\(parts[0])://\(host)"] : ["https://\(host)", "http://\(host)"] + usual
-        return urls.compactMap { NodeURL($0)?.description }
-    }
-
-    private func application(_ message: String) -> Application {
-        let card = joiner.card
-        return Application(
-            JoinRequest(by: card.identity, invite: nil, reachedAt: joiner.advertised().addresses), name: card.name,
-            url: card.url,
-            place: card.place, monthlyShare: card.monthlyShare, message: message)
     }
 
     /// - Parameter expected: if it is given, nothing changes unless this still is the request.

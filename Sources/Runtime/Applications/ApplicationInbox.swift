@@ -19,11 +19,13 @@ final class ApplicationInbox: ApplicationBackend {
     private let writeQueue: DurableWriteQueue
     private let locator: AddressLocator
     private let settings: Settings
+    private let supporters: SupporterAdmission
     private let state: Mutex<(isOn: Bool, list: ApplicationList)>
 
     init(of runner: NodeRunner) throws {
         (inbox, card, currentNetwork) = (runner.inbox, runner.card, runner.currentNetwork)
         (writeQueue, locator, settings) = (runner.writeQueue, runner.locator, runner.settings)
+        supporters = SupporterAdmission(of: runner)
         var saved = try runner.database.setting(Self.keys.list).flatMap {
             try? JSONDecoder().decode(ApplicationList.self, from: Data($0.utf8))
         }
@@ -39,7 +41,8 @@ final class ApplicationInbox: ApplicationBackend {
     }
 
     func change(_ change: ApplicationsChange) async throws -> ApplicationsView {
-        guard settings.admitsNewcomers || change.isOn != true && change.accept == nil else {
+        let takesMembers = change.isOn == true || change.accept != nil && view.requests.allSatisfy { $0.support == nil }
+        guard settings.admitsNewcomers || !takesMembers else {
             throw AdminError(
                 .conflict,
                 "This node admits no newcomers; remove “admitNewcomers” from its settings, and use `\(program) restart`."
@@ -48,6 +51,12 @@ final class ApplicationInbox: ApplicationBackend {
         try withList { list in
             if let text = change.accept { try list.decide(.accepted, on: text, at: SystemClock.wallTime) }
             if let text = change.decline { try list.decide(.declined, on: text, at: SystemClock.wallTime) }
+        }
+        for request in view.requests where request.state == .accepted {
+            guard let terms = request.support else { continue }
+            withList { $0.remove(request.id) }
+            try await supporters.roster.add(
+                Supporter(NodeReference(id: request.id, name: request.name), at: request.url, terms))
         }
         do {
             if let isOn = change.isOn {
@@ -63,7 +72,10 @@ final class ApplicationInbox: ApplicationBackend {
 
     // MARK: For strangers
 
-    func isAccepted(_ node: NodeID) -> Bool { withList { $0.state(of: node, at: SystemClock.wallTime) } == .accepted }
+    /// Whether the node may become a member.
+    func isAccepted(_ node: NodeID) -> Bool {
+        withList { $0[node, at: SystemClock.wallTime] }.map { $0.state == .accepted && $0.support == nil } ?? false
+    }
 
     func noteJoined(_ node: NodeID) async {
         guard withList({ $0.state(of: node, at: SystemClock.wallTime) }) != nil else { return }
@@ -75,18 +87,25 @@ final class ApplicationInbox: ApplicationBackend {
         async throws(HTTPError) -> (answer: ApplicationAnswer, isAccepted: Bool)
     {
         let application = try checked(body, signedBy: signer, from: origin?.address)
-        let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
-        let decided = (isOpen ?? currentNetwork.isOpen) ? nil : try await keep(application, from: origin)
+        // A supporter learns from its first order that it is accepted.
+        let isSupporter = supporters.roster[signer] != nil
+        var (decided, terms): (ApplicationView.State?, SupportTerms?)
+        if let support = application.support {
+            (decided, terms) = try await supporters.decide(on: application, support)
+            if decided == nil { decided = try await keep(application, as: terms, from: origin) }
+        } else {
+            let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
+            decided = (isOpen ?? currentNetwork.isOpen) ? nil : try await keep(application, as: nil, from: origin)
+        }
         let decision: ApplicationAnswer.Decision =
             switch decided {
             case .waiting: .waiting
             case .accepted, nil: .accepted
             case .declined: .declined
             }
-        return (
-            ApplicationAnswer(decision, by: card.identity.nodeID, name: settings.name, url: card.url),
-            decided == .accepted
-        )
+        var answer = ApplicationAnswer(decision, by: card.identity.nodeID, name: settings.name, url: card.url)
+        answer.account = terms?.account ?? ""
+        return (answer, decided == .accepted && !isSupporter)
     }
 
     /// Refuses at once what would be refused after the operator has accepted it.
@@ -94,11 +113,11 @@ final class ApplicationInbox: ApplicationBackend {
         -> Application
     {
         do {
-            guard settings.admitsNewcomers else { throw JoinRefusal.notHere }
             let application: Application
             do throws(WireError) { application = try Application(wireBytes: body) } catch {
                 throw JoinRefusal.malformed(error)
             }
+            guard settings.admitsNewcomers || application.support != nil else { throw JoinRefusal.notHere }
             _ = try JoinAdmission.check(
                 application.request.wireBytes, signedBy: signer, own: card.identity.nodeID, isOpen: true,
                 refusesPrivate: !settings.isPrivate, seenAs: address)
@@ -108,7 +127,10 @@ final class ApplicationInbox: ApplicationBackend {
         }
     }
 
-    private func keep(_ application: Application, from origin: (address: IPAddress, site: AddressRange)?)
+    /// - Parameter terms: nil for a node that wants to become a member.
+    private func keep(
+        _ application: Application, as terms: SupportTerms?, from origin: (address: IPAddress, site: AddressRange)?
+    )
         async throws(HTTPError) -> ApplicationView.State
     {
         let (node, now) = (application.request.newcomer, SystemClock.wallTime)
@@ -119,7 +141,15 @@ final class ApplicationInbox: ApplicationBackend {
         var new = ApplicationView(of: node, askedAt: now, expires: now + ApplicationList.lifetime)
         describe(&new)
         (new.address, new.country) = (origin?.address.description, origin.flatMap { locator.country(of: $0.address) })
-        let isOn = state.withLock(\.isOn) && !application.isWithdrawn
+        new.support = terms
+        // An operator who is about to accept a supporter must not admit a member by that.
+        let earlier = withList { $0[node, at: now] }
+        guard earlier?.support == nil || terms != nil else {
+            throw HTTPError(
+                .conflict, "Your node has offered to be a supporter; to become a member, ask for an invite.")
+        }
+        let isOn = (terms == nil ? state.withLock(\.isOn) : supporters.roster.wantsHelp) && !application.isWithdrawn
+        if let earlier, earlier.support == nil, terms != nil { withList { $0.remove(node) } }
         let (known, isAdded) = withList { list -> (ApplicationView.State?, Bool) in
             guard let known = list.state(of: node, at: now) else {
                 return (nil, isOn && list.add(new, from: origin.map { "\($0.site)" }))
@@ -130,7 +160,8 @@ final class ApplicationInbox: ApplicationBackend {
         }
         if let known { return known }
         guard isOn else {
-            throw HTTPError(.forbidden, "This node takes no requests to join; ask its operator for an invite.")
+            let what = terms == nil ? "requests to join" : "offers of help"
+            throw HTTPError(.forbidden, "This node takes no \(what); ask its operator for an invite.")
         }
         guard isAdded else {
             throw HTTPError(.tooManyRequests, "This node has too many requests to join; ask again in a few days.")

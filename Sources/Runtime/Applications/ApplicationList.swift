@@ -39,8 +39,14 @@ struct ApplicationList: Codable, Equatable, Sendable {
     }
 
     func state(of node: NodeID, at now: WallTime) -> ApplicationView.State? {
-        entries.first { $0.view.id == node && $0.view.expires > now }?.view.state
+        self[node, at: now]?.state
     }
+
+    subscript(node: NodeID, at now: WallTime) -> ApplicationView? {
+        entries.first { $0.view.id == node && $0.view.expires > now }?.view
+    }
+
+    mutating func remove(_ node: NodeID) { entries.removeAll { $0.view.id == node } }
 
     /// Returns false if there is no room.
     mutating func add(_ view: ApplicationView, from site: String?) -> Bool {

@@ -6,6 +6,7 @@ enum TestTimeout: String {
     case idleConnection = "POTLUCK_TEST_IDLE_SECONDS"
     case duplicateIdentity = "POTLUCK_TEST_DUPLICATE_SECONDS"
     case shutdown = "POTLUCK_TEST_SHUTDOWN_SECONDS"
+    case founderAbsence = "POTLUCK_TEST_ABSENCE_SECONDS"
 
     /// Nil unless a test has set it.
     var value: Duration? {

@@ -168,7 +168,7 @@ struct ActionExecutor: Sendable {
         guard let card = statementVerifier.card(of: request.holder) else {
             return inbox.post(.line(.sampled(SampleTiming())))
         }
-        Task { [client, inbox] in inbox.post(.line(.sampled(await client.sample(request, at: card)))) }
+        Task { [client, inbox] in inbox.post(.line(.sampled(await client.sample(request, at: card.url)))) }
     }
 
     private func call(_ id: CallID, _ request: PeerRequest, to card: ContactCard?) {

@@ -66,7 +66,7 @@ struct InviteLookup {
 
 extension InviteRecord {
     /// The invite's ID, as people see it.
-    fileprivate var id: String { Base32.encode(secretHash.array) }
+    var id: String { Base32.encode(secretHash.array) }
 }
 
 extension InviteUsageView {

@@ -53,15 +53,10 @@ struct Joiner: Sendable {
         // new network key.
         let wasMember = joined.founder == before.founder && joined.networkKey == before.networkKey
         try await checkFree(for: joined.founder)
-        let membership =
-            wasMember
-            ? before
-            : NetworkMembership(
-                founder: joined.founder, networkKey: joined.networkKey,
-                certificate: joined.founder == card.identity.nodeID ? nil : joined.certificate,
-                cardVersion: before.cardVersion)
-        let joinedOpenNetwork = if case .open = door { true } else { false }
-        try await enter(membership, joined, isOpen: wasMember ? currentNetwork.isOpen : joinedOpenNetwork)
+        var entry = Entry(joined, for: card.identity.nodeID, after: before)
+        if case .open = door { entry.isOpen = true }
+        if wasMember { (entry.membership, entry.isOpen) = (before, currentNetwork.isOpen) }
+        try await enter(entry)
         var result = await result(joined.founder, through: joined.issuer, wasMember: wasMember, seenAs: joined.seenAs)
         result.hasRejoined = wasMember ? true : nil
         return result
@@ -114,7 +109,7 @@ struct Joiner: Sendable {
 
     /// Throws if this node and the peer both have private addresses, but this node's settings forbid such addresses.
     /// This node could then reach no member.
-    private func checkUsable(_ door: PeerClient.JoinTarget, isRunning: Bool) throws(AdminError) {
+    func checkUsable(_ door: PeerClient.JoinTarget, isRunning: Bool) throws(AdminError) {
         let url = door.url
         guard let address = advertised().unusable, NodeURL(url)?.authority.address?.isPrivate == true else { return }
         throw AdminError(
@@ -125,7 +120,7 @@ struct Joiner: Sendable {
                     : "add --private, which allows such addresses."))
     }
 
-    private func requestAdmission(at door: PeerClient.JoinTarget) async throws -> AcceptedJoin {
+    func requestAdmission(at door: PeerClient.JoinTarget) async throws -> AcceptedJoin {
         do {
             return try await client.join(door, reachedAt: advertised().addresses)
         } catch {
@@ -154,6 +149,9 @@ struct Joiner: Sendable {
             }
             guard invite.inviter != card.identity.nodeID else {
                 throw AdminError(.conflict, "This node made the invite itself; give it to another node's operator.")
+            }
+            guard invite.purpose != .supporter else {
+                throw AdminError(.unusable, "This invite is for a supporter; use it with `\(program) join --support`.")
             }
             return .invite(invite)
         }
@@ -193,29 +191,58 @@ struct Joiner: Sendable {
         }
     }
 
+    /// All that is stored when this node enters a network.
+    struct Entry: Sendable {
+        var membership: NetworkMembership
+        var certificates: [Verified<MembershipCertificate>] = []
+        var table: [Verified<MemberNews>] = []
+        var seenAs: IPAddress?
+        var isOpen = false
+        /// This node's own.
+        var statements: [Verified<NetworkStatement>] = []
+        /// Those without a value are deleted.
+        var settings: [String: String?] = [:]
+
+        init(_ joined: AcceptedJoin, for own: NodeID, after before: NetworkMembership) {
+            membership = NetworkMembership(
+                founder: joined.founder, networkKey: joined.networkKey,
+                certificate: joined.founder == own ? nil : joined.certificate, cardVersion: before.cardVersion)
+            (certificates, table, seenAs) = (joined.certificates, joined.table, joined.seenAs)
+        }
+
+        init(founding identity: Identity, after before: NetworkMembership) {
+            membership = NetworkMembership(foundedBy: identity, cardVersion: before.cardVersion)
+        }
+    }
+
     /// Makes this node a member of the network. The steps that can fail are done first.
-    private func enter(_ membership: NetworkMembership, _ joined: AcceptedJoin, isOpen: Bool) async throws {
-        var membership = membership
+    /// - Parameter stored: called when the entry is on the disk, before it takes effect.
+    func enter(_ entry: Entry, stored: () -> Void = {}) async throws {
+        var membership = entry.membership
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
         // If the node was still leaving a network, joining cancels that.
-        let settings = [
-            Self.joinedOpenNetwork: isOpen ? "yes" : nil, Self.seenAs: joined.seenAs?.description,
+        let settings = entry.settings.merging([
+            Self.joinedOpenNetwork: entry.isOpen ? "yes" : nil, Self.seenAs: entry.seenAs?.description,
             LeavingGate.key: nil,
-        ]
+        ]) { $1 }
         try await writeQueue.perform { [membership] database in
             try database.enter(
-                membership, certificates: joined.certificates, table: joined.table, settings: settings)
+                membership, certificates: entry.certificates, table: entry.table, statements: entry.statements,
+                settings: settings)
         }
+        stored()
         statementVerifier.enter(network: membership.founder)
-        statementVerifier.learn(joined.certificates.map(\.value) + [membership.certificate].compactMap(\.self))
-        for news in joined.table {
+        for news in entry.table {
             if case .card(let card) = news.value { statementVerifier.learn(news.part { _ in card }) }
         }
         statementVerifier.learn(own)
+        // Their issuers are on the cards.
+        statementVerifier.learn(entry.certificates.map(\.value))
         datagrams.enter(networkKey: membership.networkKey)
-        currentNetwork.enter(membership, isOpen: isOpen, seenAs: joined.seenAs)
-        inbox.post(.admitted(own, joined.table, certificates: joined.certificates))
+        currentNetwork.enter(membership, isOpen: entry.isOpen, seenAs: entry.seenAs)
+        inbox.post(.admitted(own, entry.table, certificates: entry.certificates))
+        if !entry.statements.isEmpty { inbox.post(.rules(entry.statements)) }
     }
 
     /// The key of a setting that is stored if this node joined an open network, which needs no invite.

@@ -1,4 +1,5 @@
 import Catalogue
+import Library
 import Membership
 import Operations
 import Overlay
@@ -18,8 +19,12 @@ struct MemberAdmission: MemberOperations {
     let leaver: Leaver
     let admitsNewcomers: Bool
 
-    func invite(uses: Int, lifetime: Duration) async throws -> String {
-        guard admitsNewcomers else {
+    func invite(uses: Int, lifetime: Duration, for purpose: InvitePurpose?) async throws -> String {
+        if let name = purpose?.account, joiner.library.read({ $0.accounts[name] }) == nil || purpose?.kind == .merge {
+            throw AdminError(
+                .unknown, "There is no account “\(name.excerpt)” to support; `\(program) account list` shows all.")
+        }
+        guard admitsNewcomers || purpose?.kind == .supporter else {
             throw AdminError(
                 .conflict,
                 "This node admits no newcomers; remove “admitNewcomers” from its settings and use `\(program) restart`, or ask "
@@ -27,11 +32,19 @@ struct MemberAdmission: MemberOperations {
         }
         let now = SystemClock.wallTime
         let invite = Invite(
-            inviter: identity.nodeID, network: currentNetwork.membership.founder, url: card.url, expires: now + lifetime
-        )
+            inviter: identity.nodeID, network: currentNetwork.membership.founder,
+            url: card.url + (purpose?.account.map { "/" + $0 } ?? ""), expires: now + lifetime,
+            purpose: purpose.map { $0.kind == .merge ? .merge : .supporter } ?? .member)
         do {
             let record = InviteRecord(secretHash: invite.id, expires: invite.expires, usesLeft: uses)
-            try await writeQueue.perform { try $0.write(record, at: now) }
+            try await writeQueue.perform { database in
+                try database.write(record, at: now)
+                guard let purpose else { return }
+                let usable = Set(try database.invites(at: now).map(\.id))
+                var purposes = try Self.purposes(in: database).filter { usable.contains($0.key) }
+                purposes[record.id] = purpose
+                try database.set(encoding: purposes, for: Self.purposesKey)
+            }
         } catch {
             throw AdminError(.failed, "The invite could not be saved: \(error)")
         }
@@ -65,7 +78,19 @@ struct MemberAdmission: MemberOperations {
 
     private func views(of invites: [InviteRecord]) async -> [InviteUsageView] {
         let membership = await inbox.ask { $0.membership }
-        return invites.map { invite in InviteUsageView(invite) { membership?[$0]?.card.value.name } }
+        let purposes = try? await writeQueue.perform(Self.purposes)
+        return invites.map { invite in
+            var view = InviteUsageView(invite) { membership?[$0]?.card.value.name }
+            view.purpose = purposes?[invite.id]
+            return view
+        }
+    }
+
+    private static let purposesKey = "network.invitePurposes"
+
+    /// Only for showing them, by the IDs of the invites.
+    @Sendable private static func purposes(in database: Database) throws -> [String: InvitePurpose] {
+        try database.setting(decoding: purposesKey) ?? [:]
     }
 
     func join(_ peer: String) async throws -> JoinResult { try await joiner.join(peer) }

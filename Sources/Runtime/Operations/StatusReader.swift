@@ -38,6 +38,8 @@ struct StatusReader: StatusOperations {
     let names: NameService?
     let applications: ApplicationInbox
     let applicant: Applicant
+    let moves: MoveDesk
+    let support: SupportDesk
     let parked: ParkedOverlay
     private let startedAt = SystemClock.wallTime
 
@@ -82,6 +84,7 @@ struct StatusReader: StatusOperations {
         (facts.recovery, facts.names) = (await recovery.view(of: overlay), names?.view)
         facts.namesOfMembers = library.names.ofMembers.union(facts.names?.taken ?? [])
         (facts.applications, facts.ownApplication) = (applications.view, applicant.view)
+        (facts.move, facts.support) = (moves.view(of: overlay.membership), support.view)
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
 

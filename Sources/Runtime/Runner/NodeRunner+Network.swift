@@ -26,8 +26,12 @@ extension NodeRunner {
         let recovery: Recovery
         let joiner: Joiner
         let applicant: Applicant
+        let follower: Follower
+        let support: SupportService
 
-        var services: [any Service] { [buckets, vault, applicant] + (names.map { [$0] } ?? []) }
+        var services: [any Service] {
+            [buckets, vault, applicant, MoveService(follower: follower), support] + (names.map { [$0] } ?? [])
+        }
     }
 
     var cardUpdater: ContactCardUpdater {
@@ -48,7 +52,9 @@ extension NodeRunner {
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             fileStore: fileStore, writeQueue: writeQueue, archive: try WithdrawalArchive(database), dialBack: dialBack,
             reports: FileReportInbox(try database.setting(FileReportInbox.key)),
-            applications: try ApplicationInbox(of: self), refusesPrivate: !settings.isPrivate,
+            applications: try ApplicationInbox(of: self), moves: try MoveDesk(of: self), supporters: roster,
+            routing: routing, clock: clock,
+            refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
         let buckets = try buckets(client)
         let indexes = try IndexContext(of: self, client: client)
@@ -62,7 +68,8 @@ extension NodeRunner {
             NameService(
                 indexes, name: $0, vault: vault, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
-        let server = try await server(peerRequests, client, buckets, IndexReceiver(indexes))
+        let support = SupportDesk(of: self)
+        let server = try await server(peerRequests, client, buckets, IndexReceiver(indexes), support)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -86,6 +93,9 @@ extension NodeRunner {
             currentNetwork: currentNetwork, writeQueue: writeQueue, card: card, library: library, leaving: leaving,
             advertised: advertised
         )
+        let liveSettings = LiveSettings(
+            settings, limits: limits, bill: bill, inbox: inbox, allowance: allowance, server: server,
+            cardUpdater: cardUpdater, alerts: alerts, logger: logger)
         return Network(
             httpClient: httpClient, client: client, peerRequests: peerRequests, server: server, buckets: buckets,
             datagrams: datagrams,
@@ -95,12 +105,23 @@ extension NodeRunner {
                 writeQueue: writeQueue,
                 alerts: alerts, clock: clock),
             bill: bill,
-            liveSettings: LiveSettings(
-                settings, limits: limits, bill: bill, inbox: inbox, allowance: allowance, server: server,
-                cardUpdater: cardUpdater,
-                alerts: alerts, logger: logger), vault: vault, names: names,
+            liveSettings: liveSettings, vault: vault, names: names,
             recovery: try Recovery(vault, buckets, database), joiner: joiner,
-            applicant: try Applicant(joiner, database, logger: logger))
+            applicant: try Applicant(joiner, database, logger: logger),
+            follower: Follower(
+                change: NetworkChange(desk: peerRequests.moves, joiner: joiner, settings: liveSettings, logger: logger)),
+            support: SupportService(
+                desk: support, offers: SupportOffers(desk: support, sender: ApplicationSender(joiner: joiner)),
+                context: SupporterLink.Context(
+                    choice: SupportedFileChoice(inbox: inbox, library: library, allowance: allowance, roster: roster),
+                    client: client, routing: routing, auditor: auditor(client, buckets), clock: clock,
+                    address: { support.address }, logger: logger)))
+    }
+
+    private func auditor(_ client: PeerClient, _ buckets: BucketService) -> Auditor {
+        Auditor(
+            inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: buckets,
+            currentNetwork: currentNetwork, own: identity.nodeID)
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {
@@ -127,9 +148,7 @@ extension NodeRunner {
             fileStore: fileStore,
             fetcher: Fetcher(
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
-            auditor: Auditor(
-                inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: network.buckets,
-                currentNetwork: currentNetwork, own: identity.nodeID), routing: routing,
+            auditor: auditor(client, network.buckets), routing: routing,
             peerRequests: network.peerRequests, writeQueue: writeQueue,
             leaving: leaving, secureURLs: MemberSecureURLs(client: client), library: library, alerts: alerts,
             logger: logger)

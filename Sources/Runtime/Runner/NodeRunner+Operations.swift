@@ -16,7 +16,8 @@ extension NodeRunner {
             moderation: moderation(network), limits: network.liveSettings, routes: routes(network),
             lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
             recovery: network.recovery,
-            applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant))
+            applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant),
+            moves: MoveCommands(follower: network.follower), support: network.support.offers)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -28,7 +29,8 @@ extension NodeRunner {
         let sources = SourceService(
             library, publisher: publisher, routing: routing, settings: network.liveSettings, every: interval)
         let website = WebsiteService(
-            website: website, folder: folder, inbox: inbox, client: network.client, interval: interval)
+            website: website, folder: folder, inbox: inbox, client: network.client, supported: supportedPublishers,
+            interval: interval)
         let notifier = Notifier(
             status: operations.status, sender: NotificationSender(settings: limits, client: network.client),
             writeQueue: writeQueue, alerts: alerts,
@@ -48,7 +50,8 @@ extension NodeRunner {
             leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
             bill: network.bill, savings: { [website] in website.savings },
             buckets: network.buckets, recovery: network.recovery, names: network.names,
-            applications: network.peerRequests.applications, applicant: network.applicant, parked: overlay)
+            applications: network.peerRequests.applications, applicant: network.applicant,
+            moves: network.peerRequests.moves, support: network.support.desk, parked: overlay)
     }
 
     func publishing(_ network: Network) -> FilePublisher {

@@ -15,7 +15,8 @@ import Website
 /// Starts the server that readers and other nodes reach.
 extension NodeRunner {
     func server(
-        _ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService, _ indexes: IndexReceiver
+        _ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService, _ indexes: IndexReceiver,
+        _ support: SupportDesk
     ) async throws
         -> PublicServer
     {
@@ -29,11 +30,12 @@ extension NodeRunner {
         limits.idleLimit = TestTimeout.idleConnection.value ?? limits.idleLimit
         limits.fit(descriptors: Int(getdtablesize()))
         var services = EdgeServices(
-            own: identity.nodeID, routing: routing, allowance: allowance, files: folder, backend: peerRequests,
+            own: identity.nodeID, routing: routing, allowance: allowance,
+            files: AllLocalFiles(folder: folder, supported: supportedCopies), backend: peerRequests,
             statementVerifier: statementVerifier,
             verifier: RequestVerifier(
-                own: identity.nodeID, statementVerifier: statementVerifier, run: RunID(startedAt: SystemClock.wallTime)
-            ),
+                own: identity.nodeID, statementVerifier: statementVerifier, run: RunID(startedAt: SystemClock.wallTime),
+                isPartner: support.isPartner),
             via: { [currentNetwork] in currentNetwork.via },
             place: { [locator] in locator.place(of: $0) }, now: { [clock] in clock.now },
             wallTime: { SystemClock.wallTime },
@@ -58,13 +60,25 @@ extension NodeRunner {
                 alerts.raise(.door, SocketErrorAdvice(settings: settings).closed(settings.listen, error))
             },
             unreadable: { [fileStore, routing, identity] file, error in
+                guard support.copies.posting(of: file) == nil else {
+                    // The publisher offers a damaged copy again.
+                    if (error as? any FileOpenError)?.lacksDescriptors != true {
+                        Task { await support.copies.drop { $0.file == file } }
+                    }
+                    return
+                }
                 fileStore.reportUnreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
             },
             reportProxies: { [alerts] in alerts.raise($0) },
             untilAffordable: { [owner = self.limits, allowance] size in
                 owner.pause(until: size, allowance.usage, at: SystemClock.wallTime)
             },
-            verification: CachingPieceVerifier(manifest: fileStore.manifestIfStored, isOutside: PieceFolder.isOutside))
+            verification: CachingPieceVerifier(
+                manifest: { [fileStore, copies = supportedCopies] file in
+                    guard copies.posting(of: file) != nil else { return try fileStore.manifestIfStored(file) }
+                    guard let manifest = copies.folder.manifest(of: file) else { throw DamagedPiece(0) }
+                    return manifest
+                }, isOutside: PieceFolder.isOutside))
         services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
         services.website = website
         services.paths = library
@@ -73,6 +87,8 @@ extension NodeRunner {
         services.buckets = buckets
         services.indexes = indexes
         services.applications = peerRequests.applications
+        services.support = support
+        services.moves = peerRequests.moves
         services.torrents = TorrentService(
             isOn: settings.torrents,
             library: TorrentLibrary(

@@ -51,6 +51,9 @@ struct NodeRunner {
     let certificates: CertificatesInUse
     let secureAddress: OwnHTTPSURL
     let website: Website
+    let roster: SupporterRoster
+    let supportedPublishers: SupportedPublishers
+    let supportedCopies: SupportedCopies
     let budgets: FileBudgets
     let postedFileNames: FileNameHistory
     let withdrawnNames: FileNameHistory
@@ -125,8 +128,14 @@ struct NodeRunner {
             membership, isOpen: isOpen, seenAs: try database.setting(Joiner.seenAs).flatMap { IPAddress($0) })
 
         statementVerifier = Transport.StatementVerifier(founder: membership.founder)
-        let memberCertificates = try database.certificates()
-        statementVerifier.learn(memberCertificates.map(\.value))
+        // Records of the earlier network may still have been on their way to the disk when this node moved.
+        let memberCertificates = try database.certificates().filter { [membership] in
+            $0.value.network == membership.founder
+        }
+        let news = restored.news.filter { [membership] in
+            if case .card(let card) = $0.value { card.network == membership.founder } else { true }
+        }
+        statementVerifier.learn(restored.withIssuers(memberCertificates.map(\.value)))
         statementVerifier.learn(own)
 
         let now = SystemClock.wallTime
@@ -137,7 +146,7 @@ struct NodeRunner {
         var generator = SeededGenerator(seed: random.next())
         let initial = OverlayNode(
             membership: MembershipProtocol(
-                own: own, known: restored.news, statements: restored.statements, certificates: memberCertificates,
+                own: own, known: news, statements: restored.statements, certificates: memberCertificates,
                 lastVersion: restored.lastVersion,
                 settings: MembershipProtocol.Settings(pulse: settings.pulse, followsBans: settings.followsBans),
                 generator: generator.split()),
@@ -176,8 +185,13 @@ struct NodeRunner {
         withdrawnNames = FileNameHistory(try database.setting(FileNameHistory.withdrawn))
         routing = Edge.RoutingTable(Router(own: identity.nodeID, generator: generator.split()))
         budgets = FileBudgets(own: identity.nodeID, stored: try database.storedBudgets())
-        website = Website(
-            Website.Settings(settings, node: identity.nodeID, locator, live: limits), library: library)
+        roster = try SupporterRoster(in: database, writeQueue)
+        supportedPublishers = try SupportedPublishers(in: database, writeQueue)
+        supportedCopies = try SupportedCopies(
+            in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id))
+        var site = Website.Settings(settings, node: identity.nodeID, locator, live: limits)
+        site.appeal = { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
+        website = Website(site, library: library)
     }
 
     /// - Returns: the settings with which this process has to run the node again, because the operator has asked for a
@@ -241,7 +255,7 @@ struct NodeRunner {
         let tasks = PeriodicTasks(
             inbox: inbox, folder: folder, allowance: allowance, settings: settings, limits: limits,
             alerts: alerts, writeQueue: writeQueue, routing: routing, bill: network.bill, clock: clock,
-            suspensions: suspensions)
+            suspensions: suspensions, supported: supportedCopies)
         let (opening, opened) = AsyncStream.makeStream(of: Void.self)
         let console = try AdminServer(
             operator: operations, accounts: website, statistics: website, dataDirectory: settings.data, logger: logger
@@ -249,7 +263,8 @@ struct NodeRunner {
             opened.finish()
         }
         let startupTask = JoinAndLeaveTask(
-            opening: opening, joiner: network.joiner, applicant: network.applicant, leaver: leaver, goal: goal,
+            opening: opening, joiner: network.joiner, applicant: network.applicant, support: network.support.offers,
+            leaver: leaver, goal: goal,
             card: card, data: settings.data,
             unfinished: LeavingGate.deadline(try database.setting(LeavingGate.key)), logger: logger)
         let group = ServiceGroup(
@@ -305,5 +320,5 @@ struct NodeRunner {
     }
 
     /// The database key for the value of `open` in the last signed charter.
-    private static let signedSetting = "network.signedOpen"
+    static let signedSetting = "network.signedOpen"
 }

@@ -33,6 +33,18 @@ struct Auditor: Sendable {
         Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
     }
 
+    /// Audits a supporter for a random block of a file.
+    func audit(_ file: FileID, at url: String) async -> AuditOutcome {
+        let evidence = try? await queue.perform { () -> (Posting, BlockProof)? in
+            guard let manifest = fileStore.manifest(of: file), manifest.posting.length > .zero else { return nil }
+            let block = Int(Int64.random(in: 0..<manifest.posting.length.bytes) / PieceGeometry.blockSize.bytes)
+            return try proof(ofBlock: block, of: manifest).map { (manifest.posting, $0) }
+        }
+        guard let (posting, proof) = evidence else { return .inconclusive }
+        let via = currentNetwork.via.token(for: file, tried: [own.short], at: SystemClock.wallTime)
+        return await client.audit(proof, of: posting, at: url, via: via)
+    }
+
     private func proof(ofBlock block: Int, of manifest: Manifest) throws -> BlockProof? {
         guard let file = buckets.cachedFile(manifest.file) else {
             return try folder.proof(ofBlock: block, of: manifest)

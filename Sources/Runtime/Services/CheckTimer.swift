@@ -50,14 +50,19 @@ final class CheckTimer: Sendable {
         }
     }
 
+    /// Requests the next check as early as allowed.
+    func wake() {
+        state.withLock {
+            $0.isHastened = true
+            $0.pause?.cancel()
+        }
+    }
+
     /// Requests the next check as early as allowed, and waits for it, but no longer than `limit`.
     func hasten(within limit: Duration) async {
         let end = ContinuousClock.now + limit
-        let (before, earliest) = state.withLock {
-            $0.isHastened = true
-            $0.pause?.cancel()
-            return ($0.checks, $0.earliest)
-        }
+        let (before, earliest) = state.withLock { ($0.checks, $0.earliest) }
+        wake()
         guard earliest < end else { return }
         while state.withLock({ $0.checks }) == before, ContinuousClock.now < end {
             guard (try? await Task.sleep(for: .milliseconds(20))) != nil else { return }

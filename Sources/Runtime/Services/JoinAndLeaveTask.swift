@@ -1,15 +1,20 @@
 import Logging
-import Operations
+public import Operations
 import Primitives
 import ServiceLifecycle
 import Transport
 
+/// What `join` asks of a node.
+public enum JoinGoal: Sendable {
+    /// With an invite, or the address of a member of an open network.
+    case join(String)
+    case ask(OwnApplicationRequest)
+    case support(SupportOffer)
+}
+
 /// A request to join a network at startup.
 struct JoinAtStart: Sendable {
-    /// An invite or an address.
-    let peer: String
-    /// Set if the node only asks to be admitted.
-    let message: String?
+    let goal: JoinGoal
     /// Called once the node is a member, or has asked.
     let joined: @Sendable () -> Void
 }
@@ -21,6 +26,7 @@ struct JoinAndLeaveTask: Service {
     let opening: AsyncStream<Void>
     let joiner: Joiner
     let applicant: Applicant
+    let support: SupportOffers
     let leaver: Leaver
     let goal: JoinAtStart?
     let card: OwnContactCard
@@ -33,24 +39,10 @@ struct JoinAndLeaveTask: Service {
         // The API of a restored node does not open if the node has to start again with newer records.
         await cancelWhenGracefulShutdown { for await _ in opening {} }
         guard !Task.isShuttingDownGracefully else { return }
-        if let goal, let message = goal.message {
-            let request = OwnApplicationRequest(link: goal.peer, message: message)
-            guard let view = try await onceAddressIsKnown({ try await applicant.apply(request) }) else { return }
-            goal.joined()
-            logger.notice("\(view.sentence())")
-        } else if let goal {
+        if let goal {
             // If the node is told to stop meanwhile, it is still in its old network or already in the new one. Either
             // state is valid, so nothing is reported.
-            guard
-                let joined = try await onceAddressIsKnown({
-                    try await joiner.join(goal.peer) { [logger] in logger.warning("\($0)") }
-                })
-            else { return }
-            goal.joined()
-            if let advice = joined.advice { logger.warning("\(advice)") }
-            logger.info(
-                joined.wasMember ? "This node is a member of that network already." : "Joined.",
-                metadata: ["network": "\(joined.network)", "through": "\(FileNameCheck.printable(joined.peerName))"])
+            guard try await onceAddressIsKnown({ try await pursue(goal) }) != nil else { return }
         }
         logger.info(
             "Ready.", metadata: ["node": "\(card.identity.nodeID)", "url": "\(card.url)", "data": "\(data)"])
@@ -58,6 +50,26 @@ struct JoinAndLeaveTask: Service {
             // Joining cancels an unfinished departure, even if the node joins the same network that it was leaving.
             if let unfinished, goal == nil { await goOnLeaving(until: unfinished) }
             for await _ in leaver.leaving.left {}
+        }
+    }
+
+    private func pursue(_ start: JoinAtStart) async throws {
+        switch start.goal {
+        case .ask(let request):
+            let view = try await applicant.apply(request)
+            start.joined()
+            logger.notice("\(view.sentence())")
+        case .support(let offer):
+            let view = try await support.offer(offer)
+            start.joined()
+            logger.notice("\(view.sentence())")
+        case .join(let peer):
+            let joined = try await joiner.join(peer) { [logger] in logger.warning("\($0)") }
+            start.joined()
+            if let advice = joined.advice { logger.warning("\(advice)") }
+            logger.info(
+                joined.wasMember ? "This node is a member of that network already." : "Joined.",
+                metadata: ["network": "\(joined.network)", "through": "\(FileNameCheck.printable(joined.peerName))"])
         }
     }
 

@@ -25,6 +25,18 @@ extension Database {
 extension RestoredState {
     var cards: [ContactCard] { news.compactMap { if case .card(let card) = $0.value { card } else { nil } } }
 
+    /// Adds the certificates on the members' cards that these need in order to lead to the founder.
+    func withIssuers(_ certificates: [MembershipCertificate]) -> [MembershipCertificate] {
+        guard !certificates.isEmpty else { return [] }
+        var onCards = Dictionary(cards.compactMap(\.certificate).map { ($0.subject, $0) }) { $1 }
+        var (all, index) = (certificates, 0)
+        while index < all.count {
+            if let issuer = onCards.removeValue(forKey: all[index].issuer) { all.append(issuer) }
+            index += 1
+        }
+        return all.reversed()
+    }
+
     func card(of node: NodeID) -> ContactCard? { cards.first { $0.nodeID == node } }
 }
 

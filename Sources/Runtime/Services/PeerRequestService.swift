@@ -3,6 +3,7 @@ import Edge
 import Membership
 import Overlay
 import Primitives
+import Routing
 import Storage
 import Transport
 
@@ -18,6 +19,10 @@ struct PeerRequestService: EdgeBackend {
     let dialBack: DialBackService
     let reports: FileReportInbox
     let applications: ApplicationInbox
+    let moves: MoveDesk
+    let supporters: SupporterRoster
+    let routing: Edge.RoutingTable
+    let clock: SystemClock
     let refusesPrivate: Bool
     let admitsNewcomers: Bool
     private let answers = PendingReplies<IncomingRequestID, PeerAnswer>()
@@ -32,6 +37,9 @@ struct PeerRequestService: EdgeBackend {
     /// If a look-up takes too long, the client is told to ask again after this pause. The overlay may be busy, or the
     /// trackers (the nodes that list a file's holders) may be slow.
     static let resolutionPause = Duration.seconds(2)
+
+    /// Longer than a node remembers that a look-up has failed.
+    private static let settlingLimit = Duration.seconds(15)
 
     func handle(_ request: Verified<PeerRequest>, from asker: NodeID) async -> PeerAnswer? {
         switch request.value {
@@ -77,13 +85,34 @@ struct PeerRequestService: EdgeBackend {
         answers.fulfil(request, with: answer)
     }
 
+    /// While members change networks, the reader waits until the file has a holder again.
     func resolve(_ file: FileID) async -> LookUpOutcome {
+        let end = ContinuousClock.now + Self.settlingLimit
+        var outcome = await lookUp(file)
+        await supporters.awaitChecks()
+        while moves.isSettling, lacksHolder(file), .now < end, (try? await Task.sleep(for: .milliseconds(250))) != nil {
+            outcome = await lookUp(file)
+        }
+        return outcome
+    }
+
+    private func lacksHolder(_ file: FileID) -> Bool {
+        var query = RoutingQuery(file: file, client: nil, family: [.v4, .v6], ownRemaining: .max / 2)
+        query.hasWaited = true
+        return switch routing.explain(query, at: clock.now).choice {
+        case .here, .redirect, .gone, .nobody(.exhausted): false
+        case .unknown, .nobody: true
+        }
+    }
+
+    private func lookUp(_ file: FileID) async -> LookUpOutcome {
         await resolutions.value(for: file, within: Self.resolutionLimit) { inbox.post(.file(.wanted(file))) }
             ?? .postponed(Self.resolutionPause)
     }
 
     func redirecting(to holders: [NodeID], _ size: ByteCount) {
         inbox.post(.redirecting(to: holders, size))
+        supporters.check(holders)
     }
 
     func resolved(_ file: FileID, _ outcome: LookUpOutcome) {
@@ -105,12 +134,14 @@ struct PeerRequestService: EdgeBackend {
         _ body: [UInt8], signedBy signer: NodeID, from address: IPAddress?
     ) async -> (status: Int, body: [UInt8]) {
         do {
-            guard admitsNewcomers || statementVerifier.isAdmitted(signer) else { throw JoinRefusal.notHere }
+            guard admitsNewcomers || statementVerifier.isAdmitted(signer) || moves.admits(signer) else {
+                throw JoinRefusal.notHere
+            }
             // Without a charter, `CurrentNetwork.isOpen` decides whether an invite is needed.
             let isOpen = await inbox.ask { $0.membership.rules.isOpen } ?? nil
             let request = try JoinAdmission.check(
                 body, signedBy: signer, own: identity.nodeID,
-                isOpen: isOpen ?? currentNetwork.isOpen || applications.isAccepted(signer),
+                isOpen: isOpen ?? currentNetwork.isOpen || applications.isAccepted(signer) || moves.admits(signer),
                 refusesPrivate: refusesPrivate, seenAs: address)
             guard statementVerifier.mayCertify(signer, by: identity.nodeID) else { throw JoinRefusal.issuerLimit }
             let now = SystemClock.wallTime

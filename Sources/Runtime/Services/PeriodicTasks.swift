@@ -24,6 +24,7 @@ struct PeriodicTasks: Service {
     let bill: BillService
     let clock: SystemClock
     let suspensions: SuspensionWatch
+    let supported: SupportedCopies
 
     /// The alerts that do not make the periodic checks run more often; all other alerts do. Frequent checks would not
     /// clear these alerts sooner: other code clears them, or they last until a new day or period.
@@ -218,7 +219,8 @@ struct PeriodicTasks: Service {
         )
     }
 
-    private func measure(held: ByteCount) {
+    private func measure(held heldForMembers: ByteCount) {
+        let held = heldForMembers + supported.size
         guard let free = try? folder.freeDisk() else { return }
         alerts.update(.diskSetting, alerts.diskAlert == nil ? settings.ignoredDisk(free: free, held: held) : nil)
         // A disk or database that refuses writes has no room, whatever the file system reports.

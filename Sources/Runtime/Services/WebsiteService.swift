@@ -19,18 +19,19 @@ struct WebsiteService: Service {
     let folder: PieceFolder
     let inbox: Inbox
     let client: PeerClient
+    let supported: SupportedPublishers
     let interval: Duration
 
     func run() async throws {
         await website.start(importingThrough: self)
         await cancelWhenGracefulShutdown {
             await website.maintain(every: interval) { report, publisher in
-                guard let card = await inbox.ask({ $0.membership[publisher]?.card.value }) ?? nil else {
-                    return false
-                }
-                var result = await client.deliver(counts: report, to: card)
+                let memberURL = await inbox.ask { $0.membership[publisher]?.card.value.url } ?? nil
+                guard let url = memberURL ?? supported[publisher].flatMap({ $0.isPartner ? $0.address.url : nil })
+                else { return false }
+                var result = await client.deliver(counts: report, to: publisher, at: url)
                 if case .failure(.refused(status: 400)) = result, let plain = report.withoutSpeeds {
-                    result = await client.deliver(counts: plain, to: card)
+                    result = await client.deliver(counts: plain, to: publisher, at: url)
                 }
                 return (try? result.get()) != nil
             }

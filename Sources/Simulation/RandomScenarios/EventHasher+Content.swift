@@ -170,6 +170,7 @@ extension WireWriter {
         switch change {
         case .node(let node): write(node)
         case .nodeGone(let id): tag(2, id.short.word)
+        case .supporter: preconditionFailure("simulated nodes have no supporters")
         case .secureURL(let id, let url): tag(6, id.short.word) { $0.write(url ?? "") }
         case .file(let file): write(file)
         case .fileEnded(let file, let absence):
@@ -289,6 +290,7 @@ extension WireWriter {
         case .holderLists(let lists): tag(63, UInt64(lists.count))
         case .archived(let withdrawals): tag(64, UInt64(withdrawals.count))
         case .wasSuspended: tag(65)
+        case .circles, .arriving, .moved: preconditionFailure("simulated networks do not move")
         case .wanted(let file): tag(24) { $0.write(file) }
         case .prepared(let file): tag(25) { $0.write(file) }
         case .noRoom(let file): tag(26) { $0.write(file) }

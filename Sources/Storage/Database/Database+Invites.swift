@@ -79,6 +79,14 @@ extension Database {
         }
     }
 
+    /// The node's next request with this invite needs another use.
+    public func forgetRedemption(of secretHash: Bytes32, by node: NodeID) throws(StorageError) {
+        try transaction {
+            try $0.run(
+                "DELETE FROM redemptions WHERE secret_hash = ? AND node = ?", [secretHash.data, node.bytes.data])
+        }
+    }
+
     /// Spends one use of an invite if the invite is valid. Even simultaneous requests cannot use an invite more often
     /// than allowed.
     public func redeem(_ secretHash: Bytes32, by node: NodeID, at now: WallTime) throws(StorageError) -> Redemption {

@@ -46,17 +46,18 @@ extension Database {
     ///   - settings: further settings to store. A setting whose value is nil is deleted.
     public func enter(
         _ membership: NetworkMembership, certificates: [Verified<MembershipCertificate>], table: [Verified<MemberNews>],
-        settings: [String: String?]
+        statements: [Verified<NetworkStatement>] = [], settings: [String: String?]
     ) throws(StorageError) {
         try transaction { database in
             let founder = try Row.fetchOne(database, sql: "SELECT founder FROM network")
             if try founder?.bytes32(at: 0) != membership.founder.bytes {
-                for table in ["news", "network_statements", "invites", "holder_lists"] {
+                for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {
                     try database.run("DELETE FROM \(table)")
                 }
             }
             for certificate in certificates { try database.keep(certificate.value) }
             for news in table { try database.write(.news(news)) }
+            for statement in statements { try database.write(.statement(statement)) }
             for (key, value) in settings.sorted(by: { $0.key < $1.key }) { try database.set(value, for: key) }
             try database.write(membership)
         }
@@ -89,6 +90,12 @@ extension Database {
             try database.run("DELETE FROM settings WHERE key LIKE 'network.%'")
             try database.write(own)
             return files
+        }
+    }
+
+    public func keep(_ certificates: [Verified<MembershipCertificate>]) throws(StorageError) {
+        try transaction { database in
+            for certificate in certificates { try database.keep(certificate.value) }
         }
     }
 

@@ -4,6 +4,20 @@ public import Primitives
 /// A stranger's request to be admitted without an invite, which the member's operator decides on. The stranger repeats it
 /// to learn the decision. The HTTP request that carries it is signed with the stranger's key; its texts are only claims.
 public struct Application: Hashable, Sendable {
+    /// An offer to serve a publisher's files without becoming a member.
+    public struct Support: Codable, Hashable, Sendable {
+        /// From the link that the stranger has: its first segment, or the ID of its file. Empty for the whole node.
+        public let scope: String
+        /// Whether the publisher's pages may thank the supporter by name.
+        public let isNamed: Bool
+        /// Whether it was accepted before, and only says where it is now.
+        public var isReturning = false
+
+        public static let scopeLimit = 64
+
+        public init(of scope: String, isNamed: Bool) { (self.scope, self.isNamed) = (scope, isNamed) }
+    }
+
     /// In bytes of UTF-8.
     public static let messageLimit = 500
     fileprivate static let version: UInt8 = 1
@@ -18,6 +32,8 @@ public struct Application: Hashable, Sendable {
     public let message: String
     /// Whether the stranger stops asking.
     public var isWithdrawn = false
+    /// Nil if it wants to become a member.
+    public var support: Support?
 
     public init(
         _ request: JoinRequest, name: String, url: String, place: Place?, monthlyShare: ByteCount, message: String
@@ -36,6 +52,8 @@ public struct ApplicationAnswer: Hashable, Sendable {
     public let member: NodeID
     public let name: String
     public let url: String
+    /// For a supporter, the account whose files it gets; empty for all.
+    public var account = ""
 
     public init(_ decision: Decision, by member: NodeID, name: String, url: String) {
         (self.decision, self.member, self.name, self.url) = (decision, member, name, url)
@@ -50,6 +68,7 @@ extension Application: WireCodable {
         writer.write(optional: place)
         writer.write(monthlyShare)
         writer.write(isWithdrawn)
+        writer.write(optional: support)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
@@ -58,6 +77,20 @@ extension Application: WireCodable {
         (name, url) = try reader.nameAndURL()
         message = try reader.text(limit: Self.messageLimit, what: "a message")
         (place, monthlyShare, isWithdrawn) = try (reader.optional(), reader.byteCount(), reader.bool())
+        support = try reader.optional()
+    }
+}
+
+extension Application.Support: WireCodable {
+    public func encode(into writer: inout WireWriter) {
+        writer.write(scope)
+        writer.write(isNamed)
+        writer.write(isReturning)
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        scope = try reader.text(limit: Self.scopeLimit, what: "the supported account")
+        (isNamed, isReturning) = try (reader.bool(), reader.bool())
     }
 }
 
@@ -66,7 +99,7 @@ extension ApplicationAnswer: WireCodable {
         writer.write(Application.version)
         writer.write(decision.rawValue)
         writer.write(member)
-        for text in [name, url] { writer.write(text) }
+        for text in [name, url, account] { writer.write(text) }
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
@@ -74,6 +107,7 @@ extension ApplicationAnswer: WireCodable {
         guard let decision = Decision(rawValue: try reader.uint8()) else { throw .malformed("an unknown decision") }
         (self.decision, member) = (decision, try reader.nodeID())
         (name, url) = try reader.nameAndURL()
+        account = try reader.text(limit: Application.Support.scopeLimit, what: "the supported account")
     }
 }
 

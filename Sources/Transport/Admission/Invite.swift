@@ -9,9 +9,18 @@ public import Primitives
 /// key to prove that it has the invite. The inviter stores only the public key, so a stolen database contains no usable
 /// invites.
 public struct Invite: Hashable, Sendable {
+    /// The numbers are part of the token. Nodes before version 0.4 can read only invites for members.
+    public enum Purpose: UInt8, Sendable {
+        case member
+        /// For a member too, which may bring its whole network along.
+        case merge
+        /// Makes no member. Its URL may end in the account that is supported.
+        case supporter
+    }
+
     public static let secretLength = 16
-    /// The longest URL in bytes, as on contact cards.
-    public static let urlLimit = 200
+    /// The longest URL in bytes: that of a contact card, and the name of an account.
+    public static let urlLimit = 240
 
     public let secret: [UInt8]
     public let inviter: NodeID
@@ -20,13 +29,15 @@ public struct Invite: Hashable, Sendable {
     /// The inviter's URL: `"http://host:port"`.
     public let url: String
     public let expires: WallTime
+    public let purpose: Purpose
 
     private static let prefix = "potluck1"
     private static let checksumLength = 4
 
     /// Makes an invite with a new random secret.
-    public init(inviter: NodeID, network: NodeID, url: String, expires: WallTime) {
-        precondition(url.utf8.count <= Self.urlLimit, "the URL of an invite is at most as long as that of a card")
+    public init(inviter: NodeID, network: NodeID, url: String, expires: WallTime, purpose: Purpose = .member) {
+        precondition(url.utf8.count <= Self.urlLimit, "the URL of an invite consists of that of a card and a name")
+        self.purpose = purpose
         secret = (0..<Self.secretLength).map { _ in UInt8.random(in: .min ... .max) }
         self.inviter = inviter
         self.network = network
@@ -35,8 +46,18 @@ public struct Invite: Hashable, Sendable {
         self.expires = WallTime(milliseconds: expires.milliseconds / 1000 * 1000)
     }
 
-    /// The invite's public key. The inviter stores it to recognise the invite when it is redeemed.
-    public var id: Bytes32 { Bytes32(exactly: key.publicKey.rawRepresentation) }
+    /// The inviter stores this to recognise the invite when it is redeemed. For a member, it is the invite's public key.
+    public var id: Bytes32 { purpose == .supporter ? Self.id(of: publicKey, supporting: account) : publicKey }
+
+    /// The account in a supporter's invite; empty for the whole node.
+    public var account: String { url.split(separator: "/").dropFirst(2).joined() }
+
+    /// No key has this ID, so the holder of a supporter's invite can neither become a member nor choose another account.
+    public static func id(of publicKey: Bytes32, supporting account: String) -> Bytes32 {
+        Bytes32(exactly: SHA256.hash(data: Array("potluck supporter 1".utf8) + publicKey.array + Array(account.utf8)))
+    }
+
+    var publicKey: Bytes32 { Bytes32(exactly: key.publicKey.rawRepresentation) }
 
     var key: Curve25519.Signing.PrivateKey {
         let seed = HKDF<SHA256>.deriveKey(
@@ -73,7 +94,7 @@ extension Invite: CustomStringConvertible {
         writer.write(raw: secret)
         writer.write(inviter)
         // The founder's NodeID is left out if the inviter is the founder, which is usual.
-        writer.write(network != inviter)
+        writer.write(purpose.rawValue << 1 | (network != inviter ? 1 : 0))
         if network != inviter { writer.write(network) }
         writer.write(UInt32(clamping: expires.milliseconds / 1000))
         writer.write(url)
@@ -117,12 +138,15 @@ extension Invite: CustomStringConvertible {
             var reader = WireReader(content)
             secret = try reader.raw(count: Self.secretLength)
             inviter = try reader.nodeID()
-            network = try reader.bool() ? try reader.nodeID() : inviter
+            let flags = try reader.uint8()
+            guard let purpose = Purpose(rawValue: flags >> 1) else { throw WireError.unknownVersion(flags) }
+            self.purpose = purpose
+            network = flags & 1 == 1 ? try reader.nodeID() : inviter
             expires = WallTime(milliseconds: Int64(try reader.uint32()) * 1000)
             url = try reader.text(limit: Self.urlLimit, what: "the inviter's URL")
             try reader.finish()
         } catch {
-            throw .damaged
+            throw if case .unknownVersion = error { .newerFormat } else { .damaged }
         }
     }
 
@@ -130,8 +154,9 @@ extension Invite: CustomStringConvertible {
     /// field of the URL.
     private static func length(from beginning: [UInt8]) -> Int? {
         var reader = WireReader(beginning)
-        guard (try? reader.raw(count: secretLength + Bytes32.byteCount)) != nil, let isLong = try? reader.bool(),
-            (try? reader.raw(count: (isLong ? Bytes32.byteCount : 0) + 4)) != nil, let url = try? reader.uint16()
+        guard (try? reader.raw(count: secretLength + Bytes32.byteCount)) != nil, let flags = try? reader.uint8(),
+            (try? reader.raw(count: (flags & 1 == 1 ? Bytes32.byteCount : 0) + 4)) != nil,
+            let url = try? reader.uint16()
         else { return nil }
         return beginning.count - reader.remaining + Int(url) + checksumLength
     }

@@ -31,12 +31,12 @@ public struct JoinRequest: Hashable, Sendable {
 /// Proof that the newcomer knows an invite's secret. It is valid for one newcomer only, so an eavesdropper cannot use
 /// it.
 public struct InviteProof: Hashable, Sendable {
-    /// The invite's `id`, its public key.
+    /// The invite's public key.
     public let invite: Bytes32
     let signature: Signature
 
     init(_ invite: Invite, newcomer: NodeID, agreementKey: Bytes32) {
-        self.invite = invite.id
+        self.invite = invite.publicKey
         let covered = Self.covered(newcomer: newcomer, agreementKey: agreementKey, inviter: invite.inviter)
         signature = Signature(of: covered, by: invite.key)
     }

@@ -1,4 +1,4 @@
-internal import Catalogue
+public import Catalogue
 public import Membership
 public import Overlay
 internal import Primitives
@@ -26,7 +26,11 @@ extension PeerClient {
     /// nothing if the block's Merkle proof is invalid.
     /// - Parameter via: the value of the link's `via` parameter.
     public func audit(_ audit: AuditRequest, at card: ContactCard, via: String) async -> AuditOutcome {
-        let (posting, proof) = (audit.posting, audit.proof)
+        await self.audit(audit.proof, of: audit.posting, at: card.url, via: via)
+    }
+
+    /// The same for a holder that is no member.
+    public func audit(_ proof: BlockProof, of posting: Posting, at url: String, via: String) async -> AuditOutcome {
         guard proof.belongs(to: posting.file, posting.geometry) else { return .inconclusive }
         let block = posting.geometry.bytes(ofBlock: proof.block)
         let margin = 0...AuditRequest.margin.bytes
@@ -35,7 +39,7 @@ extension PeerClient {
         let received = Mutex<[UInt8]>([])
         let (result, _) = await download(
             PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via,
-            RangeExpectation(bytes: range, length: posting.length), from: card, fields: Self.browserFields,
+            RangeExpectation(bytes: range, length: posting.length), at: url, fields: Self.browserFields,
             within: Self.auditLimit
         ) { bytes in
             received.withLock { $0 += bytes }

@@ -22,17 +22,32 @@ extension PeerClient {
         guard !bytes.isEmpty else { return .success(()) }
         return await downloadSigned(
             PeerProtocol.path(of: file) + (object.map { "?object=" + Base32.encode($0) } ?? ""),
-            RangeExpectation(bytes: bytes, length: length), from: card,
+            RangeExpectation(bytes: bytes, length: length), from: card.nodeID, at: card.url,
             slowest: object == nil ? Self.slowestFetch : Self.slowestForReaders, into: sink)
     }
 
+    /// The same from a publisher that this node supports.
+    public func fetch(_ file: FileID, bytes: Range<Int64>, of length: ByteCount, from publisher: NodeID, at url: String)
+        async
+        -> Result<[UInt8], FetchFailure>
+    {
+        let received = Mutex<[UInt8]>([])
+        return await downloadSigned(
+            PeerProtocol.path(of: file), RangeExpectation(bytes: bytes, length: length), from: publisher, at: url,
+            slowest: Self.slowestFetch
+        ) { bytes in
+            received.withLock { $0 += bytes }
+            return true
+        }.map { received.withLock(\.self) }
+    }
+
     /// Downloads a sample, and notes when its bytes arrive.
-    public func sample(_ request: SampleRequest, at card: ContactCard) async -> SampleTiming {
+    public func sample(_ request: SampleRequest, at url: String) async -> SampleTiming {
         let timing = Mutex(SampleTiming())
         let began = ContinuousClock.now
         _ = await downloadSigned(
             PeerProtocol.path(of: request.file) + "?sample",
-            RangeExpectation(bytes: 0..<request.size.bytes, length: request.length), from: card,
+            RangeExpectation(bytes: 0..<request.size.bytes, length: request.length), from: request.holder, at: url,
             within: SampleRequest.timeLimit, slowest: Self.slowestFetch
         ) { bytes in
             timing.withLock { $0.note(ByteCount(bytes.count), after: .now - began) }
@@ -42,21 +57,22 @@ extension PeerClient {
     }
 
     private func downloadSigned(
-        _ path: String, _ expectation: RangeExpectation, from card: ContactCard, within limit: Duration? = nil,
+        _ path: String, _ expectation: RangeExpectation, from node: NodeID, at url: String,
+        within limit: Duration? = nil,
         slowest: HTTPClientRequest.Pace, into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> Result<Void, FetchFailure> {
-        await signingAgain(for: card.nodeID) { run in
+        await signingAgain(for: node) { run in
             let fields = RequestSigner(identity: identity).fields(
-                method: "GET", target: path, body: nil, receiver: card.nodeID, run: run, at: now())
+                method: "GET", target: path, body: nil, receiver: node, run: run, at: now())
             return await download(
-                path, expectation, from: card, fields: fields, within: limit, slowest: slowest, into: sink)
+                path, expectation, at: url, fields: fields, within: limit, slowest: slowest, into: sink)
         }
     }
 
     /// Downloads a range. If the holder answers with anything else, the result includes the head of that answer. The
     /// head may show that the holder was restarted.
     func download(
-        _ path: String, _ expectation: RangeExpectation, from card: ContactCard, fields: [HeaderField],
+        _ path: String, _ expectation: RangeExpectation, at url: String, fields: [HeaderField],
         within limit: Duration? = nil, slowest: HTTPClientRequest.Pace = slowestFetch,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> (Result<Void, FetchFailure>, AnswerHead?) {
@@ -66,7 +82,7 @@ extension PeerClient {
             from: .replication, of: allowance)
         guard let metering else { return (.failure(.unaffordable), nil) }
         defer { metering.settle() }
-        var request = HTTPClientRequest("GET", card.url + path, fields: fields)
+        var request = HTTPClientRequest("GET", url + path, fields: fields)
         if let limit { request.timeLimit = limit }
         request.metering = metering
         request.range = expectation.bytes

@@ -192,10 +192,14 @@ public struct PeerClient: Sendable {
 
     /// Sends download counts to a publisher. They are paid for like redirects, so that they cannot use up the
     /// allowance that keeps this node in the network. The last half of the allowance for redirects is kept for readers.
-    public func deliver(counts: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
+    public func deliver(counts: some WireCodable, to publisher: NodeID, at url: String) async -> Result<
+        Void, CallFailure
+    > {
         guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
-        return await tell(
-            counts, as: PeerProtocol.downloadCountsName, to: card, within: Self.callLimit, paying: .answers)
+        return await ask(
+            counts.wireBytes, as: PeerProtocol.downloadCountsName, to: publisher, at: url, within: Self.callLimit,
+            paying: .answers
+        ).map { _ in }
     }
 
     /// Tells a member how much of a file's budget is spent. Readers cause these messages, so they are paid like redirects.
@@ -246,7 +250,7 @@ public struct PeerClient: Sendable {
         await ask(message.wireBytes, as: name, to: card.nodeID, at: card.url, within: limit, paying: traffic)
     }
 
-    private func ask(
+    func ask(
         _ body: [UInt8], as name: String, to member: NodeID?, at url: String, within limit: Duration,
         paying traffic: TrafficClass
     ) async -> Result<[UInt8], CallFailure> {

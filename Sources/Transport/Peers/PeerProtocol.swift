@@ -28,11 +28,20 @@ public enum PeerProtocol {
     public static let indexName = "index"
     /// Asks a member for the signer's vault (`VaultRequest`). Older nodes refuse it.
     public static let vaultName = "vault"
+    /// Asks whether a network moves (`MoveQuestion`). Older nodes refuse it.
+    public static let moveName = "move"
+    /// Names the nodes that move into the network (`Arrivals`). Older nodes refuse it.
+    public static let arrivalsName = "arrivals"
+    /// A publisher's order to its supporter (`SupportOrder`).
+    public static let supportName = "support"
+    /// The requests that pass between a publisher and its supporters, which are not in one network.
+    public static let requestsFromPartners: Set<String> = [supportName, downloadCountsName]
     /// The requests that this node accepts from unknown senders. These are those to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
-    /// that member. A node that asks for its vault may not know whom it asks.
+    /// that member. A node that asks for its vault may not know whom it asks, and one that asks about a move may have
+    /// stayed behind.
     public static let requestsFromUnknownNodes: Set<String> = [
-        joinName, applicationName, PeerRequest.introduction, PeerRequest.proof, vaultName,
+        joinName, applicationName, PeerRequest.introduction, PeerRequest.proof, vaultName, moveName,
     ]
     /// The requests that this node accepts even from banned members, so that they learn when they are banned and when
     /// the ban is lifted.

@@ -11,6 +11,8 @@ public final class RequestVerifier: Sendable {
     /// The nodes whose requests are accepted.
     public enum Signers: Hashable, Sendable {
         case members
+        /// Also this node's supporters, and the publishers that it supports.
+        case partners
         /// Also accepts nodes that are not known to belong to this network. Used only for the requests in
         /// `PeerProtocol.requestsFromUnknownNodes`. The nonces of unknown nodes are kept in a small, separate store, so
         /// that these nodes cannot fill the store for the members' nonces.
@@ -22,12 +24,17 @@ public final class RequestVerifier: Sendable {
     /// This node's current run, which began with its last start. Each run has a random name. If a request lacks the
     /// name while it is required, the node refuses the request and sends the name in the response.
     public let run: RunID?
+    private let isPartner: @Sendable (NodeID) -> Bool
     private let members = Mutex(NonceMemory.members)
     private let strangers = Mutex(NonceMemory.strangers)
     private let failures = Mutex(InvalidSignatureLimiter())
 
     /// - Parameter run: nil if requests need not name a run.
-    public init(own: NodeID, statementVerifier: StatementVerifier, run: RunID? = nil) {
+    public init(
+        own: NodeID, statementVerifier: StatementVerifier, run: RunID? = nil,
+        isPartner: @escaping @Sendable (NodeID) -> Bool = { _ in false }
+    ) {
+        self.isPartner = isPartner
         self.own = own
         self.statementVerifier = statementVerifier
         self.run = run
@@ -50,7 +57,7 @@ public final class RequestVerifier: Sendable {
         guard age <= RequestSignatureFormat.window, age >= .zero - RequestSignatureFormat.window else {
             throw .outsideWindow
         }
-        let isMember = statementVerifier.isAdmitted(claim.signer)
+        let isMember = statementVerifier.isAdmitted(claim.signer) || signers != .members && isPartner(claim.signer)
         guard isMember || signers == .anyone else { throw .stranger }
         // Checking a signature is the most expensive step, so the nonce is checked first.
         try withNonces(isMember) { nonces throws(RequestRefusal) in

@@ -40,6 +40,14 @@ struct English: ReaderLanguage {
                 + "same digest."
         case .placeholder: "Replace FILE with the name of your download."
         case .checkCommandAdvice: "If you have Potluck, this command checks every piece while it downloads:"
+        case .helpHeading: "Help serve this"
+        case .helpAdvice:
+            "Do you have a server with bandwidth to spare? It can send these files to other readers. Install the Potluck "
+                + "package on it, and make your offer:"
+        case .helpTerms:
+            "You choose how much your server sends in a month, and it never sends more. It begins once the publisher accepts. "
+                + "Add --named if this page may thank you."
+        case .helpThanks: "Thanks for serving this go to"
         case .fileID: "File ID"
         case .feed: "RSS feed"
         case .season: "Season"

@@ -40,6 +40,14 @@ struct German: ReaderLanguage {
                 + "System dieselbe Prüfsumme ausgibt."
         case .placeholder: "Ersetzen Sie FILE durch den Namen Ihrer Datei."
         case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
+        case .helpHeading: "Beim Ausliefern helfen"
+        case .helpAdvice:
+            "Haben Sie einen Server mit freier Bandbreite? Er kann diese Dateien an andere ausliefern. Installieren Sie dort das "
+                + "Potluck-Paket, und bieten Sie Ihre Hilfe an:"
+        case .helpTerms:
+            "Sie bestimmen, wie viel Ihr Server im Monat sendet, und mehr sendet er nie. Er beginnt, sobald der Herausgeber "
+                + "zustimmt. Mit --named darf diese Seite Ihnen danken."
+        case .helpThanks: "Für das Ausliefern danken wir:"
         case .fileID: "Datei-ID"
         case .feed: "RSS-Feed"
         case .season: "Staffel"

@@ -28,6 +28,7 @@ enum ReaderWord: CaseIterable {
     case feed, noFiles, newer, older, pages, frontPage, details
     case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
     case otherWays, torrentPrivacy, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
+    case helpHeading, helpAdvice, helpTerms, helpThanks
 }
 
 enum TimeUnit { case seconds, minutes, hours, days }

@@ -9,14 +9,15 @@ extension Visit {
         let items: [Markup] = view.requests.filter { $0.state != .declined }.map { request in
             let accept = action(
                 "Accept", "accept", on: "\(request.id)",
-                asking:
-                    "Let “\(request.name)” join? As a member, it holds copies, also of private files, and can invite others."
+                asking: request.support != nil
+                    ? nil
+                    : "Let “\(request.name)” join? As a member, it holds copies, also of private files, and can invite others."
             )
             let message: Markup? = request.message.isEmpty ? nil : #"<p dir="auto">\#(request.message)</p>"#
             return """
                 <li><bdi>\(request.name)</bdi>\(markup: request.state == .waiting ? accept : nil)\
                 \(markup: action("Decline", "decline", on: "\(request.id)"))\(markup: message)\
-                <p>In \(request.origin) · offers \(request.offer) · \(request.url) · \(request.progress)</p></li>
+                <p>Wants to \(request.wish) · in \(request.origin) · offers \(request.offer) · \(request.url) · \(request.progress)</p></li>
                 """
         }
         let change =
@@ -28,6 +29,31 @@ extension Visit {
                 ? "Others can ask with “potluck join --ask” and any link of this node. Names and messages are their own claims."
                 : "You can let strangers ask to join, and decide on each.",
             "\(markup: .list(items))\(markup: change)")
+    }
+
+    func supporters(_ view: SupportView) -> Markup {
+        let supporters: [Markup] = view.supporters.map {
+            let remove = action(
+                "Remove", "remove-supporter", on: "\($0.node.id)", asking: "Send “\($0.node.shown)” no more readers?")
+            return "<li><bdi>\($0.node.shown)</bdi>\(markup: remove)<p>\($0.url) · \($0.summary)</p></li>"
+        }
+        let supported: [Markup] = view.supported.map {
+            let stop = action(
+                "Stop", "stop-support", on: "\($0.node.id)", asking: "Stop serving the files of “\($0.node.shown)”?")
+            return "<li><bdi>\($0.node.shown)</bdi>\(markup: stop)<p>\($0.sentence())</p></li>"
+        }
+        let change =
+            view.wantsHelp
+            ? action("Stop asking for help", "help", on: "off") : action("Ask for help", "help", on: "on")
+        let own = Markup.section("Publishers that this node supports", nil, .list(supported))
+        let section = Markup.section(
+            "Supporters",
+            "A supporter serves your public files, and is no member. "
+                + (view.wantsHelp
+                    ? "Your pages say “Help serve this”, and offers appear above."
+                    : "Your pages can ask readers for that."),
+            "\(markup: .list(supporters))\(markup: change)")
+        return "\(markup: section)\(if: !supported.isEmpty, own)"
     }
 
     /// Nil for a node that would have to leave its network first.

@@ -30,7 +30,7 @@ extension Visit {
                 title: "Network",
                 content: """
                     \(markup: notice)\(markup: invite == nil ? nil : .warning(reach))\(markup: try await membersSection(snapshot))
-                    \(markup: requests(snapshot.facts.applications))
+                    \(markup: requests(snapshot.facts.applications))\(markup: supporters(snapshot.facts.support))
                     \(markup: invites(try await site.node.operations.members.invites()))\(markup: inviteForm(snapshot))
                     \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
                     """, hasScript: true))
@@ -43,7 +43,7 @@ extension Visit {
     private func invites(_ invites: [InviteUsageView]) -> Markup {
         let items: [Markup] = invites.prefix(100).map { invite in
             """
-            <li><code>\(invite.id.prefix(8))</code><small>\(invite.usesLeft) of \(invite.uses) left, until \
+            <li><code>\(invite.id.prefix(8))</code><small>\(invite.purpose.map { "for \($0), " } ?? "")\(invite.usesLeft) of \(invite.uses) left, until \
             \(invite.expires.shownTime)</small>\(markup: action("Revoke", "revoke", on: invite.id))</li>
             """
         }
@@ -115,11 +115,15 @@ extension Visit {
         let (node, what) = (try site.node.operations, try form.line("what", limit: 2000))
         defer { site.node.forgetSnapshot() }
         switch form["action"] {
-        case "invite": return try await networkPage(invite: node.members.invite(uses: 1, lifetime: AccessLink.lifetime))
+        case "invite":
+            return try await networkPage(invite: node.members.invite(uses: 1, lifetime: AccessLink.lifetime, for: nil))
         case "revoke": _ = try await node.members.revoke([what])
         case "requests": _ = try await node.applications.change(ApplicationsChange(isOn: what == "on"))
         case "accept": _ = try await node.applications.change(ApplicationsChange(accept: what))
         case "decline": _ = try await node.applications.change(ApplicationsChange(decline: what))
+        case "help": _ = try await node.support.change(SupportChange(wantsHelp: what == "on"))
+        case "remove-supporter": _ = try await node.support.change(SupportChange(remove: what))
+        case "stop-support": _ = try await node.support.change(SupportChange(stop: what))
         case "join":
             try await join(with: what)
             return .redirect(to: Self.networkPath, .joined)

@@ -71,7 +71,7 @@ struct Page {
 }
 
 extension Page {
-    init(explaining error: HTTPError, in language: any ReaderLanguage) {
+    init(explaining error: HTTPError, in language: any ReaderLanguage, appeal: Website.Appeal? = nil) {
         let problem = ReaderProblem(error)
         let (headline, advice) = language.explanation(of: problem)
         let retry = error.pause.map { language.retry(after: $0) } ?? ""
@@ -83,10 +83,11 @@ extension Page {
         let torrent: Markup? = error.seededTorrent.map {
             #"<p><a class="button" href="\#($0)">\#(language.word(.torrentOffer))</a></p><p>\#(language.word(.torrentPrivacy))</p>"#
         }
+        let help = problem == .unavailable ? appeal?.markup(for: nil, in: language, isOpen: true) : nil
         self.init(
             title: headline, lead: "\(advice) \(retry)",
             content:
-                #"\#(markup: torrent)\#(if: hasDetails, details)<p><a href="/">\#(language.word(.frontPage))</a></p>"#,
+                #"\#(markup: torrent)\#(if: hasDetails, details)\#(markup: help)<p><a href="/">\#(language.word(.frontPage))</a></p>"#,
             language: language)
     }
 

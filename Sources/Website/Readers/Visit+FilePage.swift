@@ -70,12 +70,20 @@ extension Visit {
                 \(if: file.length >= Self.leastVerified, verifiedDownload(of: file, at: path))
                 \(markup: .notes(preview.summary))
                 <div class="folds">\(markup: details(of: file, called: link.name, publication, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
-                \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })</div>
+                \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })\(markup: appeal(for: file))</div>
                 """, language: text,
             head: #"\#(markup: preview.tags)<link rel="alternate" type="application/json+oembed" href="\#(oEmbed)">"#,
             isListed: publication?.isListed == true, hasPlayer: player != nil,
             cover: player == .video || isPicture ? nil : cover)
         return page.response(.ok, at: site.settings)
+    }
+
+    /// Only for the files that a supporter can get from this node.
+    private func appeal(for file: RoutingFile) -> Markup? {
+        guard file.publisher == site.settings.node, !file.id.isPrivate, file.permittedServers == .network,
+            site.library.maySupport(file.id, for: nil)
+        else { return nil }
+        return site.settings.appeal()?.markup(for: site.library.account(publishing: file.id), in: language)
     }
 
     private func details(

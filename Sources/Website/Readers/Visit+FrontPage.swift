@@ -28,10 +28,13 @@ extension Visit {
                 <p class="actions"><a class="button" href="/-/sign-in">\(text.word(.signIn))</a>\
                 \(if: records.registration.isOpen, register)</p>
                 """
+            let appeal: Markup? = site.settings.appeal().map {
+                #"<div class="folds">\#(markup: $0.markup(for: nil, in: text))</div>"#
+            }
             return Page(
                 title: facts.name, lead: "\(text.word(.introduction))",
                 content: """
-                    \(markup: actions)\(if: !items.isEmpty, list)
+                    \(markup: actions)\(if: !items.isEmpty, list)\(markup: appeal)
                     <dl class="facts"><dt>\(text.word(.node))</dt><dd><code>\(facts.id)</code></dd>
                     <dt>\(text.word(.network))</dt><dd><code>\(facts.network)</code></dd>
                     <dt>\(text.word(.version))</dt><dd>\(facts.software)</dd></dl>

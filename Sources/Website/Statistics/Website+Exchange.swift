@@ -1,7 +1,7 @@
 import Allowance
 import Library
 public import Operations
-import Primitives
+public import Primitives
 import Storage
 import Synchronization
 
@@ -25,6 +25,11 @@ extension Website: ExchangeStatistics {
         var view = SavingsView(sums.byDay.values)
         view.medianBitsPerSecond = sums.readerSpeed?.bitsPerSecond
         return view
+    }
+
+    /// What this node has sent for another one in this period, and the other way round, as of the last turn of maintenance.
+    public func exchange(with node: NodeID) -> (given: ByteCount, received: ByteCount) {
+        exchanged.withLock { $0.byMember[node] }.map { ($0.given, $0.received) } ?? (.zero, .zero)
     }
 
     public func exchange(by grouping: ExchangeView.Grouping) async throws -> ExchangeView {

@@ -16,6 +16,8 @@ struct InviteCommand: AsyncParsableCommand {
 
             Examples:
               \(program) invite --uses 5 --expires 7d
+              \(program) invite --supporter --account anna
+              \(program) invite --merge
               \(program) invite --list
               \(program) invite --revoke k5zqm3ha
               \(program) invite --revoke potluck1…
@@ -28,6 +30,15 @@ struct InviteCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long it is valid: a number followed by s, m, h or d.", valueName: "time"))
     var expires = "1d"
 
+    @Flag(help: "Invite a supporter, which serves this node's public files and does not become a member.")
+    var supporter = false
+
+    @Option(help: ArgumentHelp("With --supporter: only the files of this account.", valueName: "name"))
+    var account: String?
+
+    @Flag(help: "Let the founder of another network bring all its members along.")
+    var merge = false
+
     @Flag(help: "List the invites of this node that can still be used, with the nodes that have joined with them.")
     var list = false
 
@@ -39,6 +50,10 @@ struct InviteCommand: AsyncParsableCommand {
     @OptionGroup var commonOptions: CommonOptions
 
     func validate() throws {
+        guard !(supporter && merge) else {
+            throw ValidationError("An invite is for supporters or for a network, not both.")
+        }
+        guard account == nil || supporter else { throw ValidationError("--account is only for --supporter.") }
         if list, !revoke.isEmpty {
             throw ValidationError("--list shows what can be revoked; use it without --revoke.")
         }
@@ -51,14 +66,20 @@ struct InviteCommand: AsyncParsableCommand {
             throw CommandError(
                 "“\(expires.printable)” is not a valid time; give one such as 30m, 12h or 7d with --expires.")
         }
+        let purpose = merge ? InvitePurpose(.merge) : supporter ? InvitePurpose(.supporter, account: account) : nil
         let invite: InviteView = try await commonOptions.data.daemon().tell(
-            AdminAPI.Path.invites, InviteRequest(uses: uses, lifetimeSeconds: lifetime))
+            AdminAPI.Path.invites, InviteRequest(uses: uses, lifetimeSeconds: lifetime, purpose: purpose))
         try commonOptions.show(invite) { invite in
             Terminal.print(invite.invite)
             let nodes = HumanReadable.count(invite.uses, "node", "nodes")
+            let (what, command) =
+                merge
+                ? ("bring a whole network here", "network --merge")
+                : supporter
+                    ? ("serve the public files of \(account ?? "this node")", "join --support") : ("join", "join")
             Terminal.remark(
-                "This invite lets \(nodes) join until \(HumanReadable.time(invite.expires)), with `\(program) join <invite>`."
-            )
+                "This invite lets \(nodes) \(what) until \(HumanReadable.time(invite.expires)), with `\(program) \(command) <invite>`."
+                    + (purpose == nil ? "" : " It needs version 0.4 or later."))
         }
     }
 
@@ -86,7 +107,8 @@ struct InviteCommand: AsyncParsableCommand {
             ["ID", .right("USES LEFT"), "EXPIRES", .flexible("JOINED")],
             rows: zip(invites, shortIDs(invites)).map { invite, id in
                 [
-                    id, "\(invite.usesLeft) of \(invite.uses)", HumanReadable.time(invite.expires),
+                    id + (invite.purpose.map { " (for \($0))" } ?? ""), "\(invite.usesLeft) of \(invite.uses)",
+                    HumanReadable.time(invite.expires),
                     invite.joined.isEmpty ? "–" : HumanReadable.list(invite.joined.map(\.shown)),
                 ]
             })

@@ -16,6 +16,9 @@ struct JoinCommand: AsyncParsableCommand {
             Without an invite, use --ask with any link of a node. Its operator then sees your node's name, place and share, and \
             your message. Your node waits for up to 14 days, also across restarts, and joins when it is accepted.
 
+            With --support, your node does not become a member. It holds and serves the public files of one publisher, within \
+            your allowance. Give a link of that account or node, or an invite for supporters.
+
             If your node is running, it joins at once. Otherwise this command starts it in the foreground, and creates it \
             first if there is none. Flags for settings are saved in its node.yaml.
 
@@ -27,6 +30,7 @@ struct JoinCommand: AsyncParsableCommand {
               \(program) join potluck1…
               \(program) join 192.0.2.1:8080
               \(program) join --ask https://anna.example/show/ --message "I listen every week, and have a spare server"
+              \(program) join --support https://anna.example/show/ --named
               \(program) join - < invite.txt
             """)
 
@@ -35,6 +39,12 @@ struct JoinCommand: AsyncParsableCommand {
 
     @Flag(help: "Ask the operator of the node with the link <peer> to admit this node.")
     var ask = false
+
+    @Flag(help: "Offer to serve the public files of the publisher with the link <peer>.")
+    var support = false
+
+    @Flag(help: "With --support: let that publisher's pages thank this node by its name.")
+    var named = false
 
     @Option(help: ArgumentHelp("What to tell that operator, in up to 500 bytes.", valueName: "text"))
     var message: String?
@@ -50,8 +60,12 @@ struct JoinCommand: AsyncParsableCommand {
     private static let inputLimit = 1 << 16
 
     func validate() throws {
-        guard !cancel || peer == nil && !ask else { throw ValidationError("Use --cancel by itself.") }
-        guard message == nil || ask else { throw ValidationError("--message is only for --ask.") }
+        guard !cancel || peer == nil && !ask && !support else { throw ValidationError("Use --cancel by itself.") }
+        guard !(ask && support) else { throw ValidationError("Use either --ask or --support.") }
+        guard message == nil || ask || support else {
+            throw ValidationError("--message is only for --ask and --support.")
+        }
+        guard !named || support else { throw ValidationError("--named is only for --support.") }
         guard !ask || peer != nil else { throw ValidationError("Say whom to ask: give any link of that node.") }
     }
 
@@ -62,15 +76,21 @@ struct JoinCommand: AsyncParsableCommand {
             return Terminal.print("This node no longer asks “\(view.node.shown)” to be admitted.")
         }
         let peer =
-            try (ask ? peer : nil)
+            try (ask || support && peer != "-" ? peer : nil)
             ?? Self.peer(peer, environment: ProcessInfo.processInfo.environment) {
                 Self.input { readLine(strippingNewline: true) }
             }
         if ask, (try? Invite(peer)) != nil {
             throw CommandError("With an invite, there is no need to ask; leave out --ask.")
         }
-        if !ask, Self.isBareWord(peer), await !LocalNode.canLookUp(host: peer) { throw Self.refusal(of: peer) }
-        let message = ask ? message ?? "" : nil
+        if !ask, !support, Self.isBareWord(peer), await !LocalNode.canLookUp(host: peer) {
+            throw Self.refusal(of: peer)
+        }
+        let isSupport = support || (try? Invite(peer))?.purpose == .supporter
+        let goal: JoinGoal =
+            isSupport
+            ? .support(SupportOffer(to: peer, message: message, isNamed: named))
+            : ask ? .ask(OwnApplicationRequest(link: peer, message: message ?? "")) : .join(peer)
         let daemon = try options.data.daemon()
         let data = try options.data.directory()
         let isRunning = try await daemon.answers() || LocalNode.isRunning(in: data)
@@ -96,7 +116,7 @@ struct JoinCommand: AsyncParsableCommand {
             // The flags are saved only for an existing node. A new node gets a node.yaml that already contains them.
             let saved = LocalNode.exists(in: settings.data) ? overrides : [:]
             return try await options.data.addingOptionToErrors {
-                try await LocalNode.join(peer, asking: message, settings, overrides: overrides) { [terms] in
+                try await LocalNode.join(goal, settings, overrides: overrides) { [terms] in
                     if let terms { Terminal.remark(terms) }
                     guard !saved.isEmpty else { return }
                     let isSaved = Settings.save(saved, in: settings.data)
@@ -112,11 +132,16 @@ struct JoinCommand: AsyncParsableCommand {
                     + "\(Settings.lines(saying: changes)) into \(file), restart the node, and join again without these "
                     + "flags.")
         }
-        if let message {
-            let view: OwnApplicationView = try await daemon.tell(
-                AdminAPI.Path.ownRequest, OwnApplicationRequest(link: peer, message: message))
-            return Terminal.print(view.sentence())
+        switch goal {
+        case .ask(let request):
+            Terminal.print((try await daemon.tell(AdminAPI.Path.ownRequest, request) as OwnApplicationView).sentence())
+        case .support(let offer):
+            Terminal.print((try await daemon.tell(AdminAPI.Path.ownSupport, offer) as SupportedView).sentence())
+        case .join(let peer): try await join(peer, through: daemon)
         }
+    }
+
+    private func join(_ peer: String, through daemon: DaemonClient) async throws {
         let joined: JoinResult = try await daemon.tell(AdminAPI.Path.network, JoinNetworkRequest(peer: peer))
         let members = HumanReadable.count(joined.memberCount, "member", "members")
         let name = joined.peerName.printable

@@ -39,6 +39,7 @@ struct NodeCommand: AsyncParsableCommand {
                 name: "RUNNING A NODE",
                 subcommands: [
                     InitCommand.self, RunCommand.self, JoinCommand.self, InviteCommand.self, RequestsCommand.self,
+                    SupportersCommand.self,
                     NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
                     RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self,

@@ -11,7 +11,8 @@ struct RequestsCommand: AsyncParsableCommand {
             website and notifications then tell you. A request waits for 14 days.
 
             A node that you accept becomes a full member, like one with an invite: it holds copies, also of private files, \
-            publishes, and can invite others. Its name, message and offer are only its own claims.
+            publishes, and can invite others. Its name, message and offer are only its own claims. Offers to be a \
+            supporter, which `\(program) supporters --on` allows, are answered here too.
 
             Examples:
               \(program) requests --on
@@ -46,11 +47,16 @@ struct RequestsCommand: AsyncParsableCommand {
             ? try await daemon.ask(AdminAPI.Path.requests) : try await daemon.tell(AdminAPI.Path.requests, change)
         try commonOptions.show(view) { view in
             for line in view.requests.flatMap(Self.lines) { Terminal.print(line) }
+            guard accept == nil || view.requests.contains(where: { $0.state == .accepted }) else {
+                return Terminal.print(
+                    "The supporter is accepted; `\(program) supporters\(option)` shows what it holds.")
+            }
             Terminal.print(
                 view.isOn
                     ? "Others can ask to join with `\(program) join --ask` and any link of this node."
                         + (view.requests.contains(where: \.isWaiting) ? "" : " No request waits now.")
-                    : "This node takes no new requests to join; `\(program) requests\(option) --on` changes that.")
+                    : "This node takes no new requests to become a member; `\(program) requests\(option) --on` changes that."
+            )
         }
     }
 
@@ -58,6 +64,7 @@ struct RequestsCommand: AsyncParsableCommand {
         var sheet = FactSheet()
         sheet.append("Node", "\(request.name) (\(request.id.short)), at \(request.url)")
         sheet.append("Asked", "\(HumanReadable.time(request.askedAt)), from \(request.origin)")
+        sheet.append("Wants to", request.support == nil ? "become a member" : request.wish)
         sheet.append("Offers", request.offer)
         if !request.message.isEmpty { sheet.append("Message", "“\(request.message)”") }
         sheet.append("State", request.progress)

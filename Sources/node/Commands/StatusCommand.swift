@@ -84,6 +84,8 @@ struct StatusCommand: AsyncParsableCommand {
                 "none, so nobody could exclude a member if this node were gone; name one with `\(program) network\(option) --add-deputy <member>`"
             )
         }
+        for (label, text) in (status.move?.facts(option: option) ?? []) + (status.support?.facts(option: option) ?? [])
+        { sheet.append(label, text) }
         if let request = status.ownRequest, !request.hasEnded {
             sheet.append("Joining", request.sentence(option: option))
         }

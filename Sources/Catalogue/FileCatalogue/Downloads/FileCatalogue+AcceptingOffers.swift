@@ -62,7 +62,7 @@ extension FileCatalogue {
         .Refusal?
     {
         let posting = offer.posting
-        guard posting.audience.permits(own) else { return .notPermitted }
+        guard posting.audience.permits(own), !wouldLeaveCircle(posting, at: own) else { return .notPermitted }
         guard isFromPublisher || mayOffer(posting, tracker) else { return .notTracker }
         guard leaving == nil else { return .unable }
         guard rules.policy.allows(posting), !rules.isDenied(posting), !misbehaviourLog.isRefused(posting) else {

@@ -42,6 +42,9 @@ extension FileCatalogue {
         if isWanted, files[file]?.postings.isEmpty ?? true, !withdrawals[file].isEmpty {
             all += members.trackers(of: file).filter { !all.contains($0) }
         }
+        if file.isPrivate, files[file]?.postings.isEmpty ?? true {
+            all = Array(OrderedSet(circles.flatMap { members.trackers(of: file, among: .named($0.nodes)) } + all))
+        }
         // Trackers that currently do not answer over HTTP are asked last.
         let trackers = all.filter { $0 != own && !isSilent($0) } + all.filter { $0 != own && isSilent($0) }
         lookUps[file] = LookUp(

@@ -118,6 +118,6 @@ extension FileCatalogue {
             && member.remaining >= posting.length && member.freeDisk >= posting.length
             && !misbehaviourLog.isDistrusted(member.id) && !isExcluded(member.id)
             && !member.isUnproven && !member.isSilent
-            && !members.refuses(posting.file, member.id)
+            && !members.refuses(posting.file, member.id) && !wouldLeaveCircle(posting, at: member.id)
     }
 }

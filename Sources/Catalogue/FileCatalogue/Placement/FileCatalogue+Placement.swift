@@ -151,7 +151,7 @@ extension FileCatalogue {
         }
         let stuck = copies.count { $0.state == .filling && now >= due($0, posting) }
         let present = copies.count { $0.state == .complete || $0.state == .filling } - stuck
-        let replicas = present + awaited(posting, entry, holders)
+        let replicas = present + awaited(posting, entry, holders) + awaitedArrivals(for: entry).count
         let wanted = Int(posting.replicas)
         return wanted - replicas - max(0, stuck - wanted) - prospectiveHolders(for: posting, placement).count
     }
@@ -294,6 +294,7 @@ extension FileCatalogue {
     private mutating func arrangeLook(_ file: FileID, _ placement: inout PlacementState) {
         let missed = files[file]?.heard.filter { isExpected($0, at: now) } ?? []
         var next = missed.compactMap { members[$0.holder]?.since }.min().map { $0 + Constants.returnPatience }
+        next.bringForward(to: files[file].flatMap { awaitedArrivals(for: $0).first })
         for entry in placement.offers.all {
             switch entry.stage {
             case .accepted(let until), .resting(let until): next = min(next ?? until, until)

@@ -115,7 +115,7 @@ extension FileCatalogue {
             return [audience]
         }
         let voided = files[file]?.postings.map(\.value).filter(withdrawal.voids) ?? []
-        guard voided.isEmpty else { return voided.map(\.audience) }
+        guard voided.isEmpty else { return voided.map { self.audience(of: $0) } }
         // After a restart, this node has forgotten the audience of its own replaced posting.
         return withdrawal.publisher == own || members.isNearTracker(own, of: file) ? [.network] : []
     }

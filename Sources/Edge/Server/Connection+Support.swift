@@ -1,0 +1,61 @@
+import Catalogue
+import NIOCore
+public import Primitives
+public import Routing
+import Transport
+
+/// This node's supporters, and the publishers that it supports. All but `answer` is called on the event loop.
+public protocol SupportBackend: Sendable {
+    func isSupporter(_ node: NodeID) -> Bool
+    /// Whether this node has offered the file to this supporter.
+    func mayCopy(_ file: FileID, to supporter: NodeID) -> Bool
+    /// Nil unless this node holds the file as a supporter, or did so lately.
+    func supported(_ file: FileID, isSecure: Bool) -> SupportedFile?
+    /// Carries out a `SupportOrder`.
+    func answer(_ order: [UInt8], from publisher: NodeID) async throws(HTTPError) -> [UInt8]
+}
+
+public struct SupportedFile: Sendable {
+    /// Nil if this node must not send it now.
+    let file: RoutingFile?
+    /// The publisher's URL.
+    let home: String
+
+    public init(_ file: RoutingFile?, home: String) { (self.file, self.home) = (file, home) }
+}
+
+extension Connection {
+    /// A supporter sends only a file's bytes. For all else, the reader goes back to the publisher.
+    func answer(_ supported: SupportedFile, at link: RequestedLink) {
+        guard let file = supported.file, !link.name.isEmpty, FileResourceKind(name: link.name, of: file) == .bytes,
+            !link.namesCompanion(ofFileCalled: [file.name]), neighbour(of: link) == nil,
+            services.downloads?.access(to: file, name: link.name, account: nil).refusal == nil
+        else { return sendBack(to: supported.home) }
+        noteProxy()
+        current.home = supported.home
+        answerBytes(of: file, at: link, isResolved: true, lifetime: file.expires.map { $0 - services.wallTime() })
+    }
+
+    /// The query stays as it is. So the publisher finds its own token in `via`, and does not choose this node again.
+    func sendBack(to home: String) {
+        let target = home + head.pathText + (head.queryText.map { "?" + $0 } ?? "")
+        respond(bare: .found, contentLength: 0) {
+            $0.writeStaticString("Location: ")
+            $0.write(url: target.utf8)
+            $0.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
+        }
+    }
+
+    /// A supporter may copy what it was offered, and a publisher may measure its supporter's line.
+    func answer(partner: NodeID, at link: RequestedLink) {
+        let (support, isSample) = (services.support, head.queryValue("sample") != nil)
+        let file =
+            isSample
+            ? support?.supported(link.id, isSecure: false)?.file.flatMap { $0.publisher == partner ? $0 : nil }
+            : services.routing.file(link.id).flatMap { support?.mayCopy($0.id, to: partner) == true ? $0 : nil }
+        guard let file, !file.id.isPrivate, file.permittedServers == .network else {
+            return refuse(HTTPError(.forbidden, "This node has not offered this file to your node."), isStranger: true)
+        }
+        answerBytes(of: file, at: link, to: partner, isResolved: true)
+    }
+}

@@ -1,0 +1,45 @@
+public import Primitives
+
+/// The nodes outside the network that serve some of this node's files.
+struct Supporters: Sendable {
+    /// In ascending order of the IDs.
+    private(set) var all: [(id: NodeID, files: Set<FileID>)] = []
+    fileprivate var uses: [NodeID: SupporterUse] = [:]
+
+    func contains(_ node: NodeID) -> Bool { all.contains { $0.id == node } }
+
+    /// Nil removes the supporter.
+    mutating func set(_ files: Set<FileID>?, of node: NodeID) {
+        all.removeAll { $0.id == node }
+        guard let files else { return }
+        all.insert((node, files), at: all.firstIndex { $0.id > node } ?? all.count)
+    }
+
+    mutating func noteRedirect(of size: ByteCount, of file: FileID, to node: NodeID) {
+        guard contains(node) else { return }
+        uses[node] = SupporterUse(size: min((uses[node]?.size ?? .zero) + size, .max / 2), file: file)
+    }
+}
+
+/// What readers have been sent to a supporter for.
+public struct SupporterUse: Equatable, Sendable {
+    public let size: ByteCount
+    /// The file of the latest reader.
+    public let file: FileID
+}
+
+extension Router {
+    /// Since the last call; nil if no reader was sent there.
+    public mutating func takeUse(ofSupporter node: NodeID) -> SupporterUse? {
+        supporters.uses.removeValue(forKey: node)
+    }
+
+    /// This node's own line, as it would report it.
+    public var ownLine: LineReport? { nodes[own]?.node.line.report }
+
+    /// The supporters that may serve a file. Only public files of this node have any.
+    func supportingHolders(of file: RoutingFile) -> [RoutingHolder] {
+        guard !supporters.all.isEmpty, file.publisher == own, file.permittedServers == .network else { return [] }
+        return supporters.all.filter { $0.files.contains(file.id) }.map { RoutingHolder(id: $0.id, isComplete: true) }
+    }
+}

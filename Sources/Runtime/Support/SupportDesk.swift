@@ -1,0 +1,145 @@
+import Allowance
+import Catalogue
+import Edge
+import Library
+import Operations
+import Overlay
+import Primitives
+import Routing
+import Storage
+import Synchronization
+import Transport
+import Website
+
+/// Both sides of support, for the public server and for the operator. See Sources/Decisions/0065-Supporters.md.
+struct SupportDesk: Sendable {
+    let roster: SupporterRoster
+    let publishers: SupportedPublishers
+    let copies: SupportedCopies
+    let card: OwnContactCard
+    let secureAddress: OwnHTTPSURL
+    let inbox: Inbox
+    let routing: Edge.RoutingTable
+    let allowance: LockedAllowance
+    let library: Library
+    let website: Website
+    let folder: PieceFolder
+    let settings: Settings
+    /// For the next copy.
+    let fetching = CheckTimer(shortest: .zero)
+
+    init(of runner: NodeRunner) {
+        (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)
+        (card, secureAddress, inbox, routing) = (runner.card, runner.secureAddress, runner.inbox, runner.routing)
+        (allowance, library, website) = (runner.allowance, runner.library, runner.website)
+        (folder, settings) = (runner.folder, runner.settings)
+    }
+
+    var address: NodeAddress { NodeAddress(card.url, secureURL: secureAddress.url) }
+
+    func isPartner(_ node: NodeID) -> Bool { isSupporter(node) || publishers[node]?.isPartner == true }
+
+    /// Whether this node may hold a file. One that it knows from its own network is served as that network says.
+    func mayHold(_ posting: Posting) -> Bool {
+        posting.isForSupporters && posting.expires ?? .latest > SystemClock.wallTime
+            && routing.file(posting.file) == nil
+            && !isDenied(posting.file)
+    }
+
+    func end(_ publisher: NodeID, as state: SupportedView.State) async throws {
+        try await publishers.change(publisher) { $0?.state = state }
+        await copies.drop { $0.publisher == publisher }
+    }
+
+    var view: SupportView {
+        var view = SupportView()
+        (view.wantsHelp, view.supporters) = (roster.wantsHelp, roster.views)
+        for index in view.supporters.indices {
+            view.supporters[index].sent = website.exchange(with: view.supporters[index].node.id).received
+        }
+        view.supported = publishers.all.map(self.view)
+        return view
+    }
+
+    func view(of publisher: SupportedPublisher) -> SupportedView {
+        let (id, contact) = (publisher.node.id, publishers.contact(with: publisher.node.id))
+        var view = SupportedView(
+            publisher.node, at: publisher.address.url, account: publisher.account, state: publisher.state)
+        if view.state == .serving, !contact.isLeased, .now - contact.waitsSince > .seconds(60) { view.state = .unheard }
+        let held = copies.postings.filter { $0.publisher == id }
+        (view.files, view.stored) = (held.count, held.reduce(.zero) { $0 + $1.length })
+        (view.given, view.problem) = (website.exchange(with: id).given, contact.problem)
+        return view
+    }
+
+    private func isDenied(_ file: FileID) -> Bool { [.denied, .blocked].contains(routing.absence(of: file)) }
+}
+
+extension SupportDesk: SupportBackend {
+    func isSupporter(_ node: NodeID) -> Bool { roster[node]?.isExcluded == false }
+
+    func mayCopy(_ file: FileID, to supporter: NodeID) -> Bool {
+        isSupporter(supporter) && roster.contact(with: supporter)?.offered[file] != nil
+    }
+
+    func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
+        guard let id = copies.publisher(of: file), let address = publishers[id]?.address,
+            routing.absence(of: file) != .blocked
+        else { return nil }
+        let posting = copies.posting(of: file).flatMap {
+            publishers.contact(with: id).isLeased && mayHold($0) ? $0 : nil
+        }
+        return SupportedFile(
+            posting.map(RoutingFile.init(supporting:)), home: (isSecure ? address.secureURL : nil) ?? address.url)
+    }
+
+    func answer(_ body: [UInt8], from publisher: NodeID) async throws(HTTPError) -> [UInt8] {
+        guard let known = publishers[publisher], known.isPartner else {
+            throw HTTPError(.forbidden, "This node does not support your node.")
+        }
+        guard let order = try? SupportOrder(wireBytes: body) else {
+            throw HTTPError(.badRequest, "The order cannot be read; update the older of the two nodes.")
+        }
+        guard let (kept, held) = await inbox.ask({ ($0.kept, $0.catalogue.heldForOthers) }),
+            (try? await note(order, from: known)) != nil
+        else { throw HTTPError(.unavailable, "This node cannot answer now; ask again in a moment.") }
+        var report = SupportReport(by: card.identity.nodeID, at: address, answering: order)
+        let usage = allowance.usage
+        (report.place, report.endpoints, report.share) = (card.place, card.endpoints, usage.limits.ceiling(.serving))
+        report.lendable = allowance.isSuspended ? .zero : max(.zero, allowance.remaining - kept)
+        report.line = routing.ownLine ?? report.line
+        for posting in order.take where posting.publisher == publisher && !order.isEnded && mayHold(posting) {
+            if posting.length <= min(room(beside: held), report.lendable) { copies.want(posting) }
+        }
+        if !order.take.isEmpty { fetching.wake() }
+        report.room = room(beside: held)
+        copies.list(for: publisher, after: order.known, in: &report)
+        return card.identity.sign(report).value.wireBytes
+    }
+
+    /// The first order is also the news that the operator has accepted.
+    private func note(_ order: SupportOrder, from publisher: SupportedPublisher) async throws {
+        let (id, now, dropped) = (publisher.node.id, SystemClock.wallTime, Set(order.drop))
+        guard !order.isEnded else { return try await end(id, as: .declined) }
+        if publisher.state != .serving || publisher.address != order.address || now - publisher.since > .seconds(86_400)
+        {
+            try await publishers.change(id) { stored in
+                guard var publisher = stored, publisher.isPartner else { return }
+                (publisher.state, publisher.address, publisher.since) = (.serving, order.address, now)
+                stored = publisher
+            }
+        }
+        if !dropped.isEmpty { await copies.drop { $0.publisher == id && dropped.contains($0.file) } }
+        publishers.contacts.withLock { contacts in
+            if contacts[id]?.isLeased == false { contacts[id]?.problem = nil }
+            contacts[id]?.orderedAt = .now
+            contacts[id]?.waitsSince = .now
+        }
+    }
+
+    /// Copies for members and for supported publishers share the setting `disk`.
+    private func room(beside heldForMembers: ByteCount) -> ByteCount {
+        let (free, held) = ((try? folder.freeDisk()) ?? .zero, heldForMembers + copies.size)
+        return max(.zero, min(free, settings.diskBudget(free: free, held: held) - held))
+    }
+}

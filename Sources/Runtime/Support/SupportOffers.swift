@@ -1,0 +1,143 @@
+import Catalogue
+import Operations
+import Primitives
+import Synchronization
+import Transport
+
+/// Offers this node's help to publishers, and asks again until their orders arrive. It also carries out what the operator
+/// changes about support.
+struct SupportOffers: SupportOperations {
+    let desk: SupportDesk
+    let sender: ApplicationSender
+
+    /// After so long without a word from a publisher, its files are deleted.
+    private static let silenceLimit = Duration.seconds(30 * 86_400)
+
+    private var publishers: SupportedPublishers { desk.publishers }
+
+    func view() -> SupportView { desk.view }
+
+    func offer(_ offer: SupportOffer) async throws -> SupportedView {
+        let (message, invite) = try (ApplicationSender.checked(offer.message), Self.invite(in: offer.link))
+        guard publishers.all.count(where: \.isPartner) < SupportedPublishers.limit else {
+            throw AdminError(
+                .conflict, "A node supports at most \(SupportedPublishers.limit) publishers; stop supporting one first."
+            )
+        }
+        let support = Application.Support(
+            of: invite?.account ?? ApplicationSender.scope(of: offer.link), isNamed: offer.isNamed == true)
+        var application = sender.application(message, invite: invite)
+        application.support = support
+        let answer = try await sender.firstAnswer(to: application, at: invite?.url ?? offer.link)
+        guard answer.decision != .declined else {
+            throw AdminError(.conflict, "The operator of “\(answer.name)” has declined this node's help.")
+        }
+        let publisher = SupportedPublisher(
+            node: NodeReference(id: answer.member, name: answer.name), address: NodeAddress(answer.url),
+            account: answer.account.isEmpty ? nil : answer.account, support: support, message: message,
+            state: answer.decision == .accepted ? .serving : .waiting, since: SystemClock.wallTime)
+        try await publishers.change(answer.member) { $0 = publisher }
+        publishers.contacts.withLock { $0[answer.member]?.askedAt = .now }
+        return desk.view(of: publisher)
+    }
+
+    func change(_ change: SupportChange) async throws -> SupportView {
+        if let wantsHelp = change.wantsHelp { try await desk.roster.set(wantsHelp: wantsHelp) }
+        if let text = change.remove {
+            try await desk.roster.remove(
+                Self.node(named: text, among: desk.roster.all.map(\.node), "is a supporter of this node"))
+        }
+        if let text = change.stop {
+            let id = try Self.node(named: text, among: publishers.all.map(\.node), "is supported by this node")
+            // If this fails, the publisher finds that its orders are refused.
+            if let publisher = publishers[id], publisher.isPartner {
+                _ = try? await submit(to: publisher, isWithdrawn: true)
+            }
+            try await publishers.change(id) { $0 = nil }
+            await desk.copies.drop { $0.publisher == id }
+        }
+        return desk.view
+    }
+
+    // MARK: Asking again
+
+    func keepAsking() async {
+        while (try? await Task.sleep(for: .seconds(publishers.all.isEmpty ? 5 : 1))) != nil {
+            for publisher in publishers.all where publisher.isPartner && !desk.card.isProvisional {
+                let contact = publishers.contact(with: publisher.node.id)
+                let pause = min(
+                    max((.now - contact.waitsSince) / 20, Applicant.pauses.lowerBound), Applicant.pauses.upperBound)
+                // An order that is overdue may have gone to an address that this node no longer has.
+                guard contact.orderedAt.map({ .now - $0 > SupportedPublishers.lease / 2 }) ?? true,
+                    contact.askedAt.map({ .now - $0 >= pause }) ?? true
+                else { continue }
+                publishers.contacts.withLock { $0[publisher.node.id]?.askedAt = .now }
+                // If the disk fails, the next question has the same result.
+                try? await ask(publisher)
+            }
+        }
+    }
+
+    private func ask(_ publisher: SupportedPublisher) async throws {
+        let (id, now) = (publisher.node.id, SystemClock.wallTime)
+        var problem: String?
+        defer { publishers.contacts.withLock { $0[id]?.problem = problem } }
+        do throws(JoinFailure) {
+            let decision = try await submit(to: publisher, isWithdrawn: false).decision
+            if decision == .declined { try? await desk.end(id, as: .declined) }
+            if decision == .accepted {
+                try? await publishers.change(id) { if $0?.state == .waiting { $0?.state = .serving } }
+            }
+            guard decision == .waiting else { return }
+        } catch {
+            problem = "At the last attempt, \(error)."
+        }
+        let patience = publisher.state == .waiting ? ApplicationList.lifetime : Self.silenceLimit
+        if now - publisher.since > patience, !Task.isCancelled { try await desk.end(id, as: .expired) }
+    }
+
+    private func submit(to publisher: SupportedPublisher, isWithdrawn: Bool) async throws(JoinFailure)
+        -> ApplicationAnswer
+    {
+        var application = sender.application(publisher.message)
+        (application.support, application.isWithdrawn) = (publisher.support, isWithdrawn)
+        application.support?.isReturning = publisher.state == .serving
+        return try await sender.joiner.client.submit(application, to: publisher.node.id, at: publisher.address.url)
+    }
+
+    // MARK: -
+
+    /// Nil for a link.
+    private static func invite(in text: String) throws(AdminError) -> Invite? {
+        guard text.lowercased().hasPrefix("potluck1"), !text.contains(".") else { return nil }
+        let invite: Invite
+        do { invite = try Invite(text) } catch {
+            throw AdminError(.unusable, "This node could not offer its help: \(error).")
+        }
+        guard invite.purpose == .supporter else {
+            throw AdminError(
+                .unusable,
+                "This invite makes a node a member; leave out --support, or ask for an invite for supporters.")
+        }
+        return invite
+    }
+
+    private static func node(named text: String, among nodes: [NodeReference], _ role: String) throws(AdminError)
+        -> NodeID
+    {
+        // A stranger may call itself by the ID of another, so a whole ID counts first.
+        let meant =
+            NodeID(text).map { id in nodes.filter { $0.id == id } }
+            ?? ItemLookup.items(named: text, in: nodes, name: \.name) { "\($0.id)" }
+        guard let node = meant.first else {
+            throw AdminError(.unknown, "No node called “\(text.excerpt)” \(role); `\(program) supporters` lists all.")
+        }
+        guard meant.count == 1 else {
+            throw AdminError(
+                .conflict,
+                "Several nodes match “\(text.excerpt)”; give the ID: \(ItemLookup.choice(of: meant.map { "\($0.id)" }))."
+            )
+        }
+        return node.id
+    }
+}

@@ -1,0 +1,90 @@
+import Catalogue
+import Operations
+import Primitives
+import ServiceLifecycle
+import Storage
+import Synchronization
+import Transport
+
+/// Runs a link to each supporter of this node. For the publishers that it supports itself, it fetches the offered files.
+struct SupportService: Service {
+    let desk: SupportDesk
+    let offers: SupportOffers
+    let context: SupporterLink.Context
+
+    /// A file is fetched in parts of this size, so that a broken connection loses little.
+    private static let partSize = ByteCount.mebibytes(4)
+    private static let attempts = 5
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown {
+            await withDiscardingTaskGroup { group in
+                group.addTask { await offers.keepAsking() }
+                group.addTask { await keepFetching() }
+                for await id in desk.roster.additions {
+                    guard desk.isSupporter(id), let timer = desk.roster.beginContact(with: id) else { continue }
+                    group.addTask {
+                        var link = SupporterLink(to: id, context)
+                        await link.run(timer)
+                        desk.roster.endContact(with: id)
+                    }
+                }
+            }
+        }
+    }
+
+    private func keepFetching() async {
+        while await desk.fetching.next(after: .seconds(60)) != nil {
+            if !desk.publishers.all.isEmpty { await desk.copies.drop { [desk] in !desk.mayHold($0) } }
+            while let posting = desk.copies.nextWanted, !Task.isCancelled {
+                var problem: String?
+                do {
+                    try await desk.copies.finish(posting, with: fetch(posting))
+                } catch {
+                    try? await desk.copies.finish(posting, with: nil)
+                    problem = "The copy of “\(posting.name.printable)” has failed, and is tried again later: \(error)"
+                }
+                desk.publishers.contacts.withLock { $0[posting.publisher]?.problem = problem }
+            }
+        }
+    }
+
+    /// Nil if the file is no longer wanted.
+    private func fetch(_ posting: Posting) async throws -> IngestedFile? {
+        let ingest = try await desk.copies.disk.perform { try desk.copies.folder.ingest(expecting: posting.length) }
+        var (offset, failures) = (Int64(0), 0)
+        while offset < posting.length.bytes {
+            guard desk.copies.isWanted(posting), let url = desk.publishers[posting.publisher]?.address.url else {
+                return nil
+            }
+            let part = offset..<min(offset + Self.partSize.bytes, posting.length.bytes)
+            switch await context.client.fetch(
+                posting.file, bytes: part, of: posting.length, from: posting.publisher, at: url)
+            {
+            case .success(let bytes):
+                try await ingest.write(bytes)
+                (offset, failures) = (part.upperBound, 0)
+            case .failure(let failure):
+                failures += 1
+                guard failures < Self.attempts else { throw AdminError(.failed, failure.sentence) }
+                try await Task.sleep(for: .seconds(1 << failures))
+            }
+        }
+        let file = try await ingest.finish()
+        guard file.digests.fileID == posting.file, file.sha256 == posting.sha256 else {
+            throw AdminError(.failed, "The publisher has sent wrong bytes.")
+        }
+        return file
+    }
+}
+
+extension FetchFailure {
+    fileprivate var sentence: String {
+        switch self {
+        case .unavailable(let status): "The publisher cannot send it now (status \(status))."
+        case .malformed, .declined: "The publisher has not sent the requested bytes."
+        case .unaffordable: "This node has no allowance left for copies."
+        case .failed(let error): "The publisher cannot be reached (\(error))."
+        }
+    }
+}

@@ -1,0 +1,141 @@
+import Catalogue
+import Dispatch
+import Overlay
+import Primitives
+import Routing
+import Storage
+import Synchronization
+import Transport
+
+/// The files that this node holds for publishers that it supports. Neither its catalogue nor its own network knows of them.
+final class SupportedCopies: Sendable {
+    private struct Shelf {
+        /// In the order of their arrival. A removal begins a new edition.
+        var files: [FileID] = []
+        var edition = UInt64.random(in: 1 ... .max)
+        /// Those that are yet to be fetched. The first may be under way.
+        var wanted: [Posting] = []
+    }
+
+    private struct State {
+        var shelves: [NodeID: Shelf] = [:]
+        var postings: [FileID: Posting] = [:]
+        /// The publishers of files that were dropped. Readers who still come for these are sent back.
+        var dropped: [FileID: NodeID] = [:]
+    }
+
+    let folder: SupportedFolder
+    let disk = DispatchQueue(label: "potluck.supported", qos: .utility)
+    private let state = Mutex(State())
+
+    init(in folder: PieceFolder, of publishers: [NodeID]) throws {
+        self.folder = SupportedFolder(in: folder)
+        for posting in try self.folder.postings() {
+            if publishers.contains(posting.publisher) { add(posting) } else { try self.folder.discard(posting.file) }
+        }
+    }
+
+    func posting(of file: FileID) -> Posting? { state.withLock { $0.postings[file] } }
+    func publisher(of file: FileID) -> NodeID? { state.withLock { $0.postings[file]?.publisher ?? $0.dropped[file] } }
+    var postings: [Posting] { state.withLock { Array($0.postings.values) } }
+
+    /// The space that the copies take, and will take once those that are wanted have arrived.
+    var size: ByteCount {
+        state.withLock { ($0.postings.values + $0.shelves.values.flatMap(\.wanted)).reduce(.zero) { $0 + $1.length } }
+    }
+
+    /// Fills in the files that the publisher does not know of yet.
+    func list(for publisher: NodeID, after known: ListPosition, in report: inout SupportReport) {
+        let shelf = state.withLock { state in
+            if state.shelves[publisher] == nil { state.shelves[publisher] = Shelf() }
+            return state.shelves[publisher] ?? Shelf()
+        }
+        let count = known.edition == shelf.edition && known.count <= shelf.files.count ? known.count : 0
+        report.start = ListPosition(edition: shelf.edition, count: count)
+        (report.files, report.isFetching) = (Array(shelf.files[count...]), !shelf.wanted.isEmpty)
+    }
+
+    // MARK: Fetching
+
+    /// Does nothing if the file is here or on its way, also for another publisher.
+    func want(_ posting: Posting) {
+        state.withLock { state in
+            let shelf = state.shelves[posting.publisher] ?? Shelf()
+            guard state.postings[posting.file] == nil, shelf.wanted.count < SupportOrder.offerLimit,
+                shelf.files.count + shelf.wanted.count < SupportOrder.fileLimit,
+                !state.shelves.values.contains(where: { $0.wanted.contains { $0.file == posting.file } })
+            else { return }
+            state.shelves[posting.publisher, default: shelf].wanted.append(posting)
+        }
+    }
+
+    var nextWanted: Posting? { state.withLock { $0.shelves.values.compactMap(\.wanted.first).randomElement() } }
+
+    func isWanted(_ posting: Posting) -> Bool {
+        state.withLock { $0.shelves[posting.publisher]?.wanted.contains(posting) == true }
+    }
+
+    /// - Parameter file: nil if the copy has failed.
+    func finish(_ posting: Posting, with file: IngestedFile?) async throws {
+        // All changes of the folder are made on this queue, so that none overtakes another.
+        try await disk.perform { [self] in
+            defer { state.withLock { $0.shelves[posting.publisher]?.wanted.removeAll { $0 == posting } } }
+            guard let file, isWanted(posting) else { return }
+            try folder.keep(file, under: posting)
+            add(posting)
+        }
+    }
+
+    // MARK: Dropping
+
+    func drop(where isDropped: @escaping @Sendable (Posting) -> Bool) async {
+        await disk.perform { [self] in
+            let files = state.withLock { state in
+                let gone = state.postings.values.filter(isDropped)
+                if state.dropped.count > SupportOrder.fileLimit { state.dropped = [:] }
+                for posting in gone {
+                    (state.postings[posting.file], state.dropped[posting.file]) = (nil, posting.publisher)
+                }
+                for (publisher, var shelf) in state.shelves {
+                    shelf.wanted.removeAll(where: isDropped)
+                    if gone.contains(where: { $0.publisher == publisher }) {
+                        (shelf.files, shelf.edition) = (
+                            shelf.files.filter { state.postings[$0] != nil }, .random(in: 1 ... .max)
+                        )
+                    }
+                    state.shelves[publisher] = shelf
+                }
+                return gone.map(\.file)
+            }
+            // What cannot be deleted now is dropped again after the next start.
+            for file in files { try? folder.discard(file) }
+        }
+    }
+
+    private func add(_ posting: Posting) {
+        state.withLock { state in
+            (state.postings[posting.file], state.dropped[posting.file]) = (posting, nil)
+            state.shelves[posting.publisher, default: Shelf()].files.append(posting.file)
+        }
+    }
+}
+
+/// Opens this node's own files and copies, and those that it holds as a supporter.
+struct AllLocalFiles: LocalFileOpener {
+    let folder: PieceFolder
+    let supported: SupportedCopies
+
+    func open(_ file: FileID) throws -> Int32 {
+        supported.posting(of: file) == nil ? try folder.open(file) : try supported.folder.open(file)
+    }
+}
+
+extension RoutingFile {
+    init(supporting posting: Posting) {
+        self.init(
+            id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
+            publisher: posting.publisher, permittedServers: .network, holders: [], own: .complete,
+            sha256: posting.sha256,
+            postedAt: posting.postedAt, expires: posting.expires)
+    }
+}

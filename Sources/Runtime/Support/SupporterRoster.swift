@@ -1,0 +1,183 @@
+import Operations
+import Primitives
+import Storage
+import Synchronization
+import Website
+
+/// A node that the operator has accepted as a supporter.
+struct Supporter: Codable, Equatable, Sendable {
+    var node: NodeReference
+    var url: String
+    var terms: SupportTerms
+    /// Whether it has sent wrong bytes.
+    var isExcluded = false
+
+    init(_ node: NodeReference, at url: String, _ terms: SupportTerms) {
+        (self.node, self.url, self.terms) = (node, url, terms)
+    }
+}
+
+/// This node's supporters, and what it knows of each in this run.
+final class SupporterRoster: Sendable {
+    /// Further ones are refused. Each costs the node its copies, and a few megabytes a month.
+    static let limit = 32
+    private static let key = "owner.supporters"
+
+    private struct Stored: Codable {
+        var wantsHelp = false
+        var supporters: [Supporter] = []
+    }
+
+    /// What a `SupporterLink` shares with others.
+    struct Contact {
+        let timer = CheckTimer(shortest: .milliseconds(200))
+        var view: SupporterView?
+        /// The files that the supporter may fetch now.
+        var offered: [FileID: ByteCount] = [:]
+        var held: Set<FileID> = []
+        var heardAt: ContinuousClock.Instant?
+        /// Whether it has to be asked at once.
+        var isWanted = false
+        /// Whether readers wait for its answer.
+        var isAwaited = false
+        fileprivate var greetings = TokenBucket()
+    }
+
+    /// Tells of each new supporter.
+    let additions: AsyncStream<NodeID>
+    private let added: AsyncStream<NodeID>.Continuation
+    private let stored: Mutex<Stored>
+    private let contacts = Mutex<[NodeID: Contact]>([:])
+    private let writeQueue: DurableWriteQueue
+
+    init(in database: Database, _ writeQueue: DurableWriteQueue) throws {
+        stored = Mutex(try database.setting(decoding: Self.key) ?? Stored())
+        self.writeQueue = writeQueue
+        (additions, added) = AsyncStream.makeStream(of: NodeID.self)
+        for supporter in all { added.yield(supporter.node.id) }
+    }
+
+    var wantsHelp: Bool { stored.withLock(\.wantsHelp) }
+    var all: [Supporter] { stored.withLock(\.supporters) }
+
+    subscript(node: NodeID) -> Supporter? { all.first { $0.node.id == node } }
+
+    var views: [SupporterView] {
+        all.map { supporter in
+            var view =
+                contact(with: supporter.node.id)?.view
+                ?? SupporterView(supporter.node, at: supporter.url, supporter.terms)
+            if supporter.isExcluded { view.state = .excluded }
+            return view
+        }
+    }
+
+    /// Nil unless the pages ask for help.
+    func appeal(at url: String) -> Website.Appeal? {
+        let named = views.filter { $0.terms.isNamed && $0.state != .excluded && $0.files > 0 }
+        return wantsHelp ? Website.Appeal(url: url, thanking: named.map { ($0.node.shown, $0.terms.account) }) : nil
+    }
+
+    // MARK: Changes
+
+    func set(wantsHelp: Bool) async throws { try await save { $0.wantsHelp = wantsHelp } }
+
+    /// Adds a supporter, or replaces what is stored of it.
+    func add(_ supporter: Supporter) async throws {
+        let id = supporter.node.id
+        try await save { stored in
+            if let index = stored.supporters.firstIndex(where: { $0.node.id == id }) {
+                return stored.supporters[index] = supporter
+            }
+            guard stored.supporters.count < Self.limit else {
+                throw AdminError(
+                    .conflict,
+                    "A node has at most \(Self.limit) supporters; `\(program) supporters --remove` makes room.")
+            }
+            stored.supporters.append(supporter)
+        }
+        added.yield(id)
+        call(id)
+    }
+
+    func remove(_ node: NodeID) async throws {
+        try await save { $0.supporters.removeAll { $0.node.id == node } }
+        call(node)
+    }
+
+    private func save(_ change: @escaping @Sendable (inout Stored) throws -> Void) async throws {
+        try await writeQueue.perform { [self] database in
+            var new = stored.withLock(\.self)
+            try change(&new)
+            try database.set(encoding: new, for: Self.key)
+            stored.withLock { [new] in $0 = new }
+        }
+    }
+
+    // MARK: Contacts
+
+    /// Returns nil if the supporter has a link already.
+    func beginContact(with node: NodeID) -> CheckTimer? {
+        contacts.withLock { contacts in
+            guard contacts[node] == nil else { return nil }
+            contacts[node] = Contact()
+            return contacts[node]?.timer
+        }
+    }
+
+    func endContact(with node: NodeID) {
+        contacts.withLock { $0[node] = nil }
+        // It may have been accepted again meanwhile.
+        if self[node]?.isExcluded == false { added.yield(node) }
+    }
+
+    func contact(with node: NodeID) -> Contact? { contacts.withLock { $0[node] } }
+
+    @discardableResult
+    func update<Value: Sendable>(_ node: NodeID, _ change: (inout Contact) -> Value) -> Value? {
+        contacts.withLock { contacts in
+            guard var contact = contacts.removeValue(forKey: node) else { return nil }
+            defer { contacts[node] = contact }
+            return change(&contact)
+        }
+    }
+
+    /// The sizes of all copies that are on offer.
+    var offeredSize: ByteCount { contacts.withLock { $0.values.flatMap(\.offered.values).reduce(.zero, +) } }
+
+    func holderCount(of file: FileID) -> Int { contacts.withLock { $0.values.count { $0.held.contains(file) } } }
+
+    /// Whether a supporter that says where it is gets an order for that. It cannot make this node spend much in this way.
+    func admitGreeting(of node: NodeID, at now: Instant) -> Bool {
+        update(node) { $0.greetings.spend(TokenRate(burst: 16, every: .seconds(1800)), at: now) } ?? true
+    }
+
+    func call(_ node: NodeID) {
+        update(node) { contact in
+            contact.isWanted = true
+            return contact.timer
+        }?.wake()
+    }
+
+    /// Asks those of these nodes that are supporters whether they answer, since readers are about to be sent there.
+    func check(_ nodes: [NodeID]) {
+        for node in nodes {
+            let isDue = update(node) { contact in
+                guard contact.view?.state == .serving, contact.heardAt.map({ .now - $0 > .seconds(2) }) == true else {
+                    return false
+                }
+                contact.isAwaited = true
+                return true
+            }
+            if isDue == true { call(node) }
+        }
+    }
+
+    /// Returns when those checks have ended, or after a second.
+    func awaitChecks() async {
+        let end = ContinuousClock.now + .seconds(1)
+        while contacts.withLock({ $0.values.contains(where: \.isAwaited) }), .now < end {
+            guard (try? await Task.sleep(for: .milliseconds(3))) != nil else { return }
+        }
+    }
+}

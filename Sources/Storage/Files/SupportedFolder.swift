@@ -1,0 +1,58 @@
+public import Catalogue
+import Glibc
+public import Primitives
+
+/// The copies that this node holds as a supporter. Each has its manifest beside it, and no other record. They are in no
+/// backup, since their publishers offer them again. Calls block until the disk has finished.
+public struct SupportedFolder: Sendable {
+    private let files: PieceFolder
+
+    /// Creates nothing until the first copy arrives.
+    public init(in folder: PieceFolder) { files = PieceFolder(reading: folder.path + "/supported") }
+
+    /// The postings of all whole copies. Deletes what a crash has left incomplete.
+    public func postings() throws(StorageError) -> [Posting] {
+        guard isDirectory(files.path) else { return [] }
+        var postings: [Posting] = []
+        for file in try PieceFolder(at: files.path).files() {
+            if let manifest = manifest(of: file), try files.length(of: file) == manifest.posting.length {
+                postings.append(manifest.posting)
+            } else {
+                try discard(file)
+            }
+        }
+        return postings
+    }
+
+    public func ingest(expecting length: ByteCount) throws(StorageError) -> Ingest {
+        try makeDirectory(files.path)
+        try makeDirectory(files.incomingPath)
+        return try files.ingest(expecting: length)
+    }
+
+    public func keep(_ file: IngestedFile, under posting: Posting) throws(StorageError) {
+        try discard(posting.file)
+        try file.commit()
+        try makeFile(
+            manifestPath(of: posting.file), Manifest(posting: posting, pieces: file.digests.pieces).wireBytes,
+            mode: 0o600)
+    }
+
+    public func open(_ file: FileID) throws(StorageError) -> Int32 { try files.open(file) }
+
+    /// Nil if it is missing or damaged.
+    public func manifest(of file: FileID) -> Manifest? {
+        guard let opened = try? OpenFile(manifestPath(of: file), O_RDONLY), let length = try? opened.length(),
+            length <= .mebibytes(4), let bytes = try? opened.read(atMost: Int(length.bytes), at: 0),
+            let manifest = try? Manifest(wireBytes: Array(bytes)), manifest.file == file, manifest.isConsistent
+        else { return nil }
+        return manifest
+    }
+
+    public func discard(_ file: FileID) throws(StorageError) {
+        try removeFile(manifestPath(of: file))
+        try files.discard(file)
+    }
+
+    private func manifestPath(of file: FileID) -> String { files.path(of: file) + ".manifest" }
+}
