@@ -173,7 +173,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return posted
     }
 
-    func invite(uses: Int, lifetime: Duration) async throws -> String {
+    func invite(uses: Int, lifetime: Duration, for purpose: InvitePurpose?) async throws -> String {
         state.withLock { $0.invites.append((uses, lifetime)) }
         return "potluck1sample"
     }

@@ -26,7 +26,7 @@ VIRTUAL_TIME = re.compile(
 )
 MEASUREMENTS = (
     "publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files", "trees", "sources",
-    "podcasts", "buckets", "claims", "recovery", "networks",
+    "podcasts", "buckets", "claims", "recovery", "networks", "moves", "supporters",
 )  # fmt: skip
 
 

@@ -22,6 +22,18 @@ import Testing
         #expect(invite.id != elsewhere.id)
     }
 
+    @Test func `an invite for supporters is not stored under its key, and holds for one account`() throws {
+        let url = "http://198.51.100.7:8080"
+        let supporter = Invite(
+            inviter: invite.inviter, network: invite.network, url: url + "/show", expires: present, purpose: .supporter)
+        let key = try #require(JoinRequest(by: identity(3), invite: supporter).proof).invite
+        #expect(try Invite(supporter.description) == supporter)
+        #expect((supporter.account, invite.account) == ("show", ""))
+        #expect(
+            [key, Invite.id(of: key, supporting: ""), Invite.id(of: key, supporting: "show")].map { $0 == supporter.id }
+                == [false, false, true])
+    }
+
     @Test func `every byte of an invite counts`() {
         let text = invite.description
         for altered in tampered(Array(text.utf8)) {

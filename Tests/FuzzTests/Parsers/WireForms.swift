@@ -81,10 +81,38 @@ extension Subject {
         ) {
             try claimPrintable($0.name + $0.url, "the answer to a request to join")
         },
+        wire("support-order", supportOrder, limit: 2000) { try claimPrintable($0.address.url, "a publisher's URL") },
+        wire(
+            "support-report",
+            SupportReport(by: Samples.founder.nodeID, at: supportOrder.address, answering: supportOrder), limit: 1000
+        ) {
+            try claim($0.lendable >= .zero && $0.room < .max / 2, "a supporter's figures that can overflow")
+        },
+        wire("move-question", MoveQuestion(about: Samples.founder.nodeID, hasNews: true), limit: 100),
+        wire(
+            "move-answer",
+            MoveAnswer(
+                in: Samples.founder.nodeID,
+                votes: [
+                    MoveVote(
+                        by: NodeID(.zero), moving: NodeID(.zero), to: Samples.founder.nodeID,
+                        at: WallTime(milliseconds: 1))
+                ],
+                follows: true, mayFound: true), limit: 1000),
+        wire("arrivals", Arrivals([Samples.certificate]), limit: 1000),
         wire("join-answer", all: Samples.joinAnswers, limit: 4096),
         wire("certificate", Samples.certificate, limit: 300),
         wire("announcement", Samples.announcement, limit: 300),
     ]
+
+    private static var supportOrder: SupportOrder {
+        // Seeds are the same in each run, so the random nonce is replaced.
+        var order = SupportOrder(
+            from: NodeAddress("http://a:1", secureURL: "https://a"), knowing: ListPosition(edition: 7, count: 2))
+        order.drop = [FileID(.zero)]
+        let bytes = order.wireBytes
+        return (try? SupportOrder(wireBytes: [bytes[0]] + Bytes32.zero.array + bytes.dropFirst(33))) ?? order
+    }
 
     private static func wire<Value: WireCodable & Equatable & Sendable>(
         _ name: String, _ seeds: Value..., limit: Int, also: @escaping @Sendable (Value) throws -> Void = { _ in }

@@ -104,8 +104,8 @@ class SilentPort(AbstractContextManager):
 class Messenger:
     """A member that passes news on to a node. The first news must be its own card."""
 
-    def __init__(self, member: Member, node: Node) -> None:
-        self.key = member.key
+    def __init__(self, member: Member | Key, node: Node) -> None:
+        self.key = member if isinstance(member, Key) else member.key
         self.node = node
         self.receiver = {"potluck-receiver": node.ask("status")["id"]}
 
@@ -131,10 +131,21 @@ class Messenger:
             self.receiver["potluck-run"] = response.headers["Potluck-Run"]
         raise Broken(f"{self.node.name} refuses an introduction: {answer.decode(errors='replace').strip()}")
 
-    def signed_fields(self, body: bytes) -> dict[str, str]:
+    def status_of(self, method: str, path: str, body: bytes = b"") -> int:
+        """Sends any signed request."""
+        for _ in range(2):
+            with closing(http.client.HTTPConnection(self.node.host, self.node.port, timeout=30)) as connection:
+                connection.request(method, path, body, self.signed_fields(body, method, path))
+                response = connection.getresponse()
+            if "Potluck-Run" not in response.headers or "potluck-run" in self.receiver:
+                break
+            self.receiver["potluck-run"] = response.headers["Potluck-Run"]
+        return response.status
+
+    def signed_fields(self, body: bytes, method: str = "POST", path: str = INTRODUCTION_PATH) -> dict[str, str]:
         """RFC 9421."""
         fields = {"content-digest": f"sha-256=:{in_base64(hashlib.sha256(body).digest())}:"} | self.receiver
-        covered = {"@method": "POST", "@path": INTRODUCTION_PATH, "@query": "?"} | fields
+        covered = {"@method": method, "@path": path, "@query": "?"} | fields
         names, nonce = " ".join(f'"{name}"' for name in covered), in_base64(secrets.token_bytes(16))
         parameters = f'({names});created={int(time.time())};nonce="{nonce}";keyid="{self.key.id}";alg="ed25519"'
         lines = (f'"{name}": {value}' for name, value in (covered | {"@signature-params": parameters}).items())

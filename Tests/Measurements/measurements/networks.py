@@ -10,6 +10,7 @@ from harness.figures import Broken, Figures
 from harness.network import Folder, Network, Node, Plan, free_ports, until
 from harness.source_scene import Reading
 from harness.visitors import account
+from measurements.lines import unpack_release
 from measurements.recovery import SmallNode, erase, restore, start
 
 TIMEOUT = 90
@@ -20,12 +21,21 @@ class Scene:
     def __init__(self, program: str, folder: Path, stack: ExitStack, figures: Figures) -> None:
         self.program, self.folder, self.stack, self.expect = program, folder, stack, figures.expect
 
-    def network(self, *names: str) -> list[Node]:
+    def network(self, *names: str, kind: type[Node] = SmallNode) -> list[Node]:
         plans = [Plan(name, "DE", "10GB/month") for name in names]
-        return self.stack.enter_context(Network(self.program, plans, self.folder, SmallNode, TIMEOUT)).nodes
+        return self.stack.enter_context(Network(self.program, plans, self.folder, kind, TIMEOUT)).nodes
 
-    def post(self, node: Node, name: str, *options: str) -> tuple[str, bytes]:
-        (self.folder / name).write_bytes(content := shows.mp3(5))
+    def add(self, name: str, *command: str, is_released: bool = False) -> Node:
+        """Starts a new node with a form of `join`."""
+        program = unpack_release(self.folder) if is_released else self.program
+        node = SmallNode(program, Plan(name, "DE", "10GB/month"), self.folder, free_ports(1)[0])
+        self.stack.callback(node.stop)
+        node.start("join", *command, *node.settings)
+        until(TIMEOUT, node.is_up, f"{name} answers")
+        return node
+
+    def post(self, node: Node, name: str, *options: str, seconds: int = 5) -> tuple[str, bytes]:
+        (self.folder / name).write_bytes(content := shows.mp3(seconds))
         return node.succeed("post", *options, str(self.folder / name)).split()[-1], content
 
 
@@ -175,7 +185,11 @@ PARTS: list[Callable[[Scene], None]] = [asking, declining, moving, lists, new_ad
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    for part in PARTS:
+    play(PARTS, program, folder, figures)
+
+
+def play(parts: list[Callable[[Scene], None]], program: str, folder: Folder, figures: Figures) -> None:
+    for part in parts:
         figures.title((part.__doc__ or "").rstrip("."))
         with ExitStack() as stack:
             try:

@@ -7,15 +7,16 @@ enum ReleasedProgram: String {
     case first = "95bd057"
     /// Lends its whole share.
     case second = "6de69eaa"
+    /// Knows neither supporters nor moves.
+    case third = "8e25bc46"
 
     private var name: String { "shared/released/\(rawValue)/node.xz" }
     private var archive: String {
         Repository.root.deletingLastPathComponent().appending(path: name).path(percentEncoded: false)
     }
 
-    var isAvailable: ConditionTrait {
-        .enabled(if: FileManager.default.fileExists(atPath: archive), "there is no ../\(name)")
-    }
+    var isThere: Bool { FileManager.default.fileExists(atPath: archive) }
+    var isAvailable: ConditionTrait { .enabled(if: isThere, "there is no ../\(name)") }
 
     /// Returns the path of the program.
     func unpack(into directory: TemporaryDirectory) async throws -> String {

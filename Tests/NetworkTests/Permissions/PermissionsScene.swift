@@ -7,7 +7,7 @@ import Testing
 enum Role: String, CaseIterable {
     case anyone, downloader
     case oldInvite = "old invite"
-    case member, friend, inviter, founder, banned
+    case supporter, member, friend, inviter, founder, banned
     case otherUser = "other user"
 }
 
@@ -38,6 +38,16 @@ struct Person: Sendable {
     }
 
     func files() async throws -> [View.File] { try await read(["list"], "files") ?? [] }
+    /// Whether this person's node has a file as a supporter. Such copies are not among `files`.
+    func supports(_ name: String) -> Bool {
+        let folder = node.directory.appending(path: "files/supported")
+        let paths = (try? FileManager.default.subpathsOfDirectory(atPath: folder.path(percentEncoded: false))) ?? []
+        return paths.contains { path in
+            path.hasSuffix(".manifest")
+                && (try? Data(contentsOf: folder.appending(path: path)))?.firstRange(of: Data(name.utf8)) != nil
+        }
+    }
+
     func members() async throws -> [View.Peer] { try await read(["peers"], "peers") ?? [] }
 
     /// The output of a command with `--json`; nil if the command fails.
@@ -88,9 +98,14 @@ struct PermissionsScene: Sendable {
         let annasInvite = try await inviter.succeed(["invite"])
         let anna = try await network.add(.quick("anna", "DE"), joining: annasInvite)
         let (member, friend, banned, outsider) = try await starting
-        let members = [member, friend, inviter, founder, anna]
+        var members = [member, friend, inviter, founder, anna]
+        if ReleasedProgram.third.isThere {
+            let plan = NodePlan.quick("old", program: try await ReleasedProgram.third.unpack(into: network.directory))
+            members.append(try await network.add(plan, joining: try await founder.succeed(["invite"])))
+        }
+        let others = members.count
         try await (members + [banned]).waitUntilEach("knows all") {
-            try await $0.peers().count { $0.condition == "alive" } == 6
+            try await $0.peers().count { $0.condition == "alive" } == others + 1
         }
 
         let settings = anna.directory.appending(path: "node.yaml")
@@ -101,7 +116,7 @@ struct PermissionsScene: Sendable {
             let file = try network.makeFile(name, .kibibytes(16), seed: seed)
             return Posted(file: file, link: try await anna.succeed(["post", file.path()] + options))
         }
-        earlier = try await post("earlier.bin", seed: 1, ["--replicas", "5", "--wait"])
+        earlier = try await post("earlier.bin", seed: 1, ["--replicas", "\(others)", "--wait"])
         _ = try await founder.succeed(["ban", banned.name])
         try await members.waitUntilEach("follows the ban") { try await $0.peer(banned)?.ban != nil }
         // More copies than the members can take, so that only the rules keep a node from getting one.
@@ -120,6 +135,9 @@ struct PermissionsScene: Sendable {
                 links: [earlier, ordinary, forFriends, secret].map(\.link), waysIn: [anna.url, ordinary.link]),
             Person(role: .oldInvite, node: outsider, id: outsidersID, waysIn: [annasInvite, revoked, expired]),
         ]
+        let supporter = try await network.add(.quick("supporter"), joining: nil)
+        _ = try await supporter.succeed(["join", "--support", try await anna.succeed(["invite", "--supporter"])])
+        people.append(Person(role: .supporter, node: supporter, id: try await supporter.status().id))
         let roles = [(Role.member, member), (.friend, friend), (.inviter, inviter), (.founder, founder)]
         for (role, node) in roles + [(.banned, banned)] {
             people.append(Person(role: role, node: node, id: try await node.status().id))

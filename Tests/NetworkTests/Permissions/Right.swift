@@ -45,7 +45,10 @@ extension Right {
 
     private static func holding(_ title: String, _ name: String) -> Right {
         Right(title) { person, _ in
-            .later { try await person.files().contains { $0.name == name && $0.copy.state == "complete" } }
+            .later {
+                try await person.files().contains { $0.name == name && $0.copy.state == "complete" }
+                    || person.supports(name)
+            }
         }
     }
 
@@ -160,6 +163,10 @@ extension Right {
             guard invite.status == 0 else { return Result(false) }
             let plan = NodePlan.quick("guest-of-\(person.node.name)")
             let guest = try await scene.network.add(plan, joining: invite.output)
+            guard try await guest.status().network == scene.founder.status().id else {
+                await guest.stop()
+                return Result(false)
+            }
             try await [scene.anna].waitUntilEach("hears of the guest") { try await $0.peer(guest) != nil }
             let isAdmitted = try await scene.anna.peer(guest)?.ban == nil
             await guest.stop()
@@ -168,6 +175,21 @@ extension Right {
     ]
 
     private static let rules = [
+        Right("vote for a new founder") { person, scene in
+            // The founder's own vote would take effect at once.
+            let options = person.role == .founder ? ["--dry-run"] : []
+            guard try await person.run(["network", "--founder", scene.annasID] + options).status == 0 else {
+                return Result(false)
+            }
+            return .later {
+                options.isEmpty ? try await scene.anna.succeed(["status", "--json"]).contains(person.id) : true
+            }
+        },
+        Right("merge the network into another") { person, scene in
+            let invite = try await scene.people[0].node.succeed(["invite", "--merge"])
+            let outcome = try await person.run(["network", "--merge", invite, "--dry-run"])
+            return Result(outcome.status == 0 && outcome.output.contains(scene.anna.name))
+        },
         Right("name a deputy") { person, scene in
             guard try await person.run(["network", "--add-deputy", scene.annasID]).status == 0 else {
                 return Result(false)

@@ -71,6 +71,6 @@ import Testing
         ("ftp://anna.example/", []), ("two words", []), ("", []),
     ])
     func `only the host of a link is asked`(link: String, urls: [String]) {
-        #expect(Applicant.urls(in: link) == urls)
+        #expect(ApplicationSender.urls(in: link) == urls)
     }
 }

@@ -124,7 +124,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
 private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperations, LifecycleOperations {
     private let absent = AdminError(.failed, "This node has no network.")
 
-    func invite(uses: Int, lifetime: Duration) -> String { "potluck1sample" }
+    func invite(uses: Int, lifetime: Duration, for purpose: InvitePurpose?) -> String { "potluck1sample" }
     func invites() -> [InviteUsageView] { [] }
     func revoke(_ words: [String]) throws -> [InviteUsageView] { throw absent }
     func join(_ peer: String) throws -> JoinResult { throw absent }

@@ -1,0 +1,202 @@
+"""Strangers lend their servers to one publisher."""
+
+import http.client
+import itertools
+import signal
+import threading
+import time
+from contextlib import closing
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+from urllib.parse import urlsplit
+
+from harness import shows
+from harness.figures import Figures
+from harness.members import Messenger, key_of
+from harness.network import Folder, Node, free_ports, until
+from harness.source_scene import Reading
+from harness.visitors import Visitor, account
+from measurements.lines import RELEASED
+from measurements.networks import MARKUP, TIMEOUT, Scene, alive, play
+from measurements.recovery import start
+
+# A node takes a reader who asks again for one who has not reached the holder.
+READERS = itertools.count()
+BROWSER = {"Accept": "text/html"}
+
+
+def file_id(link: str) -> str:
+    return urlsplit(link).path.split("/")[2]
+
+
+def held(supporter: Node) -> set[str]:
+    return {path.stem for path in supporter.data.glob("files/supported/*/*.manifest")}
+
+
+def supporter_of(publisher: Node) -> dict[str, Any]:
+    views: list[dict[str, Any]] = publisher.ask("supporters")["supporters"]
+    return views[0] if views else {}
+
+
+def read(link: str, content: bytes, count: int = 12) -> tuple[set[str | int], set[str]]:
+    """The outcomes of some downloads, and the nodes that have answered."""
+    readings = [Reading(link, {"User-Agent": f"reader {next(READERS)}"}).finish() for _ in range(count)]
+    return {each.outcome(content) for each in readings}, {urlsplit(each.url).netloc for each in readings}
+
+
+def serves(supporter: Node, link: str, content: bytes) -> bool:
+    return read(link, content, 1) == ({"right"}, {urlsplit(supporter.url).netloc})
+
+
+def helping(scene: Scene) -> None:
+    """A reader offers a server for one account, and the owner accepts on the website."""
+    [anna] = scene.network("anna")
+    owner, show = account(anna, "anna"), account(anna, "show")
+    link, content = scene.post(anna, "first.mp3", "--as", "show/first.mp3", seconds=60)
+    scene.post(anna, "elsewhere.mp3")
+    show.publish("secret.mp3", shows.mp3(5), audience="private")
+    scene.post(anna, "limited.mp3", "--budget", "1GB", "--as", "show/limited.mp3")
+    page = f"/f/{file_id(link)}/"
+    before = Visitor(anna).page(page, BROWSER).text
+    owner.submit("/-/network", action="help", what="on")
+    command = Visitor(anna).page(page, BROWSER).find(r"potluck join (--support [^<\s]+)").split()
+    scene.expect("the file's page asks for help: before, and with which command", ("Help serve this" in before, command[1]), (False, f"{anna.url}/show/"))
+
+    ben = scene.add("<i>ben", *command, "--named", "--message", MARKUP)
+    until(TIMEOUT, lambda: "as a supporter" in anna.succeed("status"), "`status` shows the offer")
+    [request] = anna.ask("requests")["requests"]
+    scene.expect("it asks to be a member instead", "ask for an invite" in ben.command("join", "--ask", anna.url).stderr, True)
+    owner.submit("/-/network", action="accept", what=request["id"])
+    until(TIMEOUT, lambda: serves(ben, link, content), "the supporter serves the file")
+    later, later_content = scene.post(anna, "second.mp3", "--as", "show/second.mp3", seconds=60)
+    until(TIMEOUT, lambda: serves(ben, f"{anna.url}/show/second.mp3", later_content), "it serves a later one")
+    scene.expect("it holds the account's public files without a budget", held(ben), {file_id(link), file_id(later)})
+    scene.expect("joining as a member, and the members", (ben.command("join", anna.url).returncode, alive(anna), alive(ben)), (1, 0, 0))
+    texts = [Visitor(anna).page(page, BROWSER).text, owner.page("/-/network").text]
+    scene.expect("the pages name it, as text", [("&lt;i&gt;ben" in text, "<i>" in text) for text in texts], [(True, False)] * 2)
+    until(TIMEOUT, lambda: 0 < ben.ask("supporters")["supported"][0]["given"] == supporter_of(anna)["sent"], "both see what it has given")
+    served = Reading(ben.url + page, BROWSER).finish()
+    scene.expect("the file's page at the supporter leads to the publisher", served.url, anna.url + page)
+
+    anna.succeed("unpost", later)
+    until(TIMEOUT, lambda: held(ben) == {file_id(link)}, "a withdrawn file is deleted")
+    scene.expect("  its link at the supporter", Reading(ben.url + urlsplit(later).path).finish().status, 410)
+    for node in ben, anna:
+        node.kill()
+        start(node)
+        until(TIMEOUT, lambda: serves(ben, link, content), f"it serves again after a crash of {node.name}")
+    scene.expect("nothing needs attention", [node.ask("status")["troubles"] for node in (anna, ben)], [[], []])
+    anna.succeed("supporters", "--remove", "<i>ben")
+    until(TIMEOUT, lambda: not held(ben) and "does not want" in ben.succeed("status"), "once removed, it deletes its copies, and says why")
+    scene.expect("  readers", read(link, content), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
+def failing(scene: Scene) -> None:
+    """A supporter loses its allowance, its bytes and its life."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    invite = anna.succeed("invite", "--supporter")
+    ben = scene.add("ben", invite)
+    until(TIMEOUT, lambda: serves(ben, link, content), "with an invite, it serves at once")
+    [carl] = scene.network("carl")
+    scene.expect("the invite is used again", "was used up" in carl.command("join", "--support", invite).stderr, True)
+
+    copy = next(ben.data.glob(f"files/supported/*/{file_id(link)}"))
+    copy.write_bytes(bytes(len(content)))
+    scene.expect("readers while its copy is damaged", read(link, content, 30)[0], {"right"})
+    until(TIMEOUT, lambda: serves(ben, link, content), "it gets the file again")
+    ben.process.send_signal(signal.SIGSTOP)
+    time.sleep(5)
+    scene.expect("readers after it has hung for 5 s", read(link, content, 4), ({"right"}, {urlsplit(anna.url).netloc}))
+    ben.process.send_signal(signal.SIGCONT)
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves again")
+    ben.succeed("allowance", "--share", str(ben.ask("status")["used"] + 5 * len(content)))
+    scene.expect("readers while its allowance runs out", read(link, content, 30)[0], {"right"})
+    allowance = ben.ask("status")
+    scene.expect("  it has kept to its share", allowance["used"] <= allowance["share"], True)
+    ben.succeed("allowance", "--share", "8GB")
+    ben.succeed("supporters", "--stop", "anna")
+    scene.expect("it stops: its files, the publisher's supporters", (held(ben), supporter_of(anna)), (set(), {}))
+
+
+def rescuing(scene: Scene) -> None:
+    """The publisher's share is spent, and the supporter serves on."""
+    [anna] = scene.network("anna")
+    anna.succeed("supporters", "--on")
+    popular, content = scene.post(anna, "popular.mp3", seconds=60)
+    unread, _ = scene.post(anna, "unread.mp3", seconds=600)
+    anna.succeed("allowance", "--share", "40MB")
+    read(popular, content, 5)
+    until(TIMEOUT, lambda: anna.ask("status").get("savings", {}).get("downloads", 0) > 0, "the downloads are counted")
+    ben = scene.add("ben", "--support", popular)
+    until(TIMEOUT, lambda: bool(anna.ask("requests")["requests"]), "the offer arrives")
+    anna.succeed("requests", "--accept", "ben")
+    until(TIMEOUT, lambda: serves(ben, popular, content), "the supporter serves the file")
+    scene.expect("100 readers of 100 MB, with a share of 40 MB", read(popular, content, 100)[0], {"right"})
+    scene.expect("a large file that nobody reads is copied", file_id(unread) in held(ben), False)
+    anna.succeed("allowance", "--share", str(anna.ask("status")["used"] + 2_000_000))
+    refusal = Reading(unread, BROWSER).finish()
+    scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
+
+
+def lying(scene: Scene) -> None:
+    """A supporter's web server changes the bytes."""
+    [anna], [ben], port = scene.network("anna"), scene.network("ben"), free_ports(1)[0]
+
+    class Forger(BaseHTTPRequestHandler):
+        def forward(self) -> None:
+            with closing(http.client.HTTPConnection(ben.host, ben.port)) as connection:
+                body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+                connection.request(self.command, self.path, body, dict(self.headers))
+                response = connection.getresponse()
+                answer = response.read()
+            self.send_response(response.status)
+            for name, value in response.getheaders():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(answer[::-1] if self.command == "GET" else answer)
+
+        do_GET = do_POST = forward
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    server = scene.stack.enter_context(ThreadingHTTPServer((ben.host, port), Forger))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    scene.stack.callback(server.shutdown)
+    ben.stop()
+    ben.start("run", "--url", f"http://{ben.host}:{port}")
+    until(TIMEOUT, ben.is_up, "it answers")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    ben.succeed("join", "--support", anna.succeed("invite", "--supporter"))
+    outcomes: set[str | int] = set()
+
+    def is_excluded() -> bool:
+        outcomes.update(read(link, content, 2)[0])
+        return "has sent wrong bytes" in anna.succeed("status")
+
+    until(TIMEOUT, is_excluded, "`status` says that it has sent wrong bytes")
+    scene.expect("what readers have got meanwhile", outcomes, {"right"})
+
+
+def trespassing(scene: Scene) -> None:
+    """A supporter signs the requests of members."""
+    anna, ben = scene.network("anna", "ben")
+    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if RELEASED.exists() else [])
+    account(anna, "show")
+    link, content = scene.post(anna, "talk.mp3", "--wait", "--as", "show/talk.mp3", seconds=60)
+    scene.post(anna, "other.mp3", "--wait")
+    scene.post(anna, "secret.mp3", "--private", "--wait")
+    carl = scene.add("carl", anna.succeed("invite", "--supporter", "--account", "show"))
+    until(TIMEOUT, lambda: serves(carl, link, content), "the supporter serves the file")
+    names = "announce", "look-up", "offer", "manifest", "rules", "certificate-check", "file-report", "file-budget", "index", "arrivals"
+    files = [file["id"] for file in anna.ask("list") if file["name"] != "talk.mp3"]
+    for node in nodes:
+        sender = Messenger(key_of(carl), node)
+        statuses = {sender.status_of("POST", f"/peer/v1/{name}") for name in names} | {sender.status_of("GET", f"/f/{id}/copy") for id in files}
+        scene.expect(f"{node.name}: the statuses; it is among the members", (statuses, "carl" in node.succeed("peers")), ({403}, False))
+    scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    play([helping, failing, rescuing, lying, trespassing], program, folder, figures)
