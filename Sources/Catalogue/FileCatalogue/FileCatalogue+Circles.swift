@@ -51,7 +51,11 @@ extension FileCatalogue {
         else {
             return []
         }
-        return arrivals.nodes.filter { $0 != own && entry.heard(from: $0) == nil && !entry.isPublisher($0) }
+        // A node that has moved remembers the announcements of those that have not.
+        func isSettled(_ node: NodeID) -> Bool {
+            entry.heard(from: node).map { !$0.isWhole || members[node] != nil } ?? false
+        }
+        return arrivals.nodes.filter { $0 != own && !isSettled($0) && !entry.isPublisher($0) }
             .map { members[$0].map { min($0.since + Constants.renewalPatience, arrivals.until) } ?? arrivals.until }
             .filter { now < $0 }.sorted()
     }

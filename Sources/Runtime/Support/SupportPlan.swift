@@ -12,8 +12,6 @@ struct SupportPlan: Equatable {
         /// What all nodes have sent of it lately.
         var read = ByteCount.zero
         var postedAt = WallTime(milliseconds: 0)
-        /// Whether its posting asks for copies before anybody has read it.
-        var wantsCopies = true
         var isHeld = false
         /// The supporters that have it already.
         var supporters = 0
@@ -45,7 +43,7 @@ struct SupportPlan: Equatable {
         }
         for file in wanted where take.count < SupportOrder.offerLimit {
             guard file.length <= means.lendable / 2, file.length <= means.forCopies,
-                file.pays || file.wantsCopies && file.length <= means.forUnread
+                file.pays || file.length <= means.forUnread
             else { continue }
             var (room, rest) = (means.room, held)
             func fits() -> Bool { file.length <= room && rest.count + take.count < SupportOrder.fileLimit }

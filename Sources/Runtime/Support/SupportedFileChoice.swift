@@ -42,7 +42,7 @@ struct SupportedFileChoice: Sendable {
             else { return nil }
             return SupportPlan.File(
                 id: id, length: posting.length, read: read[id] ?? .zero, postedAt: posting.postedAt,
-                wantsCopies: posting.replicas > 0, isHeld: held.contains(id),
+                isHeld: held.contains(id),
                 supporters: read[id] == nil ? 0 : roster.holderCount(of: id))
         }
         let (usage, promised) = (allowance.usage, roster.offeredSize)
@@ -64,5 +64,5 @@ struct SupportedFileChoice: Sendable {
 }
 
 extension Posting {
-    var isForSupporters: Bool { audience == .network && !file.isPrivate && length > .zero }
+    var isForSupporters: Bool { audience == .network && !file.isPrivate && replicas > 0 && length > .zero }
 }
