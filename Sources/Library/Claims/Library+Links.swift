@@ -130,9 +130,13 @@ extension Library: PublishingOperations {
         let known = request.isReplacing ? nil : earlier.first.flatMap { privateLinks[$0.file] }
         let link = known ?? PrivateLink(withNewKeyTo: content)
         claim.file = link.file
-        if request.isReplacing, let old = earlier.first { claim.terms = claim.terms.continuing(old.terms) }
+        var postedAt: WallTime?
+        if request.isReplacing, let old = earlier.first {
+            claim.terms = claim.terms.continuing(old.terms)
+            postedAt = try await node.current().dateOfConfinement(of: old.file)
+        }
         return LinkPost(
-            arrival: Arrival(file: file, link: link, claim: claim), isReplacing: false,
+            arrival: Arrival(file: file, link: link, claim: claim, postedAt: postedAt), isReplacing: false,
             replaced: request.isReplacing ? earlier : [])
     }
 }

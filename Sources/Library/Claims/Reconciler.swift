@@ -12,6 +12,8 @@ struct Arrival: Sendable {
     let link: PrivateLink?
     /// The claim that the file is about to get.
     let claim: Claim
+    /// Set if its posting has to keep the date of an earlier one.
+    var postedAt: WallTime?
 
     var id: FileID { claim.file }
 }
@@ -102,7 +104,7 @@ final class Reconciler: Sendable {
             let wanted = WantedPosting(for: [arrival.claim], by: own, usualCopies: try node.host.usualCopies, at: now())
         else { throw AdminError(.unusable, "“\(arrival.claim.name)” has expired while it was being posted.") }
         let content = (arrival.file.digests.length, arrival.file.sha256, arrival.link?.key.sha256)
-        return try draft(of: arrival.id, content, wanted, postedAt: now(), sequence: sequence)
+        return try draft(of: arrival.id, content, wanted, postedAt: arrival.postedAt ?? now(), sequence: sequence)
     }
 
     // MARK: -

@@ -1,6 +1,7 @@
+import Catalogue
 import Membership
 import Overlay
-import Primitives
+public import Primitives
 
 // The charter of the network: whether the network is open, and who the founder's deputies are.
 
@@ -9,6 +10,15 @@ extension NodeSnapshot {
         CharterView(
             founder: name(of: facts.network), isOpen: rules.isOpen ?? facts.isOpen,
             deputies: rules.deputies.map { name(of: $0) })
+    }
+
+    /// When a private file was posted here, if nodes have joined since. They may have come in a merge, and this date then keeps
+    /// the file from them, so a new key for the file has to keep it too.
+    public func dateOfConfinement(of file: FileID) -> WallTime? {
+        guard file.isPrivate, let postedAt = posting(here: file)?.postedAt else { return nil }
+        let nodes = [overlay.membership.own] + overlay.membership.members
+        let hasGrown = nodes.contains { $0.card.value.certificate.map { $0.issuedAt >= postedAt } ?? false }
+        return hasGrown ? postedAt : nil
     }
 
     var needsDeputy: Bool {

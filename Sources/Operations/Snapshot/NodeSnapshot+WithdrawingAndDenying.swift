@@ -62,7 +62,9 @@ extension NodeSnapshot {
         let others = overlay.catalogue.postingsByOthers(of: file).map { name(of: $0.publisher) }
         let holders = others.isEmpty ? detail.holders.filter { !$0.isThisNode } : []
         let away = holders.count { !$0.isAlive }
-        let unheard = holders.isEmpty && others.isEmpty ? unheard(of: posting) : []
+        let unheard =
+            holders.isEmpty && others.isEmpty
+            ? unheard(of: posting) + (facts.move?.leftBehind ?? []).prefix(Self.namedLimit) : []
         return WithdrawnView(
             id: file, name: detail.file.name, holders: holders.count, otherPublishers: others.isEmpty ? nil : others,
             otherNames: facts.history.otherNames(of: file, besides: detail.file.name),

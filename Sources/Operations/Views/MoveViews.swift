@@ -49,7 +49,10 @@ public struct MoveReport: Codable, Equatable, Sendable {
             (.follows, "Follows within seconds"),
             (.away, "Does not answer now, and follows on its return if it runs version 0.4 or later"),
             (.decidesAlone, "Follows only when its operator runs `\(program) network --follow`"),
-            (.tooOld, "Too old to follow, and left behind until it is updated to version 0.4"),
+            (
+                .tooOld,
+                "Too old to follow; until it is updated to version 0.4, it stays behind and serves even withdrawn files"
+            ),
         ]
         return sentences
             + outlooks.compactMap { outlook, text in

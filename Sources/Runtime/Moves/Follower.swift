@@ -71,10 +71,14 @@ struct Follower: Sendable {
 
     /// Returns false if no member has gone there yet.
     private func go(by vote: MoveVote, isDecided: Bool, _ membership: MembershipProtocol) async throws -> Bool {
-        guard vote.destination != desk.own else {
+        if vote.destination == desk.own {
             guard isDecided, !vote.isMerge, !desk.earlier.haveFounder(desk.own) else { return false }
-            try await change.found()
-            return true
+            // A node from an older backup may have founded its network already, and needs that network's key.
+            await ask(membership.fellows.filter(\.isPresent), among: membership)
+            if !desk.state.withLock({ $0.moved.values.contains(desk.own) }) {
+                try await change.found()
+                return true
+            }
         }
         // The network may have moved on while this node was away.
         var path = [vote]

@@ -67,7 +67,9 @@ final class MoveDesk: MoveBackend {
 
     /// Takes what a member has answered.
     func note(_ answer: MoveAnswer, from member: NodeID, among membership: MembershipProtocol) async throws {
+        // This node may have moved while it was waiting for the answer.
         let network = membership.rules.founder
+        guard network == self.network else { return }
         let known = Dictionary(votes.map { ($0.voter, $0.version) }) { max($0, $1) }
         var voters: Set<NodeID> = []
         // Only one signature is checked for each voter.

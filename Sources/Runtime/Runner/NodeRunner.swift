@@ -128,7 +128,7 @@ struct NodeRunner {
             membership, isOpen: isOpen, seenAs: try database.setting(Joiner.seenAs).flatMap { IPAddress($0) })
 
         statementVerifier = Transport.StatementVerifier(founder: membership.founder)
-        // Records of the earlier network may still have been on their way to the disk when this node moved.
+        // Certificates of an earlier network stay, and its cards may have been on their way to the disk during the move.
         let memberCertificates = try database.certificates().filter { [membership] in
             $0.value.network == membership.founder
         }

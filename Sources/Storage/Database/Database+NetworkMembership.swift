@@ -51,7 +51,7 @@ extension Database {
         try transaction { database in
             let founder = try Row.fetchOne(database, sql: "SELECT founder FROM network")
             if try founder?.bytes32(at: 0) != membership.founder.bytes {
-                for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {
+                for table in ["news", "network_statements", "invites", "holder_lists"] {
                     try database.run("DELETE FROM \(table)")
                 }
             }

@@ -124,6 +124,11 @@ def merging(scene: Scene) -> None:
     scene.expect("copies that are new or gone", [offered(node) ^ before for node, before in zip(old + new, copies, strict=True)], [set()] * 6)
     scene.expect("the feeds are the same", [Reading(f"{node.url}/show/feed.xml").finish().body for node in (anna, xena)] == feeds, True)
     scene.expect("the ban stays; the banned node follows", ([outcast in banned(node) for node in old], founder(mallory)), ([True] * 3, "anna"))
+    for node in anna, xena:
+        node.succeed("post", "--private", "--replace", "--replicas=4", str(scene.folder / f"{node.name}-pr.mp3"))
+    until(TIMEOUT, lambda: all("anna-pr.mp3" in offered(node) for node in old) and all("xena-pr.mp3" in offered(node) for node in new), "private files with new keys have copies")
+    time.sleep(SETTLING)
+    scene.expect("who has them", [sorted(name[:4] for name in offered(node) & {"anna-pr.mp3", "xena-pr.mp3"}) for node in old + new], [["anna"]] * 3 + [["xena"]] * 3)
     scene.post(carl, "among-us.mp3", "--wait", "--to", "circle")
     scene.expect("who has a file for the list `circle`", ["among-us.mp3" in offered(node) for node in old + new], [True] * 3 + [False] * 3)
     link, content = scene.post(anna, "hit.mp3", "--wait", "--replicas=5", seconds=10)
