@@ -41,6 +41,10 @@ public final class FileBudgets: Sendable {
         }
     }
 
+    public func isLimited(_ file: FileID) -> Bool {
+        budgets.withLock { $0[file].map { $0.own.limit < BudgetCount.unlimited } ?? false }
+    }
+
     /// Sets the budget of a file that is posted here, or lifts it. What was sent in this period still counts.
     /// - Returns: false if too many files have a budget.
     public func set(_ limit: ByteCount?, for file: FileID, in period: Period) -> Bool {

@@ -150,7 +150,10 @@ extension Connection {
             ) { _ in }
         }
         guard let file = file(link, for: signer) else {
-            if signer == nil, let supported = services.support?.supported(link.file, isSecure: isSecure) {
+            // A file that is blocked here must not fail the readers whom its publisher has just sent.
+            if signer == nil, head.queryValue("via") != nil || services.routing.absence(of: link.file) != .blocked,
+                let supported = services.support?.supported(link.file, isSecure: isSecure)
+            {
                 return answer(supported, at: link)
             }
             return answerUnknownFile(link, isMember: signer != nil, outcome)

@@ -2,8 +2,7 @@ import Claims
 public import Primitives
 
 extension Library {
-    /// Whether a supporter may hold a file whose posting is public. A supporter is told of no budget, so a file with a budget
-    /// stays with the members.
+    /// Whether a supporter may hold a file whose posting is public.
     /// - Parameter account: the one that it supports; nil for the whole node.
     public func maySupport(_ file: FileID, for account: String?) -> Bool {
         guard !isDenied(file) else { return false }

@@ -80,7 +80,8 @@ public struct SupporterView: Codable, Equatable, Sendable {
             case .exhausted: "has no allowance left"
             case .excluded: "excluded for wrong bytes"
             }
-        return "\(condition); holds \(files) of \(terms.files), and has sent \(sent) in this period"
+        return
+            "\(condition); holds \(HumanReadable.count(files, "file", "files"))\(terms.account.map { " of " + $0 } ?? ""), and has sent \(sent) in this period"
     }
 }
 
@@ -102,6 +103,8 @@ public struct SupportedView: Codable, Equatable, Sendable {
     public var state: State
     public var files = 0
     public var stored = ByteCount.zero
+    /// Of the files that are here; nil in `status`.
+    public var links: [String]?
     /// To its readers in this period.
     public var given = ByteCount.zero
     /// Why the last attempt to reach it or to copy a file has failed.

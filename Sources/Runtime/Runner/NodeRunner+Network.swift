@@ -113,7 +113,8 @@ extension NodeRunner {
             support: SupportService(
                 desk: support, offers: SupportOffers(desk: support, sender: ApplicationSender(joiner: joiner)),
                 context: SupporterLink.Context(
-                    choice: SupportedFileChoice(inbox: inbox, library: library, allowance: allowance, roster: roster),
+                    choice: SupportedFileChoice(
+                        inbox: inbox, library: library, allowance: allowance, roster: roster, budgets: budgets),
                     client: client, routing: routing, auditor: auditor(client, buckets), clock: clock,
                     address: { support.address }, logger: logger)))
     }

@@ -51,6 +51,18 @@ struct SupportDesk: Sendable {
         await copies.drop { $0.publisher == publisher }
     }
 
+    /// Deletes the copies that this node may no longer hold, and the oldest files for which it has no room.
+    func tidy() async {
+        guard !publishers.all.isEmpty, let held = await inbox.ask({ $0.catalogue.heldForOthers }) else { return }
+        await copies.drop { !mayHold($0) }
+        var (room, excess) = (room(beside: held), Set<FileID>())
+        for posting in copies.postings.sorted(by: { $0.postedAt < $1.postedAt }) where room < .zero {
+            room += posting.length
+            excess.insert(posting.file)
+        }
+        await copies.drop { [excess] in excess.contains($0.file) }
+    }
+
     var view: SupportView {
         var view = SupportView()
         (view.wantsHelp, view.supporters) = (roster.wantsHelp, roster.views)
@@ -83,12 +95,12 @@ extension SupportDesk: SupportBackend {
     }
 
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
-        guard let id = copies.publisher(of: file), let address = publishers[id]?.address,
-            routing.absence(of: file) != .blocked
-        else { return nil }
+        guard let id = copies.publisher(of: file), let address = publishers[id]?.address else { return nil }
         let posting = copies.posting(of: file).flatMap {
             publishers.contact(with: id).isLeased && mayHold($0) ? $0 : nil
         }
+        // It has to be deleted, and the publisher has to learn that.
+        if copies.posting(of: file).map(mayHold) == false { fetching.wake() }
         return SupportedFile(
             posting.map(RoutingFile.init(supporting:)), home: (isSecure ? address.secureURL : nil) ?? address.url)
     }
@@ -112,7 +124,7 @@ extension SupportDesk: SupportBackend {
             if posting.length <= min(room(beside: held), report.lendable) { copies.want(posting) }
         }
         if !order.take.isEmpty { fetching.wake() }
-        report.room = room(beside: held)
+        report.room = max(.zero, room(beside: held))
         copies.list(for: publisher, after: order.known, in: &report)
         return card.identity.sign(report).value.wireBytes
     }
@@ -138,8 +150,9 @@ extension SupportDesk: SupportBackend {
     }
 
     /// Copies for members and for supported publishers share the setting `disk`.
-    private func room(beside heldForMembers: ByteCount) -> ByteCount {
+    /// The result is negative if the operator has lowered it below what is here.
+    func room(beside heldForMembers: ByteCount) -> ByteCount {
         let (free, held) = ((try? folder.freeDisk()) ?? .zero, heldForMembers + copies.size)
-        return max(.zero, min(free, settings.diskBudget(free: free, held: held) - held))
+        return min(free, settings.diskBudget(free: free, held: held) - held)
     }
 }

@@ -15,7 +15,17 @@ struct SupportOffers: SupportOperations {
 
     private var publishers: SupportedPublishers { desk.publishers }
 
-    func view() -> SupportView { desk.view }
+    /// With the files, which would be too many for `status`.
+    func view() -> SupportView {
+        var view = desk.view
+        let postings = desk.copies.postings.sorted { ($0.name, $0.file) < ($1.name, $1.file) }
+        for (index, publisher) in view.supported.enumerated() {
+            view.supported[index].links = postings.filter { $0.publisher == publisher.node.id }.map {
+                publisher.url + PeerProtocol.path(of: $0.file, name: $0.name)
+            }
+        }
+        return view
+    }
 
     func offer(_ offer: SupportOffer) async throws -> SupportedView {
         let (message, invite) = try (ApplicationSender.checked(offer.message), Self.invite(in: offer.link))
@@ -36,9 +46,23 @@ struct SupportOffers: SupportOperations {
             node: NodeReference(id: answer.member, name: answer.name), address: NodeAddress(answer.url),
             account: answer.account.isEmpty ? nil : answer.account, support: support, message: message,
             state: answer.decision == .accepted ? .serving : .waiting, since: SystemClock.wallTime)
-        try await publishers.change(answer.member) { $0 = publisher }
-        publishers.contacts.withLock { $0[answer.member]?.askedAt = .now }
+        try await keep(publisher)
         return desk.view(of: publisher)
+    }
+
+    /// Another node at the same address is the publisher's earlier identity, whose postings have ended.
+    private func keep(_ publisher: SupportedPublisher) async throws {
+        for earlier in publishers.all
+        where earlier.address.url == publisher.address.url && earlier.node.id != publisher.node.id {
+            try await forget(earlier.node.id)
+        }
+        try await publishers.change(publisher.node.id) { $0 = publisher }
+        publishers.contacts.withLock { $0[publisher.node.id]?.askedAt = .now }
+    }
+
+    private func forget(_ id: NodeID) async throws {
+        try await publishers.change(id) { $0 = nil }
+        await desk.copies.drop { $0.publisher == id }
     }
 
     func change(_ change: SupportChange) async throws -> SupportView {
@@ -53,8 +77,7 @@ struct SupportOffers: SupportOperations {
             if let publisher = publishers[id], publisher.isPartner {
                 _ = try? await submit(to: publisher, isWithdrawn: true)
             }
-            try await publishers.change(id) { $0 = nil }
-            await desk.copies.drop { $0.publisher == id }
+            try await forget(id)
         }
         return desk.view
     }
@@ -89,6 +112,16 @@ struct SupportOffers: SupportOperations {
                 try? await publishers.change(id) { if $0?.state == .waiting { $0?.state = .serving } }
             }
             guard decision == .waiting else { return }
+        } catch .refused(status: 421, _) where publisher.state == .serving {
+            // The publisher may have a new identity. Then it still knows this node, and this node knows it by its address, as at first.
+            if let answer = try? await submit(to: publisher, isWithdrawn: false, isKnown: false),
+                answer.decision == .accepted
+            {
+                var successor = publisher
+                successor.node = NodeReference(id: answer.member, name: answer.name)
+                return try await keep(successor)
+            }
+            problem = "Another node answers at its address."
         } catch {
             problem = "At the last attempt, \(error)."
         }
@@ -96,13 +129,15 @@ struct SupportOffers: SupportOperations {
         if now - publisher.since > patience, !Task.isCancelled { try await desk.end(id, as: .expired) }
     }
 
-    private func submit(to publisher: SupportedPublisher, isWithdrawn: Bool) async throws(JoinFailure)
+    private func submit(to publisher: SupportedPublisher, isWithdrawn: Bool, isKnown: Bool = true)
+        async throws(JoinFailure)
         -> ApplicationAnswer
     {
         var application = sender.application(publisher.message)
         (application.support, application.isWithdrawn) = (publisher.support, isWithdrawn)
         application.support?.isReturning = publisher.state == .serving
-        return try await sender.joiner.client.submit(application, to: publisher.node.id, at: publisher.address.url)
+        return try await sender.joiner.client.submit(
+            application, to: isKnown ? publisher.node.id : nil, at: publisher.address.url)
     }
 
     // MARK: -

@@ -34,8 +34,9 @@ struct SupportService: Service {
     }
 
     private func keepFetching() async {
+        desk.fetching.wake()
         while await desk.fetching.next(after: .seconds(60)) != nil {
-            if !desk.publishers.all.isEmpty { await desk.copies.drop { [desk] in !desk.mayHold($0) } }
+            await desk.tidy()
             while let posting = desk.copies.nextWanted, !Task.isCancelled {
                 var problem: String?
                 do {

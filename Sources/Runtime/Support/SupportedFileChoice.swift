@@ -1,5 +1,6 @@
 import Allowance
 import Catalogue
+import Edge
 import Library
 import Operations
 import Overlay
@@ -13,6 +14,7 @@ struct SupportedFileChoice: Sendable {
     let library: Library
     let allowance: LockedAllowance
     let roster: SupporterRoster
+    let budgets: FileBudgets
 
     /// Downloads count for so many days.
     private static let days = 30
@@ -58,7 +60,8 @@ struct SupportedFileChoice: Sendable {
     }
 
     private func mayHold(_ posting: Posting, for account: String?) -> Bool {
-        posting.isForSupporters && posting.expires ?? .latest > SystemClock.wallTime
+        // A supporter is not told how much of a budget is spent.
+        posting.isForSupporters && !budgets.isLimited(posting.file) && posting.expires ?? .latest > SystemClock.wallTime
             && library.maySupport(posting.file, for: account)
     }
 }

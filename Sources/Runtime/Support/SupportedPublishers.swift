@@ -6,7 +6,7 @@ import Transport
 
 /// A publisher that this node supports, or has offered to.
 struct SupportedPublisher: Codable, Equatable, Sendable {
-    let node: NodeReference
+    var node: NodeReference
     var address: NodeAddress
     /// Nil for all its public files.
     var account: String?

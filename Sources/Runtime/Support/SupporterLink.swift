@@ -1,5 +1,6 @@
 import Catalogue
 import Edge
+import Library
 import Logging
 import Membership
 import Operations
@@ -66,7 +67,8 @@ struct SupporterLink {
         var (last, pause) = (roster[id], Duration.zero)
         while await timer.next(after: pause) != nil, let supporter = roster[id], !supporter.isExcluded {
             last = supporter
-            await step(supporter)
+            // A restored node would take away the files that are newer than its backup.
+            if context.choice.library.gate.isOpen { await step(supporter) }
             timer.checked()
             pause = .seconds(1)
         }

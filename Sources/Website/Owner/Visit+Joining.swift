@@ -22,12 +22,13 @@ extension Visit {
         }
         let change =
             view.isOn
-            ? action("Take no new requests", "requests", on: "off") : action("Take requests", "requests", on: "on")
+            ? action("Take no new requests to become a member", "requests", on: "off")
+            : action("Let others ask to become members", "requests", on: "on")
         return .section(
-            "Requests to join",
+            "Requests and offers",
             view.isOn
                 ? "Others can ask with “potluck join --ask” and any link of this node. Names and messages are their own claims."
-                : "You can let strangers ask to join, and decide on each.",
+                : "You can let strangers ask to join, and decide on each. Offers of supporters appear here too.",
             "\(markup: .list(items))\(markup: change)")
     }
 

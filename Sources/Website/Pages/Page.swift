@@ -83,7 +83,7 @@ extension Page {
         let torrent: Markup? = error.seededTorrent.map {
             #"<p><a class="button" href="\#($0)">\#(language.word(.torrentOffer))</a></p><p>\#(language.word(.torrentPrivacy))</p>"#
         }
-        let help = problem == .unavailable ? appeal?.markup(for: nil, in: language, isOpen: true) : nil
+        let help = problem == .unavailable ? appeal?.markup(for: nil, in: language, isRefusal: true) : nil
         self.init(
             title: headline, lead: "\(advice) \(retry)",
             content:

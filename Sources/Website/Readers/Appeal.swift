@@ -15,7 +15,7 @@ extension Website {
         }
 
         /// - Parameter account: whose page it is; nil for a page of the whole node.
-        func markup(for account: String?, in language: any ReaderLanguage, isOpen: Bool = false) -> Markup {
+        func markup(for account: String?, in language: any ReaderLanguage, isRefusal: Bool = false) -> Markup {
             let names: [Markup] = supporters.filter { account == nil || $0.account ?? account == account }.enumerated()
                 .map {
                     "\($0 == 0 ? "" : ", ")<bdi>\($1.name)</bdi>"
@@ -28,12 +28,12 @@ extension Website {
             }
             let content: Markup = """
                 <p class="take">\(language.word(.helpAdvice))</p>
-                <pre><code>sudo apt install ./potluck_*.deb
-                sudo potluck join --support \(isPlain ? link : "'\(link.replacing("'", with: "%27"))'")</code></pre>
+                <ol><li><code>sudo apt install ./potluck_*.deb</code></li>
+                <li><code>sudo potluck join --support \(isPlain ? link : "'\(link.replacing("'", with: "%27"))'")</code></li></ol>
                 <p class="take">\(language.word(.helpTerms))</p>
                 """
             return
-                "\(markup: .folded(language.word(.helpHeading), isOpen: isOpen, content))\(if: !names.isEmpty, thanks)"
+                "\(markup: .folded(language.word(.helpHeading), isOpen: isRefusal, content))\(if: !names.isEmpty && !isRefusal, thanks)"
         }
     }
 }

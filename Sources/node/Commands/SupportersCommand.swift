@@ -51,7 +51,10 @@ struct SupportersCommand: AsyncParsableCommand {
                 Terminal.print(
                     "\(supporter.node.shown) (\(supporter.node.id.short)), at \(supporter.url): \(supporter.summary).")
             }
-            for publisher in view.supported { Terminal.print(publisher.sentence(option: option)) }
+            for publisher in view.supported {
+                Terminal.print(publisher.sentence(option: option))
+                for link in publisher.links ?? [] { Terminal.print("  " + link) }
+            }
             if stop != nil {
                 return Terminal.print("This node has stopped supporting that publisher, and has deleted its files.")
             }

@@ -119,6 +119,25 @@ def failing(scene: Scene) -> None:
     scene.expect("it stops: its files, the publisher's supporters", (held(ben), supporter_of(anna)), (set(), {}))
 
 
+def changing(scene: Scene) -> None:
+    """The publisher and the supporter change their minds."""
+    _, anna = scene.network("xena", "anna")
+    files = dict(scene.post(anna, f"{name}.mp3", seconds=60) for name in ("limited", "blocked", "early", "late"))
+    _, blocked, early, late = files
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: len(held(ben)) == 4 and serves(ben, blocked, files[blocked]), "it serves the files")
+    scene.expect("`supporters` lists them", set(ben.ask("supporters")["supported"][0]["links"]), set(files))
+    anna.succeed("post", "--replace", "--budget", "1GB", str(scene.folder / "limited.mp3"))
+    ben.succeed("deny", "--legal", blocked)
+    scene.expect("readers of a file that it blocks", read(blocked, files[blocked], 30)[0], {"right"})
+    until(TIMEOUT, lambda: held(ben) == {file_id(early), file_id(late)}, "it deletes that file, and one with a new budget")
+    anna.succeed("renew-identity")
+    ben.stop()
+    ben.start("run", "--disk", "1500kB")
+    until(TIMEOUT, lambda: ben.is_up() and held(ben) == {file_id(late)} and serves(ben, late, files[late]), "with less disk, it serves the publisher's new identity")
+    scene.expect("the publishers that it supports", len(ben.ask("supporters")["supported"]), 1)
+
+
 def rescuing(scene: Scene) -> None:
     """The publisher's share is spent, and the supporter serves on."""
     [anna] = scene.network("anna")
@@ -199,4 +218,4 @@ def trespassing(scene: Scene) -> None:
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play([helping, failing, rescuing, lying, trespassing], program, folder, figures)
+    play([helping, failing, changing, rescuing, lying, trespassing], program, folder, figures)
