@@ -116,21 +116,25 @@ final class StoreMover: Sendable {
         guard target != nil || context.remote.storedCount > 0 else { return [] }
         let ofSources = try await context.writeQueue.perform { try $0.filesOfSourcesAlone() }
         guard let catalogue = await context.inbox.ask({ $0.catalogue }) else { throw CancellationError() }
-        return await DispatchQueue.global().perform { [context] in
+        return await DispatchQueue.global().perform { [self] in
             catalogue.entries.stored.compactMap { file in
                 guard let posting = catalogue.entries.posting(of: file), posting.length > .zero else { return nil }
                 let wanted = catalogue.isPosted(here: file) ? target : nil
                 let isMisplaced =
                     switch context.remote[file] {
                     case .source: false
-                    case .store(let url):
-                        wanted != .store(url) || faulty.contains(file) || (try? context.folder.length(of: file)) != nil
+                    case .store(let url): wanted != .store(url) || !isSettled(file, faulty: faulty)
                     case nil:
                         wanted != nil && !ofSources.contains(file) && context.folder.target(of: file) == nil
                     }
                 return isMisplaced ? (file, posting.length) : nil
             }
         }
+    }
+
+    /// Whether a file's object is sound, and has no second copy on the disk.
+    private func isSettled(_ file: FileID, faulty: Set<FileID>) -> Bool {
+        !faulty.contains(file) && (try? context.folder.length(of: file)) == nil
     }
 
     private func move(_ file: FileID) async throws {
@@ -144,7 +148,10 @@ final class StoreMover: Sendable {
             })
         else { return }
         let (target, name) = (isOwn ? try await store.located(store.target()) : nil, manifest.posting.name.excerpt)
-        guard target != nil || context.remote[file] != nil else { return }
+        // A post that was under way when the files were listed has put it there. Reading it again would cost allowance.
+        guard context.remote[file] != target?.location || target != nil && !isSettled(file, faulty: store.lost) else {
+            return
+        }
         guard route?.own ?? .complete == .complete else {
             // A backup may be older than the file's move.
             guard let target, try await target.holds(manifest) else {
