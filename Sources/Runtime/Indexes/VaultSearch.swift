@@ -23,6 +23,8 @@ struct VaultSearch: Sendable {
 
     /// How many members hold a vault.
     static let holderCount = 3
+    /// How often a version may be replaced while it is being fetched.
+    private static let replacementLimit = 5
 
     /// How long a member or a bucket may take for its pointer.
     private let patience: Duration
@@ -119,9 +121,35 @@ struct VaultSearch: Sendable {
 
     // MARK: Fetching
 
-    /// Makes the newest version the current one in the store.
+    /// Makes the newest version the current one in the store. A copy that is still in service may replace that version
+    /// meanwhile, and delete its blocks; the search then goes on with the replacement.
     /// - Parameter progress: gets the bytes so far, and those of all.
     func fetch(into store: IndexStore, progress: (ByteCount, ByteCount) -> Void = { _, _ in }) async throws -> Finding {
+        var search = self
+        for _ in 0..<Self.replacementLimit {
+            do { return try await search.fetchNewest(into: store, progress: progress) } catch {
+                guard await search.findsNewer() else { throw error }
+            }
+        }
+        return try await search.fetchNewest(into: store, progress: progress)
+    }
+
+    /// Asks the places that have the newest version once more.
+    private mutating func findsNewer() async -> Bool {
+        let newest = findings[0].pointer
+        var members: [VaultAnswer.Referral] = []
+        for finding in findings where finding.pointer.root == newest.root {
+            switch finding.place {
+            case .member(let member): members.append(member)
+            case .bucket(let vault): try? await ask(vault)
+            }
+        }
+        asked.subtract(members.map(\.id))
+        await ask(members, followingReferrals: false)
+        return findings[0].pointer.root != newest.root
+    }
+
+    private func fetchNewest(into store: IndexStore, progress: (ByteCount, ByteCount) -> Void) async throws -> Finding {
         var (fetched, failure) = (ByteCount.zero, (any Error)?.none)
         for finding in findings where finding.pointer.root == findings[0].pointer.root {
             let pointer = findings[0].pointer

@@ -102,7 +102,8 @@ class Proxy:
         self.endpoint = f"http://127.0.0.1:{self.port}"
         self.fault: Fault | None = None
         self.faults_left = 0.0
-        self.on_request: Callable[[], object] = lambda: None
+        # Gets the method and the path.
+        self.on_request: Callable[[str, str], object] = lambda *_: None
         # "bytes" of objects that the bucket has sent, its "refusals", and the "parts" that it has received.
         self.counts: Counter[str] = Counter()
         self.lock = threading.Lock()
@@ -150,7 +151,7 @@ class Relay(BaseHTTPRequestHandler):
 
     def relay(self) -> None:
         proxy, length = self.server.proxy, int(self.headers.get("Content-Length", 0))
-        proxy.on_request()
+        proxy.on_request(self.command, self.path)
         body = self.rfile.read(length)
         while proxy.fault is Fault.HANGING:
             time.sleep(0.05)

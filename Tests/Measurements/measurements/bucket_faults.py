@@ -206,7 +206,7 @@ def kills(scene: Scene) -> None:
 
 def after_requests(scene: Scene, count: int) -> threading.Event:
     is_due, numbers = threading.Event(), itertools.count(1)
-    scene.proxy.on_request = lambda: is_due.set() if next(numbers) == count else None
+    scene.proxy.on_request = lambda *_: is_due.set() if next(numbers) == count else None
     return is_due
 
 

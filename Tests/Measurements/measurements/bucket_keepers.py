@@ -2,6 +2,7 @@
 
 import random
 import shutil
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -67,6 +68,27 @@ def copies_of_node(scene: Scene) -> None:
         node.succeed("unpost", second)
         scene.expect_cause(node, "take-over")
         expect("  files that the other one has deleted", scene.not_stored({second: files[second]}), [])
+
+
+def replaced_vault(scene: Scene) -> None:
+    """The node in service saves a new version just when a restored copy has begun to fetch the last one."""
+    [node] = scene.network()
+    scene.set_store(node)
+    backup = back_up(scene, node)
+    files = scene.post(node, SMALL)
+    recovery.wait_until_saved(node, 0)
+    is_first = threading.Semaphore()
+
+    def replace(method: str, path: str) -> None:
+        if method == "GET" and path.endswith(".block") and is_first.acquire(blocking=False):
+            files.update(scene.post(node, SMALL))
+            until(TIMEOUT, lambda: path[-58:] not in str(scene.bucket.objects("store/")), "the block is deleted")
+
+    scene.proxy.on_request = replace
+    with copy_of(scene, backup) as copy:
+        until(TIMEOUT, lambda: "Caught up" in copy.log.read_text(), "the copy catches up")
+        scene.figures.expect("a copy catches up with a vault that is replaced meanwhile", len(copy.ask("list")), 2)
+        scene.figures.expect("  it has said that it cannot", "cannot be fetched" in copy.log.read_text(), False)
 
 
 def copy_of_bucket(scene: Scene) -> None:
