@@ -49,6 +49,7 @@ extension NetworkTests {
                 try await eventually("the accepted node joins", within: .seconds(180)) {
                     try await guest.succeed(["status"]).contains("1 other member answers")
                 }
+                await guest.stop()
             }
         }
 
