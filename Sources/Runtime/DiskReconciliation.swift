@@ -1,6 +1,7 @@
 import Catalogue
 import Dispatch
 import Logging
+import Overlay
 import Primitives
 import Storage
 import Synchronization
@@ -31,11 +32,12 @@ struct DiskReconciliation {
 
     /// Reads the records of all files, and corrects them by what is on the disk.
     func restoreFiles(of own: NodeID) throws -> (files: KnownFiles, incomplete: [Holding]) {
-        var (batch, incomplete) = ([Holding](), [Holding]())
+        var (batch, incomplete, returned) = ([Holding](), [Holding](), [Holding]())
         let table = FileTableBuilder(own: own)
-        let lengths = survey?.take()
+        let (lengths, orphans) = (survey?.take(), folder.orphans())
         try database.visitHoldings { stored throws(StorageError) in
             var holding = stored
+            if holding.isOwn, orphans.contains(holding.file), takeBack(&holding) { returned.append(holding) }
             try check(&holding, length: lengths?[holding.file])
             batch.append(holding)
             if batch.count == FileTableBuilder.batchSize { table.add(exchange(&batch, with: [])) }
@@ -43,9 +45,22 @@ struct DiskReconciliation {
             return true
         }
         table.add(batch)
+        if !returned.isEmpty { try database.write(returned.map { .holding(.holding($0)) }) }
         let files = table.finish()
         if (try? folder.checkMounted()) != nil { try clear(lengths?.ids ?? folder.files(), keeping: files.entries) }
         return (files, incomplete)
+    }
+
+    /// A restored node sets a file aside when a member reports newer terms. If it then catches up with records that have
+    /// these terms, it needs the bytes again.
+    private func takeBack(_ holding: inout Holding) -> Bool {
+        let manifest = holding.manifest.value
+        guard (try? folder.takeBack(holding.file)) == true, let (sha256, damaged) = try? folder.examine(manifest)
+        else { return false }
+        holding.pieces = Bitfield(count: holding.pieces.count)
+        for piece in Set(manifest.pieces.indices).subtracting(damaged) { holding.pieces.insert(piece..<piece + 1) }
+        holding.sha256 = damaged.isEmpty ? sha256 : nil
+        return true
     }
 
     /// Compares a file's record with the disk. If the file has the wrong length, its pieces are marked as missing, so

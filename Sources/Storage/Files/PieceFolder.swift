@@ -80,6 +80,21 @@ public struct PieceFolder: LocalFileOpener {
         try makeFile(notePath(of: file), Array(note.utf8), mode: 0o600)
     }
 
+    /// Undoes `setAside`. Returns whether bytes have come back; they do so only if the folder has no others of the file.
+    public func takeBack(_ file: FileID) throws(StorageError) -> Bool {
+        try removeFile(notePath(of: file))
+        let source = orphansPath + "/" + file.description
+        guard access(source, F_OK) == 0, try length(of: file) == nil else { return false }
+        try makeFolder(of: file)
+        guard rename(source, path(of: file)) == 0 else { throw StorageError(code: errno, path: source) }
+        return true
+    }
+
+    /// The files that have bytes or a note in `orphansPath`.
+    public func orphans() -> Set<FileID> {
+        Set(((try? names(in: orphansPath)) ?? []).compactMap { FileID(String($0.prefix { $0 != "." })) })
+    }
+
     public func hasNote(about file: FileID) -> Bool { access(notePath(of: file), F_OK) == 0 }
 
     private func notePath(of file: FileID) -> String { "\(orphansPath)/\(file).txt" }

@@ -138,7 +138,7 @@ def restricted_after_backup(scene: Scene) -> None:
     scene.expect_soon("  and gives up a restricted one", lambda: len(node.holders(link)) == 1)
     node.stop()
     shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "100MB", backup)
+    node.succeed("restore", "--used", "100MB", "--no-catch-up", backup)
     node.restart()
     note = node.data / "files" / "orphans" / f"{scene.file_id(link)}.txt"
     scene.expect_soon("after `restore`, a note leads to its object", note.exists)

@@ -236,17 +236,32 @@ def member_is_away(scene: ClaimScene, figures: Figures) -> None:
     until(TIMEOUT, member.is_up, "the member answers")
 
 
-def restricted_after_backup(scene: ClaimScene, figures: Figures) -> None:
-    audio, node, archive = mp3(5), scene.node, str(scene.root / "backup.tar")
-    link = scene.post("restricted.mp3", audio)
+def restore_before_restriction(scene: ClaimScene, name: str, *options: str) -> tuple[bytes, str]:
+    """Goes back to before a file got a narrower list. Returns the file and its link."""
+    audio, node, archive = mp3(5), scene.node, str(scene.root / f"{name}.tar")
+    link = scene.post(name, audio)
     wait_for_copy(scene, link)
     node.succeed("backup", archive)
-    scene.post("restricted.mp3", audio, "--replace", "--to", LIST)
+    scene.post(name, audio, "--replace", "--to", LIST)
     until(TIMEOUT, lambda: member_files(scene).get(file_id(link)) != "complete", "the member gives up its copy")
+    until(TIMEOUT, lambda: is_saved(scene), "the member has the later claim")
     node.stop()
     shutil.rmtree(node.data)
-    node.succeed("restore", "--used", "1GB", archive)
+    node.succeed("restore", "--used", "1GB", *options, archive)
     scene.start()
+    return audio, link
+
+
+def restricted_after_backup(scene: ClaimScene, figures: Figures) -> None:
+    audio, link = restore_before_restriction(scene, "narrowed.mp3")
+    figures.expect("a node that catches up serves a file with a narrower list", scene.get(link).body == audio, True)
+    figures.expect("  it misses files", scene.node.troubles("lostFiles"), [])
+    wait_for_copy(scene, scene.post("later.mp3", mp3(5)))
+    figures.expect("  the member outside the list has it", member_files(scene).get(file_id(link)) == "complete", False)
+
+
+def restricted_without_vault(scene: ClaimScene, figures: Figures) -> None:
+    (audio, link), node = restore_before_restriction(scene, "restricted.mp3", "--no-catch-up"), scene.node
     until(TIMEOUT, lambda: "restricted.mp3" in node.command("status").stdout, "status names the ended file")
     figures.expect("a restored backup does not undo a narrower list", scene.get(link).status in GONE, True)
     set_aside = node.data / "files" / "orphans" / file_id(link)
@@ -354,5 +369,5 @@ SCENES: list[Callable[[ClaimScene, Figures], None]] = [
     unreleased, budget, counts, revoked_token, full_stop, changed_terms, two_collections, renewed_link,
     member_posts_too, budget_of_shared_link, drafts_of_one_name, emptied_folder, denied_by_other_links,
     replaced_by_draft, member_posts_draft, denied_at_holder, member_is_away, other_owner_after_backup,
-    other_owner_without_vault, source_after_backup, restricted_after_backup,
+    other_owner_without_vault, source_after_backup, restricted_after_backup, restricted_without_vault,
 ]  # fmt: skip

@@ -1,0 +1,44 @@
+import Catalogue
+import Foundation
+import Logging
+import Overlay
+@_spi(Verification) import Primitives
+import Storage
+import Testing
+
+@testable import Runtime
+
+@Suite struct DiskReconciliationTests {
+    @Test(arguments: [false, true])
+    func `a posted file that was set aside comes back, as far as it is sound`(isDamaged: Bool) throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: "orphans-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let data = try DataDirectory(creating: path)
+        let (database, folder) = (try Database(at: data.databasePath), try PieceFolder(at: data.filesPath))
+        var content = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+        var hasher = FileHasher()
+        content.withUnsafeBytes { hasher.update($0) }
+        let digests = hasher.finish()
+        let posting = try #require(
+            Posting(
+                file: digests.fileID, publisher: NodeID(.zero), length: digests.length, name: "a", mediaType: "a/b",
+                sha256: .zero, audience: .network, replicas: 1, postedAt: WallTime(milliseconds: 1), expires: nil,
+                sequence: 1))
+        let manifest = Manifest(posting: posting, pieces: digests.pieces)
+        let holding = Holding(
+            manifest: Verified(checked: manifest), pieces: Bitfield(count: manifest.pieces.count), sha256: nil,
+            isOwn: true)
+        try database.write([.holding(.holding(holding))])
+        if isDamaged { content[0] ^= 1 }
+        try folder.setAside(manifest.file, leaving: "A note.")
+        try Data(content).write(to: URL(filePath: "\(folder.orphansPath)/\(manifest.file)"))
+
+        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: Logger(label: "test"))
+        let incomplete = try reconciliation.restoreFiles(of: manifest.posting.publisher).incomplete
+
+        #expect(incomplete.map(\.file) == (isDamaged ? [manifest.file] : []))
+        let stored = try #require(try database.load().holdings.first)
+        #expect(manifest.pieces.indices.filter { !stored.pieces.contains($0..<$0 + 1) } == (isDamaged ? [0] : []))
+        #expect(try !folder.hasOrphans() && folder.files() == [manifest.file])
+    }
+}
