@@ -29,7 +29,7 @@ public struct PeerHandshake: Equatable, Sendable {
     /// A client that knows version 2 is upgraded to it; libtorrent sometimes insists on that.
     func reply(from node: NodeID, _ hashes: InfoHashes) -> [UInt8] {
         let infoHash = knowsVersion2 ? Array(hashes.v2.array.prefix(InfoHashes.length)) : infoHash
-        let features: [UInt8] = [0, 0, 0, 0, 0, Self.featureBit, 0, Self.featureBit]
+        let features: [UInt8] = [0, 0, 0, 0, 0, Self.featureBit, 0, hashes.isHybrid ? Self.featureBit : 0]
         return Array(
             [Self.title, features, infoHash, Array("-PL0100-".utf8), Array(node.bytes.array.prefix(12))].joined())
     }

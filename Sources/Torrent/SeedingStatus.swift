@@ -1,19 +1,40 @@
 import Catalogue
 public import Primitives
 
+/// The raw value is the version of a `TorrentName` on the wire, so a node that does not know a kind refuses the question.
+public enum TorrentKind: UInt8, CaseIterable, Sendable {
+    /// For BitTorrent v1 and v2 at once. Some clients cannot read it.
+    case hybrid = 1
+    /// For BitTorrent v1 alone, which all clients read.
+    case version1 = 2
+
+    fileprivate var mark: String { self == .version1 ? ".v1" : "" }
+}
+
 /// What determines a torrent. A node sends it to a holder to ask for its `SeedingStatus`.
 public struct TorrentName: Hashable, Sendable {
     public let file: FileID
     /// Bytes, since Swift takes differently composed letters for equal, and hashes do not.
     private let bytes: [UInt8]
+    public var kind: TorrentKind
 
     /// Nil if no file can have this name.
-    public init?(_ file: FileID, _ name: some Sequence<UInt8>) {
+    public init?(_ file: FileID, _ name: some Sequence<UInt8>, kind: TorrentKind = .hybrid) {
         guard String(validating: name, as: UTF8.self).map(Posting.isName) == true else { return nil }
-        (self.file, bytes) = (file, Array(name))
+        (self.file, bytes, self.kind) = (file, Array(name), kind)
+    }
+
+    /// Reads `inLinks`. An empty name stands for the posted one.
+    public init?(_ file: FileID, inLink name: some Collection<UInt8>, postedAs posted: String) {
+        let mark = TorrentKind.version1.mark.utf8
+        let isMarked = name.suffix(mark.count).elementsEqual(mark) && !name.elementsEqual(posted.utf8)
+        let given = name.dropLast(isMarked ? mark.count : 0)
+        self.init(file, given.isEmpty ? Array(posted.utf8) : Array(given), kind: isMarked ? .version1 : .hybrid)
     }
 
     public var name: String { String(decoding: bytes, as: UTF8.self) }
+    /// As the links to the torrent and to its tracker have it.
+    public var inLinks: String { name + kind.mark }
 }
 
 /// What a holder does for a torrent.
@@ -33,19 +54,17 @@ public struct SeedingStatus: Equatable, Sendable {
 }
 
 extension TorrentName: WireCodable {
-    /// It also decides the form of the answer.
-    private static let version: UInt8 = 1
-
     public func encode(into writer: inout WireWriter) {
-        writer.write(Self.version)
+        writer.write(kind.rawValue)
         writer.write(file)
         writer.write(counted: bytes)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         let version = try reader.uint8()
-        guard version == Self.version else { throw .unknownVersion(version) }
-        guard let name = try Self(reader.fileID(), reader.counted(limit: Posting.nameLimit, what: "a name")) else {
+        guard let kind = TorrentKind(rawValue: version) else { throw .unknownVersion(version) }
+        guard let name = try Self(reader.fileID(), reader.counted(limit: Posting.nameLimit, what: "a name"), kind: kind)
+        else {
             throw .malformed("no file's name")
         }
         self = name

@@ -2,7 +2,7 @@ public import Catalogue
 import Crypto
 public import Primitives
 
-/// The names of a hybrid torrent.
+/// The names of a torrent. One of version 1 has only one, so the others repeat it.
 public struct InfoHashes: Hashable, Sendable {
     public static let length = 20
 
@@ -13,6 +13,14 @@ public struct InfoHashes: Hashable, Sendable {
 
     /// As handshakes and announcements have them.
     public var short: [[UInt8]] { [v1, ofAria2, Array(v2.array.prefix(Self.length))] }
+    var isHybrid: Bool { v1 != ofAria2 }
+}
+
+extension InfoHashes {
+    fileprivate init(ofVersion1 hash: [UInt8]) {
+        let padded = Bytes32(hash + repeatElement(0, count: 32 - Self.length))
+        self.init(v1: hash, v2: padded ?? .zero, ofAria2: hash)
+    }
 }
 
 extension InfoHashes: WireCodable {
@@ -40,10 +48,11 @@ public struct V1PieceHasher {
     public func finish() -> [UInt8] { Array(hasher.finalize()) }
 }
 
-/// A hybrid torrent of one file (BEP 3 and 52). Its hashes depend only on the file's bytes and the name.
+/// A torrent of one file (BEP 3 and 52). Its hashes depend only on its kind, the file's bytes and the name.
 public struct TorrentInfo: Sendable {
     public let file: FileID
     public let name: String
+    public let kind: TorrentKind
     public let geometry: PieceGeometry
     /// Twenty bytes for each piece.
     public let v1Pieces: [UInt8]
@@ -53,24 +62,33 @@ public struct TorrentInfo: Sendable {
     let metadata: [UInt8]
     private let dictionary: Bencode
 
-    public init(file: FileID, name: String, _ geometry: PieceGeometry, pieces: [Bytes32], v1Pieces: [UInt8]) {
+    public init(
+        file: FileID, name: String, kind: TorrentKind = .hybrid, _ geometry: PieceGeometry, pieces: [Bytes32],
+        v1Pieces: [UInt8]
+    ) {
         precondition(v1Pieces.count == geometry.count * InfoHashes.length, "every piece has its hash")
         (self.file, self.name, self.geometry, self.v1Pieces) = (file, name, geometry, v1Pieces)
-        tree = PieceTree(geometry, pieces: pieces)
+        (self.kind, tree) = (kind, PieceTree(geometry, pieces: pieces))
         let length = Bencode.integer(geometry.length.bytes)
         let entry = Bencode.fields(["length": length, "pieces root": tree.root.map { .bytes($0.array) }])
         func info(with entry: Bencode?) -> Bencode {
             .fields([
-                "file tree": .fields([name: .fields(["": entry])]), "length": length, "meta version": .integer(2),
+                "file tree": kind == .hybrid ? .fields([name: .fields(["": entry])]) : nil, "length": length,
+                "meta version": kind == .hybrid ? .integer(2) : nil,
                 "name": .text(name), "piece length": .integer(geometry.pieceSize.bytes), "pieces": .bytes(v1Pieces),
             ])
         }
         dictionary = info(with: entry)
         metadata = dictionary.encoded
+        let v1 = Array(Insecure.SHA1.hash(data: metadata))
+        guard kind == .hybrid else {
+            hashes = InfoHashes(ofVersion1: v1)
+            return
+        }
         var v2 = WholeFileHasher()
         metadata.withUnsafeBytes { v2.update($0) }
         hashes = InfoHashes(
-            v1: Array(Insecure.SHA1.hash(data: metadata)), v2: v2.finish(),
+            v1: v1, v2: v2.finish(),
             ofAria2: Array(Insecure.SHA1.hash(data: info(with: nil).encoded)))
     }
 
@@ -80,7 +98,7 @@ public struct TorrentInfo: Sendable {
         if geometry.count > 1, let root = tree.root { layers[root.array] = .bytes(tree.pieces.flatMap(\.array)) }
         return Bencode.fields([
             "announce": trackers.first.map(Bencode.text), "announce-list": .list(trackers.map { .list([.text($0)]) }),
-            "info": dictionary, "piece layers": .dictionary(layers),
+            "info": dictionary, "piece layers": kind == .hybrid ? .dictionary(layers) : nil,
             "url-list": webSeeds.isEmpty ? nil : .list(webSeeds.map(Bencode.text)),
         ]).encoded
     }

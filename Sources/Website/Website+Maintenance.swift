@@ -31,11 +31,13 @@ extension Website {
         var schedule = ReportSchedule(shortestPause: interval)
         var nextTidying = limits.now + interval
         await library.maintain()
+        var isCleaned = await cleanImports()
         while (try? await Task.sleep(for: interval)) != nil {
             // An old snapshot keeps the memory of all that has changed since.
             node.forgetSnapshot()
             let isTidying = limits.now >= nextTidying && library.gate.isOpen
             await library.maintain()
+            if isCleaned { reportExposure() } else { isCleaned = await cleanImports() }
             await background.attempt(Self.saving) { try await save(withTraffic: isTidying) }
             await background.attempt("report downloads to their publishers") { try await report(&schedule, deliver) }
             guard isTidying, await background.attempt(Self.tidying, { try await tidy() }) else { continue }

@@ -18,6 +18,8 @@ public final class Website: Sendable {
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
         /// Nil unless the owner wants help.
         public var appeal: @Sendable () -> Appeal? = { nil }
+        /// Gets the sentence that warns of passwords which feeds have shown, or nil.
+        public var reportExposure: @Sendable (String?) -> Void = { _ in }
         public var timeZone: @Sendable () -> TimeZone = { .gmt }
 
         public init(node: NodeID, name: String) {

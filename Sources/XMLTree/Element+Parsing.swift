@@ -5,42 +5,29 @@ public struct MalformedXML: Error, CustomStringConvertible {
     public let description: String
 }
 
-// libxml2 parses. It opens no files or URLs, and entities that a document declares are not expanded.
+// libxml2 parses. It opens no files or URLs, and a document that declares entities is refused.
 extension Element {
     /// Of deeper elements, only the text is kept.
-    private static let depthLimit = 40
+    static let depthLimit = 40
     private static let libraryIsReady: Void = xmlInitParser()
     private static let quiet = XML_PARSE_NOERROR.rawValue | XML_PARSE_NOWARNING.rawValue | XML_PARSE_NONET.rawValue
 
     /// Reads a document of less than 2 GiB.
     /// - Parameter isUTF8: whether to ignore the encoding that the document declares.
     public init(xml bytes: [UInt8], isUTF8: Bool = false) throws(MalformedXML) {
+        try self.init(xml: bytes, isUTF8: isUTF8, handingOver: []) { _ in }
+    }
+
+    /// Reads a document with a long list, without keeping the list in memory.
+    /// - Parameter names: the elements in the first two levels below the root that `take` gets. The result lacks them.
+    public init(xml bytes: [UInt8], isUTF8: Bool, handingOver names: Set<String>, to take: (Element) -> Void)
+        throws(MalformedXML)
+    {
         Self.libraryIsReady
-        guard !bytes.isEmpty, let context = xmlNewParserCtxt() else { throw MalformedXML(description: "it is empty") }
-        defer { xmlFreeParserCtxt(context) }
-        // Later errors only follow from the first.
-        context.pointee.sax.pointee.serror = { context, error in
-            if error?.pointee.level == XML_ERR_FATAL, let parser = context?.assumingMemoryBound(to: xmlParserCtxt.self),
-                parser.pointee._private == nil
-            {
-                parser.pointee._private = UnsafeMutableRawPointer(bitPattern: Int(error?.pointee.line ?? 1))
-            }
-        }
-        let options = Int32(Self.quiet | (isUTF8 ? XML_PARSE_IGNORE_ENC.rawValue : 0))
-        let document = bytes.withUnsafeBytes {
-            xmlCtxtReadMemory(
-                context, $0.baseAddress?.assumingMemoryBound(to: CChar.self), Int32(clamping: $0.count), nil, nil,
-                options)
-        }
-        defer { xmlFreeDoc(document) }
-        guard let document, let root = xmlDocGetRootElement(document) else {
-            throw MalformedXML(
-                description: "line \(max(1, Int(bitPattern: context.pointee._private))) is not well-formed XML")
-        }
-        guard document.pointee.intSubset?.pointee.entities == nil else {
-            throw MalformedXML(description: "it declares entities of its own")
-        }
-        self.init(root, depth: 0)
+        let options = Self.quiet | XML_PARSE_NOENT.rawValue | (isUTF8 ? XML_PARSE_IGNORE_ENC.rawValue : 0)
+        self = try withoutActuallyEscaping(take) {
+            ElementBuilder(handingOver: names, to: $0).read(bytes, options: Int32(options))
+        }.get()
     }
 
     /// Reads a part of a page, however malformed it is. The result is the element around it.

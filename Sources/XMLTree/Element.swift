@@ -24,6 +24,15 @@ public struct Element: Equatable, Sendable {
         }
     }
 
+    /// The same tree, in which the elements of this namespace have none.
+    public func removingNamespace(_ uri: String) -> Element {
+        Element(
+            name: name, namespace: namespace == uri ? "" : namespace, attributes: attributes,
+            content: content.map {
+                if case .element(let child) = $0 { .element(child.removingNamespace(uri)) } else { $0 }
+            })
+    }
+
     /// The first child of this name, in any namespace.
     public subscript(name: String) -> Element? { children.first { $0.name == name } }
 }

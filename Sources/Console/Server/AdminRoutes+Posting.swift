@@ -48,6 +48,8 @@ extension AdminRoutes {
             query.optionalText("url").map { .url($0) } ?? .document(Array(buffer: body)), as: try query.text("as"))
         question.replicas = try query.optionalInteger("replicas", in: 0...PostRequest.replicasLimit)
         question.isWatched = query.optionalText("watched") != nil
+        question.publishes = query.optionalText("publish") == "1"
+        question.takesAsItIs = query.optionalText("asIs") == "1"
         return question
     }
 

@@ -3,6 +3,7 @@ import Catalogue
 import NIOCore
 import Primitives
 import Routing
+import Synchronization
 import Torrent
 import Transport
 
@@ -17,8 +18,10 @@ extension Connection {
         case here([UInt8])
         /// Only a holder can hash the pieces.
         case at(NodeID, url: String)
+        /// Another document of the file takes its place, by its name in the link.
+        case replaced(by: String)
         case notYet
-        case never
+        case never(String)
     }
 
     func answer(_ format: FileFormat, of file: RoutingFile, at link: RequestedLink) {
@@ -26,11 +29,14 @@ extension Connection {
         // The peer protocol cannot name an account, so another one would pay.
         let mayBeTorrent = !file.id.isPrivate && linkAccount == nil
         guard let source = services.torrents, !format.isForTorrents || source.isOn && mayBeTorrent,
-            let torrent = TorrentName(file.id, given.isEmpty ? Array(file.name.utf8) : Array(given))
+            let torrent = format.isForTorrents
+                ? TorrentName(file.id, inLink: given, postedAs: file.name)
+                : TorrentName(file.id, given.isEmpty ? Array(file.name.utf8) : Array(given))
         else { return refuse(HTTPError(.notFound, "This node has no such document for this file.")) }
         let holders = holders(of: file, at: link, isSecure: isSecure && !format.isForTorrents)
         let urls = holders.paying.map { directURL(at: $0, link, name: torrent.name) }
-        let mayRedirect = head.queryValue("direct") == nil
+        let (mayRedirect, isBrowser) = (head.queryValue("direct") == nil, head.acceptsHTML)
+        let readerSeeds = shared.torrentTracker.withLock { $0.hasSeed(of: torrent, at: services.now()) }
         ask { () async -> Document in
             guard let digest = await source.digest(of: file.id) else { return .notYet }
             guard format != .sha256 else { return .here(Array("\(digest.hexadecimal)  \(torrent.name)\n".utf8)) }
@@ -46,7 +52,25 @@ extension Connection {
                 let metalink = Metalink(name: torrent.name, length: file.length, digest: digest, info: info, urls: urls)
                 return urls.isEmpty ? .notYet : .here(Array(metalink.xml.utf8))
             }
-            guard let info else { return file.own == .complete || others.isEmpty ? .notYet : .never }
+            guard let info else {
+                guard file.own != .complete, !others.isEmpty else { return .notYet }
+                // Holders of version 0.3 know only the hybrid kind.
+                return torrent.kind == .version1 && others.contains { $0.status == nil }
+                    ? .replaced(by: "\(torrent.name).\(format)")
+                    : .never("No holder of this file offers it as a torrent.")
+            }
+            // Clients get the metadata of a magnet link only from a seed.
+            if format == .magnet, !readerSeeds {
+                let seeds = others.filter { $0.status?.isOn == true && $0.status?.port != nil }.map(\.node)
+                guard !seeds.isEmpty else {
+                    return isBrowser
+                        ? .replaced(by: "\(torrent.inLinks).torrent")
+                        : .never(
+                            "No holder of this file is a seed, so a magnet link could not start; end the link in .torrent instead."
+                        )
+                }
+                guard holders.paying.contains(where: { seeds.contains($0.id) }) else { return .notYet }
+            }
             let links = TorrentLinks(torrent, by: file.publisher, others, paying: holders.paying.map(\.id))
             return .here(
                 format == .magnet
@@ -61,7 +85,10 @@ extension Connection {
         var response = WebResponse(.ok, fields: [("Cache-Control", "no-store"), ("Access-Control-Allow-Origin", "*")])
         switch document {
         case .notYet: return askToRetry(after: .unreachablePause, "No holder of this file is ready; try again later.")
-        case .never: return refuse(HTTPError(.notFound, "No holder of this file offers it as a torrent."))
+        case .never(let sentence): return refuse(HTTPError(.notFound, sentence))
+        case .replaced(let name):
+            response.status = .found
+            response.fields.append(("Location", link.path(name: name.utf8)))
         case .at(let node, let url):
             let best = holders(of: file, at: link, isSecure: isSecure).paying.first { $0.id == node }?.url ?? url
             guard !isSecure || best.hasPrefix("https:") else { return send(.notYet, as: format, of: file, at: link) }

@@ -21,10 +21,11 @@ extension Connection {
         noteProxy()
         let link = RequestedLink(id, name: name)
         guard let source = services.torrents, source.isOn, let file = services.routing.file(link.file),
-            let torrent = TorrentName(file.id, name), let request = TrackerRequest(head.decodedQueryValue)
+            let torrent = TorrentName(file.id, inLink: name, postedAs: file.name),
+            let request = TrackerRequest(head.decodedQueryValue)
         else { return refuseAnnouncement() }
         let (holders, known) = (holders(of: file, at: link, isSecure: false), source.info(withHash: request.infoHash))
-        let isKnown = known.flatMap { TorrentName($0.file, $0.name.utf8) } == torrent
+        let isKnown = known.flatMap { TorrentName($0.file, $0.name.utf8, kind: $0.kind) } == torrent
 
         ask {
             await source.holders(of: torrent, among: request.needsSeeds || !isKnown ? holders.all : [])
@@ -59,11 +60,15 @@ extension Connection {
 
     /// The path of the requested file's torrent, if a reader seeds it.
     var seededTorrent: String? {
-        guard case .file(let id, let name)? = try? head.target(), let file = services.routing.file(id),
-            let torrent = TorrentName(id, name.isEmpty ? Array(file.name.utf8) : name),
-            shared.torrentTracker.withLock({ $0.hasSeed(of: torrent, at: services.now()) })
-        else { return nil }
-        return RequestedLink(id, name: name).path(name: "\(torrent.name).torrent".utf8)
+        guard case .file(let id, let name)? = try? head.target(), let file = services.routing.file(id) else {
+            return nil
+        }
+        let torrents = [TorrentKind.version1, .hybrid].compactMap {
+            TorrentName(id, name.isEmpty ? Array(file.name.utf8) : name, kind: $0)
+        }
+        return torrents.first { torrent in
+            shared.torrentTracker.withLock { $0.hasSeed(of: torrent, at: services.now()) }
+        }.map { RequestedLink(id, name: name).path(name: "\($0.inLinks).torrent".utf8) }
     }
 
     /// Clients drop a web seed for good after `429` or `503`, and some after a redirect. So the request waits instead.

@@ -34,21 +34,21 @@ struct TorrentLinks {
 
     /// - Parameter paying: the holders that can afford to send pieces.
     init(_ torrent: TorrentName, by publisher: NodeID, _ holders: [TorrentHolder], paying: [NodeID]) {
-        let path = "/\(torrent.file)/\(PeerProtocol.percentEncoded(torrent.name))"
+        func path(_ name: String) -> String { "/\(torrent.file)/\(PeerProtocol.percentEncoded(name))" }
         trackers = holders.filter { $0.status?.isOn == true }
             .sorted { ($0.node == publisher ? 0 : 1, $0.node) < ($1.node == publisher ? 0 : 1, $1.node) }
-            .prefix(Self.trackerLimit).map { $0.url + "/announce" + path }
+            .prefix(Self.trackerLimit).map { $0.url + "/announce" + path(torrent.inLinks) }
         // Readers do not pass on what they can get from a web seed, so a node that can be a seed is none.
         webSeeds = holders.filter { $0.status?.port == nil && $0.status?.isOn != false && paying.contains($0.node) }
-            .map { $0.url + "/f" + path + ($0.status == nil ? "" : FileResourceKind.webSeedEnding) }
+            .map { $0.url + "/f" + path(torrent.name) + ($0.status == nil ? "" : FileResourceKind.webSeedEnding) }
     }
 
     func magnet(_ info: TorrentInfo) -> String {
         let fields =
             [("dn", info.name), ("xl", "\(info.geometry.length.bytes)")] + trackers.map { ("tr", $0) }
             + webSeeds.map { ("ws", $0) }
-        // 1220 says that a SHA-256 follows.
-        return "magnet:?xt=urn:btih:\(info.hashes.v1.hexadecimal)&xt=urn:btmh:1220\(info.hashes.v2.hexadecimal)"
+        // rtorrent refuses a link that has the hash of version 2 as well. Other clients learn that from the metadata.
+        return "magnet:?xt=urn:btih:\(info.hashes.v1.hexadecimal)"
             + fields.map { "&\($0)=\(PeerProtocol.percentEncoded($1))" }.joined()
     }
 }

@@ -31,4 +31,7 @@ public struct LocalFile: Sendable {
         try await disk.perform { try MediaDuration.of(length: length.bytes, read: read) }
     }
 
+    public func condition() async throws -> MediaCondition {
+        try await disk.perform { try MediaCondition.of(length: length.bytes, read: read) }
+    }
 }

@@ -35,6 +35,20 @@ struct MP3File {
         return count == 1 ? seconds : seconds * Double(bytes) / Double(audioBytes)
     }
 
+    func end(from start: Int) -> (MediaCondition.Ending, promisesMore: Bool) {
+        let end = endOfAudio
+        guard let first = nextFrame(from: start, before: min(end, start + Self.sampleBytes)) else {
+            return (.unknown, false)
+        }
+        let promised = summary(in: first)?.bytes ?? 0
+        let last = Array(frames(in: max(first.offset, end - Self.sampleBytes)..<end)).last
+        // Other bytes after the last frame may be padding, or a tag of another kind.
+        return (
+            last?.end == end ? .clean : last?.end ?? 0 > end ? .ragged : .unknown,
+            promised - promised / 100 > file.length - first.offset + first.size
+        )
+    }
+
     /// The offset after the ID3v2 tags that begin at `start`, if any.
     func endOfTags(at start: Int) -> Int {
         var offset = start

@@ -25,6 +25,13 @@ struct MP4File {
         return tracks.values.map { $0.ticks / $0.ticksPerSecond }.filter(\.isFinite).max()
     }
 
+    /// Whether it has both its description and all of its samples.
+    func isWhole(from start: Int) -> Bool {
+        let all = start..<file.length
+        guard box("moov", in: all) != nil else { return false }
+        return boxes("mdat", in: all).count { _ in true } >= max(1, boxes("moof", in: all).count { _ in true })
+    }
+
     private func tracks(in movie: Range<Int>) -> [Int: Track] {
         var tracks: [Int: Track] = [:]
         for track in boxes("trak", in: movie).prefix(Self.trackLimit) {

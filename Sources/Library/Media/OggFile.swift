@@ -7,6 +7,7 @@ struct OggFile {
 
     private struct Page {
         let isFirst: Bool
+        let isLast: Bool
         /// The samples up to the end of the page, or -1 if no packet ends on it.
         let position: Int
         let serial: Int
@@ -31,6 +32,14 @@ struct OggFile {
         let tail = offsets.first { page(at: $0) != nil }.map { Array(pages(from: $0)) } ?? []
         if !tail.contains(where: \.isFirst), let seconds = tail.compactMap(audio.seconds).last { return seconds }
         return secondsOfChain(from: start)
+    }
+
+    var end: (MediaCondition.Ending, promisesMore: Bool) {
+        let offsets = stride(from: max(0, file.length - Self.tailBytes), to: file.length, by: 1)
+        guard let last = offsets.first(where: { page(at: $0) != nil }).flatMap({ Array(pages(from: $0)).last }) else {
+            return (.unknown, false)
+        }
+        return last.isLast ? (.clean, false) : (last.body.upperBound == file.length ? .clean : .ragged, true)
     }
 
     /// Visits every page, because streams may follow one another, each with its own count of samples.
@@ -69,7 +78,8 @@ struct OggFile {
         let end = (offset + 27..<body).reduce(body) { $0 + file[$1] }
         guard end <= file.length else { return nil }
         return Page(
-            isFirst: file[offset + 5] & 2 != 0, position: file.littleEndian(8, at: offset + 6),
+            isFirst: file[offset + 5] & 2 != 0, isLast: file[offset + 5] & 4 != 0,
+            position: file.littleEndian(8, at: offset + 6),
             serial: file.littleEndian(4, at: offset + 14), body: body..<end)
     }
 }

@@ -193,6 +193,7 @@ struct ItemEntry: Codable {
         (feedChoice, episode, seconds) = (own.feedChoice, own.episode, own.duration)
         (postedAt, date, endsAt) = (own.postedAt.milliseconds, own.date?.milliseconds, own.endsAt)
         episode?.importedAs = nil
+        episode?.receipt = nil
         episode?.statedSeconds = nil
     }
 

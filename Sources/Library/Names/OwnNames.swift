@@ -78,7 +78,8 @@ public struct OwnNames: Sendable {
         var entry = ChannelEntry(
             channel: channel, cover: LinkEntry(records.imageLink(channel.image, snapshot)),
             offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents)
-        entry.channel.image = nil
+        (entry.channel.image, entry.channel.attachments) = (nil, nil)
+        (entry.channel.held, entry.channel.isEditedSinceHeld, entry.channel.exposedHost) = (nil, nil, nil)
         return entry
     }
 

@@ -36,6 +36,13 @@ public struct Channel: StoredRecord {
     public var extras: String?
     /// True until an import has fetched its image.
     public var lacksImage: Bool?
+    /// See `Publication.attachments`.
+    public var attachments: [String]?
+    /// The details of a protected show, until one of its episodes is published.
+    public var held: ShowDetails?
+    public var isEditedSinceHeld: Bool?
+    /// The old host whose password this feed has shown, until the publisher has taken note.
+    public var exposedHost: String?
 
     /// - Parameter site: the URL that the channel's links begin with.
     init(account: String, collection: String?, title: String, at site: String) {

@@ -1,3 +1,5 @@
+public import Primitives
+
 /// What a feed says of an episode besides its title, date and notes.
 public struct EpisodeDetails: Codable, Equatable, Sendable {
     public enum Kind: String, Codable, Sendable, CaseIterable { case full, trailer, bonus }
@@ -22,9 +24,26 @@ public struct EpisodeDetails: Codable, Equatable, Sendable {
     public var extras: String?
     /// True until its image has been fetched.
     public var lacksImage: Bool?
+    /// Nil if version 0.3 has imported it.
+    public var receipt: ImportReceipt?
 
     public init(season: Int? = nil, number: Int? = nil) { (self.season, self.number) = (season, number) }
 
+}
+
+/// What an import has stored, so that the next one can tell its own work from the publisher's edits.
+public struct ImportReceipt: Codable, Equatable, Sendable {
+    public var file: FileID?
+    /// The length that the feed stated when the file was accepted.
+    public var statedLength: ByteCount?
+    /// True if the file was taken without asking whether it is whole.
+    public var isUnchecked: Bool?
+    /// In seconds since 1970.
+    public var date: Int64?
+    /// True while it is a draft because its show is protected.
+    public var isHeld: Bool?
+
+    public init() {}
 }
 
 /// What a file's content says about it.

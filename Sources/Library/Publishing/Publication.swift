@@ -20,7 +20,7 @@ public struct Publication: StoredRecord {
         case listed
         /// It is private, or only some nodes may hold it.
         case unlisted
-        /// It is the image of a channel or of another publication.
+        /// It is the image or an attachment of a channel or of another publication.
         case image
     }
 
@@ -51,6 +51,8 @@ public struct Publication: StoredRecord {
     public var collection: String?
     /// The ID of the image's publication.
     public var image: String?
+    /// The IDs of the publications that its notes and extras refer to, such as transcripts.
+    public var attachments: [String]?
     public var isWithdrawn = false
     /// True if somebody else had these bytes' plain link first. The links of this publication then name its account.
     var namesAccount: Bool?
@@ -139,6 +141,7 @@ public struct Publication: StoredRecord {
     public mutating func schedule(asDraft isDraft: Bool, at now: WallTime) {
         let wasHeld = hold != nil
         hold = role != .listed ? nil : isDraft ? .draft : date ?? now > now ? .scheduled : nil
+        if hold != .draft { episode?.receipt?.isHeld = nil }
         if wasHeld, hold == nil { postedAt = min(date ?? now, now) }
     }
 
@@ -160,6 +163,9 @@ public struct Publication: StoredRecord {
     public func hasEnded(at now: WallTime) -> Bool { !claim.isLive(at: now) }
 
     public var accountInLinks: String? { namesAccount == true ? account : nil }
+
+    /// Whether its file has ever been replaced.
+    public var isCorrected: Bool { earlierIDs?.isEmpty == false }
 
     public var statisticsID: FileID { file.statisticsID(for: accountInLinks) }
     public var statisticsIDs: [FileID] { [statisticsID] + (earlierIDs ?? []) }

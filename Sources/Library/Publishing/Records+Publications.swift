@@ -76,29 +76,44 @@ extension Records {
         return new
     }
 
-    /// Withdraws a publication with its replaced files, and its image unless that is used elsewhere.
+    /// Withdraws a publication with its replaced files, and its image and attachments unless these are used elsewhere.
     public mutating func withdraw(_ id: String) {
         guard var publication = publications[id], !publication.isWithdrawn else { return }
         (publication.isWithdrawn, publication.summary) = (true, "")
         publication.episode?.extras = nil
         publications.save(publication)
         for earlier in earlierVersions(of: publication) { withdraw(earlier.id) }
-        withdraw(ifUnused: publication.image)
+        for file in publication.ownFiles { withdraw(ifUnused: file) }
     }
 
     public mutating func withdraw(ifUnused image: String?) {
         if let image, !isInUse(image: image) { withdraw(image) }
     }
 
-    /// An image is hidden from members as long as only drafts show it.
+    /// An image or an attachment is hidden from members as long as only drafts show it. The details of a protected show
+    /// appear with its first episode.
     mutating func releaseImagesWithTheirEpisodes() {
-        for case (let old, let new?) in publications.changes where old?.image != new.image || old?.hold != new.hold {
-            guard let image = new.image else { continue }
-            let isShown =
-                new.hold == nil || channels.all.contains { $0.image == image }
-                || publications.all.contains { $0.image == image && !$0.isWithdrawn && $0.hold == nil }
-            publications[image]?.isOfDraft = isShown ? nil : true
+        for case (let old, let new?) in publications.changes {
+            if old?.hold != nil, new.isListed, new.episode?.receipt != nil {
+                releaseDetails(of: Channel.key(account: new.account, collection: new.collection))
+            }
+            guard old?.ownFiles != new.ownFiles || old?.hold != new.hold else { continue }
+            for file in new.ownFiles {
+                let isShown =
+                    new.hold == nil || channels.all.contains { $0.shownFiles.contains(file) }
+                    || publications.all.contains { $0.hold == nil && $0.uses(file) }
+                publications[file]?.isOfDraft = isShown ? nil : true
+            }
         }
+    }
+
+    public mutating func releaseDetails(of key: String) {
+        guard var channel = channels[key], channel.held != nil else { return }
+        let before = channel.ownFiles
+        channel.releaseHeld()
+        channels.save(channel)
+        for file in channel.shownFiles { publications[file]?.isOfDraft = nil }
+        for file in before { withdraw(ifUnused: file) }
     }
 
     public func checkRoom(forDescription text: String, replacing old: String = "", by account: String)
@@ -117,7 +132,7 @@ extension Records {
 
     /// Imported episodes may share an image.
     func isInUse(image id: String) -> Bool {
-        publications.all.contains { $0.image == id && !$0.isWithdrawn } || channels.all.contains { $0.image == id }
+        publications.all.contains { $0.uses(id) } || channels.all.contains { $0.ownFiles.contains(id) }
     }
 
     func checkRoomForPublication(by account: String) throws(AdminError) {
@@ -126,4 +141,8 @@ extension Records {
         else { return }
         throw AdminError(.conflict, "An account can have \(Publication.limit) files; withdraw some first.")
     }
+}
+
+extension Publication {
+    fileprivate func uses(_ id: String) -> Bool { !isWithdrawn && (image == id || attachments?.contains(id) == true) }
 }

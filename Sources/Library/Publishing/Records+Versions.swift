@@ -102,6 +102,7 @@ extension Publication {
             Secret.make(byteCount: 10), id, role == .image ? .image : .unlisted, nil
         )
         (earlier.summary, earlier.image, earlier.episode, earlier.earlierIDs) = ("", nil, nil, nil)
+        earlier.attachments = nil
         return earlier
     }
 }

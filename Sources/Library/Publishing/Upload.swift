@@ -101,6 +101,16 @@ extension Records {
         uploads.save(upload)
     }
 
+    /// About the greatest length that `checkRoom` accepts, for a file whose length is not known yet.
+    public func room(of account: Account, sent: ByteCount, withCopies: Bool, _ snapshot: NodeSnapshot) -> ByteCount {
+        let limits = [
+            account.limits.disk.map { $0 - stored(by: account.name, snapshot) },
+            account.limits.allowance.map { min($0 - sent, PieceGeometry.lengthLimit) * (withCopies ? 1 : 32) },
+            snapshot.receivable, snapshot.facts.freeDisk / 2,
+        ]
+        return max(.zero, limits.compactMap(\.self).reduce(PieceGeometry.lengthLimit, min))
+    }
+
     public func checkRoom(for upload: Upload, sent: ByteCount, _ snapshot: NodeSnapshot) throws(AdminError) {
         let (account, length) = (try account(named: upload.account), upload.length)
         try checkRoomForPublication(by: account.name)

@@ -99,6 +99,10 @@ public struct Alert: Codable, Hashable, Sendable {
         case outdated
         /// Its records or its names cannot be given to other nodes.
         case indexes
+        /// A feed that version 0.3 has imported has shown the password of its old host.
+        case exposedPassword
+        /// A supporter has files of this node that are missing here.
+        case onlyAtSupporter
     }
 
     public var kind: Kind
@@ -161,6 +165,8 @@ extension Alert.Kind {
         case .bill: "The machine's traffic is counted again."
         case .background: "Work in the background no longer fails."
         case .endedSinceBackup: "No file of the backup has been deleted lately."
+        case .exposedPassword: "The publisher knows that an old host's password was public."
+        case .onlyAtSupporter: "No supporter has a file that is missing here."
         case .outdated: "This node's records are the newest."
         case .indexes: "This node's records and names can be copied again."
         case .sources: "All sources can be read again."

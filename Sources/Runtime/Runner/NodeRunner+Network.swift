@@ -5,6 +5,7 @@ import Overlay
 import Primitives
 import ServiceLifecycle
 import Storage
+import Torrent
 import Transport
 
 extension NodeRunner {
@@ -79,7 +80,7 @@ extension NodeRunner {
                 received: { [inbox] in inbox.offer(.datagram($0, from: $1)) },
                 onOutage: { [alerts, settings] outage in
                     alerts.update(.network, outage.map(SocketErrorAdvice(settings: settings).silent))
-                })
+                }, refusal: { [isOn = settings.torrents] in isOn ? MicroTransport.reset(answering: $0) : nil })
         }
         dialBack.attach(datagrams)
         // The card's version is saved before members can see the card. Otherwise, after a restart, the node could
@@ -114,9 +115,10 @@ extension NodeRunner {
                 desk: support, offers: SupportOffers(desk: support, sender: ApplicationSender(joiner: joiner)),
                 context: SupporterLink.Context(
                     choice: SupportedFileChoice(
-                        inbox: inbox, library: library, allowance: allowance, roster: roster, budgets: budgets),
+                        inbox: inbox, library: library, allowance: allowance, roster: roster, budgets: budgets,
+                        archive: peerRequests.archive),
                     client: client, routing: routing, auditor: auditor(client, buckets), clock: clock,
-                    address: { support.address }, logger: logger)))
+                    address: { support.address }, alerts: alerts, logger: logger)))
     }
 
     private func auditor(_ client: PeerClient, _ buckets: BucketService) -> Auditor {

@@ -191,6 +191,7 @@ struct NodeRunner {
             in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id))
         var site = Website.Settings(settings, node: identity.nodeID, locator, live: limits)
         site.appeal = { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
+        site.reportExposure = { [alerts] in alerts.update(.exposedPassword, $0) }
         website = Website(site, library: library)
     }
 
@@ -285,6 +286,7 @@ struct NodeRunner {
                         serviceName: "line"),
                 ] + checks.map { .init(service: $0, serviceName: "check") } + [
                     .init(service: publicService, serviceName: "public server"),
+                    .init(service: SupportFarewell(offers: network.support.offers), serviceName: "farewell"),
                     .init(
                         service: startupTask, successTerminationBehavior: .gracefullyShutdownGroup,
                         failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "startup"),

@@ -2,6 +2,7 @@ import Allowance
 import Catalogue
 import Edge
 import Library
+import Membership
 import Operations
 import Overlay
 import Primitives
@@ -47,7 +48,9 @@ struct SupportDesk: Sendable {
     }
 
     func end(_ publisher: NodeID, as state: SupportedView.State) async throws {
-        try await publishers.change(publisher) { $0?.state = state }
+        // A supporter that has become a member goes on helping as that.
+        let isMember = await inbox.ask { $0.membership[publisher]?.isPresent == true } == true
+        try await publishers.change(publisher) { if isMember { $0 = nil } else { $0?.state = state } }
         await copies.drop { $0.publisher == publisher }
     }
 
@@ -118,8 +121,11 @@ extension SupportDesk: SupportBackend {
         var report = SupportReport(by: card.identity.nodeID, at: address, answering: order)
         let usage = allowance.usage
         (report.place, report.endpoints, report.share) = (card.place, card.endpoints, usage.limits.ceiling(.serving))
-        report.lendable = allowance.isSuspended ? .zero : max(.zero, allowance.remaining - kept)
-        report.line = routing.ownLine ?? report.line
+        (report.lendable, report.line) = (lendable(beside: kept), routing.ownLine ?? report.line)
+        publishers.contacts.withLock { [report] in
+            $0[publisher]?.reported = (report.lendable, report.line.speed.expected)
+        }
+        if !order.take.isEmpty { await copies.renew(order.take.filter { $0.publisher == publisher }) }
         for posting in order.take where posting.publisher == publisher && !order.isEnded && mayHold(posting) {
             if posting.length <= min(room(beside: held), report.lendable) { copies.want(posting) }
         }
@@ -127,6 +133,18 @@ extension SupportDesk: SupportBackend {
         report.room = max(.zero, room(beside: held))
         copies.list(for: publisher, after: order.known, in: &report)
         return card.identity.sign(report).value.wireBytes
+    }
+
+    private func lendable(beside kept: ByteCount) -> ByteCount {
+        allowance.isSuspended || publishers.isStopping.load(ordering: .relaxed)
+            ? .zero : max(.zero, allowance.remaining - kept)
+    }
+
+    /// Whether the publisher would send this node too few readers, or more than its line can take.
+    func hasNews(for contact: SupportedPublishers.Contact) async -> Bool {
+        guard let reported = contact.reported, let kept = await inbox.ask({ $0.kept }) else { return false }
+        return lendable(beside: kept) / 2 > reported.lendable + .mebibytes(1)
+            || routing.ownLine.map { $0.speed.expected.bitsPerSecond < reported.speed.bitsPerSecond / 2 } == true
     }
 
     /// The first order is also the news that the operator has accepted.
@@ -141,7 +159,10 @@ extension SupportDesk: SupportBackend {
                 stored = publisher
             }
         }
-        if !dropped.isEmpty { await copies.drop { $0.publisher == id && dropped.contains($0.file) } }
+        let isOver: @Sendable (Posting) -> Bool = {
+            $0.publisher == id && (dropped.contains($0.file) || $0.expires ?? .latest <= now)
+        }
+        if !dropped.isEmpty || copies.postings.contains(where: isOver) { await copies.drop(where: isOver) }
         publishers.contacts.withLock { contacts in
             if contacts[id]?.isLeased == false { contacts[id]?.problem = nil }
             contacts[id]?.orderedAt = .now

@@ -13,6 +13,8 @@ struct SupportOffers: SupportOperations {
     /// After so long without a word from a publisher, its files are deleted.
     private static let silenceLimit = Duration.seconds(30 * 86_400)
 
+    private static let farewellLimit = Duration.seconds(2)
+
     private var publishers: SupportedPublishers { desk.publishers }
 
     /// With the files, which would be too many for `status`.
@@ -38,7 +40,8 @@ struct SupportOffers: SupportOperations {
             of: invite?.account ?? ApplicationSender.scope(of: offer.link), isNamed: offer.isNamed == true)
         var application = sender.application(message, invite: invite)
         application.support = support
-        let answer = try await sender.firstAnswer(to: application, at: invite?.url ?? offer.link)
+        let link = invite?.url ?? offer.link
+        let answer = try await sender.firstAnswer(to: application, at: link)
         guard answer.decision != .declined else {
             throw AdminError(.conflict, "The operator of “\(answer.name)” has declined this node's help.")
         }
@@ -46,14 +49,15 @@ struct SupportOffers: SupportOperations {
             node: NodeReference(id: answer.member, name: answer.name), address: NodeAddress(answer.url),
             account: answer.account.isEmpty ? nil : answer.account, support: support, message: message,
             state: answer.decision == .accepted ? .serving : .waiting, since: SystemClock.wallTime)
-        try await keep(publisher)
+        try await keep(publisher, reachedAt: link)
         return desk.view(of: publisher)
     }
 
     /// Another node at the same address is the publisher's earlier identity, whose postings have ended.
-    private func keep(_ publisher: SupportedPublisher) async throws {
+    /// - Parameter link: where it has answered. The address that it names itself could be that of another publisher.
+    private func keep(_ publisher: SupportedPublisher, reachedAt link: String) async throws {
         for earlier in publishers.all
-        where earlier.address.url == publisher.address.url && earlier.node.id != publisher.node.id {
+        where (link + "/").hasPrefix(earlier.address.url + "/") && earlier.node.id != publisher.node.id {
             try await forget(earlier.node.id)
         }
         try await publishers.change(publisher.node.id) { $0 = publisher }
@@ -91,14 +95,31 @@ struct SupportOffers: SupportOperations {
                 let pause = min(
                     max((.now - contact.waitsSince) / 20, Applicant.pauses.lowerBound), Applicant.pauses.upperBound)
                 // An order that is overdue may have gone to an address that this node no longer has.
-                guard contact.orderedAt.map({ .now - $0 > SupportedPublishers.lease / 2 }) ?? true,
-                    contact.askedAt.map({ .now - $0 >= pause }) ?? true
-                else { continue }
+                let isOverdue = contact.orderedAt.map { .now - $0 > SupportedPublishers.lease / 2 } ?? true
+                if await desk.hasNews(for: contact) {
+                    publishers.contacts.withLock { $0[publisher.node.id]?.reported = nil }
+                } else if !isOverdue || contact.askedAt.map({ .now - $0 < pause }) == true {
+                    continue
+                }
                 publishers.contacts.withLock { $0[publisher.node.id]?.askedAt = .now }
                 // If the disk fails, the next question has the same result.
                 try? await ask(publisher)
             }
         }
+    }
+
+    /// Makes the publishers ask for a report, which says that this node lends nothing. They then send it no more readers.
+    func sayFarewell() async {
+        publishers.isStopping.store(true, ordering: .relaxed)
+        let served = publishers.all.filter { $0.state == .serving }
+        let tasks = served.map { publisher in Task { _ = try? await submit(to: publisher, isWithdrawn: false) } }
+        defer { for task in tasks { task.cancel() } }
+        let end = ContinuousClock.now + Self.farewellLimit
+        while served.contains(where: { publishers.contact(with: $0.node.id).reported?.lendable ?? .zero > .zero }) {
+            guard .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil else { return }
+        }
+        // Readers may be on their way.
+        if !served.isEmpty { try? await Task.sleep(for: .milliseconds(300)) }
     }
 
     private func ask(_ publisher: SupportedPublisher) async throws {
@@ -119,7 +140,7 @@ struct SupportOffers: SupportOperations {
             {
                 var successor = publisher
                 successor.node = NodeReference(id: answer.member, name: answer.name)
-                return try await keep(successor)
+                return try await keep(successor, reachedAt: publisher.address.url)
             }
             problem = "Another node answers at its address."
         } catch {

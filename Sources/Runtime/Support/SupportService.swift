@@ -89,3 +89,13 @@ extension FetchFailure {
         }
     }
 }
+
+/// Has to be stopped before the public server.
+struct SupportFarewell: Service {
+    let offers: SupportOffers
+
+    func run() async throws {
+        try await gracefulShutdown()
+        await offers.sayFarewell()
+    }
+}

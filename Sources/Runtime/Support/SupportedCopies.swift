@@ -86,6 +86,20 @@ final class SupportedCopies: Sendable {
         }
     }
 
+    /// Takes over the new name, media type and expiry of the files that are here.
+    func renew(_ postings: [Posting]) async {
+        await disk.perform { [self] in
+            for new in postings {
+                guard let old = posting(of: new.file), old != new, old.publisher == new.publisher,
+                    old.length == new.length, old.sha256 == new.sha256
+                else { continue }
+                // After a failure, the old posting holds again from the next start.
+                try? folder.renew(new)
+                state.withLock { $0.postings[new.file] = new }
+            }
+        }
+    }
+
     // MARK: Dropping
 
     func drop(where isDropped: @escaping @Sendable (Posting) -> Bool) async {

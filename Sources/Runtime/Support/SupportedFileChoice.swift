@@ -15,6 +15,7 @@ struct SupportedFileChoice: Sendable {
     let allowance: LockedAllowance
     let roster: SupporterRoster
     let budgets: FileBudgets
+    let archive: WithdrawalArchive
 
     /// Downloads count for so many days.
     private static let days = 30
@@ -26,6 +27,26 @@ struct SupportedFileChoice: Sendable {
             for file in files { if let posting = overlay.catalogue.posting(here: file) { postings.append(posting) } }
             return postings
         }?.filter { mayHold($0, for: account) }
+    }
+
+    /// Those of these files that this node has not withdrawn, and yet lacks, as after the restore of an older backup. A
+    /// supporter may have the last copy. Nil if that cannot be told now.
+    func stranded(among files: [FileID]) async -> Set<FileID>? {
+        guard
+            let lacking = await inbox.ask({ overlay in
+                var lacking: [(file: FileID, isPosted: Bool)] = []
+                for file in files {
+                    let isPosted = overlay.catalogue.isPosted(here: file)
+                    if isPosted
+                        ? overlay.catalogue.route(of: file)?.own != .complete : !overlay.catalogue.hasWithdrawn(file)
+                    {
+                        lacking.append((file, isPosted))
+                    }
+                }
+                return lacking
+            }), let archived = try? await archive.withdrawals(of: lacking.filter { !$0.isPosted }.map(\.file))
+        else { return nil }
+        return Set(lacking.map(\.file)).subtracting(archived.map(\.file))
     }
 
     /// - Parameter resting: files whose copies have failed lately.

@@ -34,11 +34,14 @@ final class SupportedPublishers: Sendable {
         var waitsSince = ContinuousClock.now
         var askedAt: ContinuousClock.Instant?
         var problem: String?
+        /// What this node has last told the publisher.
+        var reported: (lendable: ByteCount, speed: BitRate)?
 
         var isLeased: Bool { orderedAt.map { .now - $0 < SupportedPublishers.lease } ?? false }
     }
 
     let contacts = Mutex<[NodeID: Contact]>([:])
+    let isStopping = Atomic(false)
     private let stored: Mutex<[SupportedPublisher]>
     private let writeQueue: DurableWriteQueue
 

@@ -19,6 +19,7 @@ struct SupporterLink {
         let auditor: Auditor
         let clock: SystemClock
         let address: @Sendable () -> NodeAddress
+        let alerts: ActiveAlerts
         let logger: Logger
     }
 
@@ -42,6 +43,8 @@ struct SupporterLink {
     /// The latest of its files, until it has been audited for that.
     private var newest: FileID?
     private var offered: [Posting] = []
+    /// The sequence numbers of the postings that it has got in this run.
+    private var told: [FileID: UInt64] = [:]
     private var resting: [FileID: (until: Instant, pause: Duration)] = [:]
     private var secure: (url: String, isAnswered: Bool, at: Instant)?
     private var sample: (speed: LineSpeed?, at: Instant, pause: Duration)?
@@ -73,6 +76,7 @@ struct SupporterLink {
             pause = .seconds(1)
         }
         guard !Task.isCancelled, let last else { return }
+        note(stranded: [])
         let isMember = await context.choice.inbox.ask { [id] in $0.membership[id]?.isPresent == true } == true
         context.routing.apply(isMember ? .supporter(id, files: []) : .nodeGone(id))
         var order = SupportOrder(from: context.address(), knowing: known)
@@ -107,6 +111,7 @@ struct SupporterLink {
         reviewDue = now + .seconds(2)
         let (choice, files) = (context.choice, Array(held) + offered.map(\.file))
         guard let permitted = await choice.permitted(among: files, for: supporter.terms.account),
+            let stranded = await choice.stranded(among: held.filter { context.routing.absence(of: $0) == nil }),
             let (count, isMember) = await choice.inbox.ask({ [id] in
                 ($0.catalogue.postedCount, $0.membership[id]?.isPresent == true)
             })
@@ -115,8 +120,14 @@ struct SupporterLink {
             try? await roster.remove(id)
             return
         }
-        order.drop = Array(Set(files).subtracting(permitted.map(\.file)).prefix(SupportOrder.fileLimit))
-        if let report, offered.isEmpty, order.drop.isEmpty,
+        note(stranded: stranded)
+        order.drop = Array(
+            Set(files).subtracting(permitted.map(\.file)).subtracting(stranded).prefix(SupportOrder.fileLimit))
+        let changed = permitted.filter {
+            held.contains($0.file) && told[$0.file] != $0.sequence
+        }.prefix(SupportOrder.offerLimit)
+        defer { order.take += changed }
+        if let report, offered.isEmpty, order.drop.isEmpty, changed.isEmpty,
             planDue <= now || count != postedCount && postedCount < 10_000
         {
             let began = now
@@ -135,6 +146,11 @@ struct SupporterLink {
         publish(supporter)
     }
 
+    private func note(stranded: Set<FileID>) {
+        guard roster.update(id, { exchange(&$0.stranded, with: stranded) }) != stranded else { return }
+        context.alerts.update(.onlyAtSupporter, roster.strandedSentence)
+    }
+
     private mutating func take(_ result: Result<SupportReport, CallFailure>, after order: SupportOrder) {
         redirected.sinceCheck = .zero
         guard case .success(let new) = result else {
@@ -145,6 +161,8 @@ struct SupporterLink {
         }
         if report == nil || new.lendable / 2 > report?.lendable ?? .zero { planDue = now }
         let before = held
+        for posting in order.take { told[posting.file] = posting.sequence }
+        if told.count > 2 * SupportOrder.fileLimit { told = told.filter { before.contains($0.key) } }
         held = (new.start == known ? held : []).union(new.files)
         if held.count > SupportOrder.fileLimit { held = Set(new.files) }
         known = ListPosition(edition: new.start.edition, count: new.start.count + new.files.count)

@@ -35,6 +35,8 @@ final class SupporterRoster: Sendable {
         /// The files that the supporter may fetch now.
         var offered: [FileID: ByteCount] = [:]
         var held: Set<FileID> = []
+        /// Those of them that this node lacks.
+        var stranded: Set<FileID> = []
         var heardAt: ContinuousClock.Instant?
         /// Whether it has to be asked at once.
         var isWanted = false
@@ -144,6 +146,19 @@ final class SupporterRoster: Sendable {
 
     /// The sizes of all copies that are on offer.
     var offeredSize: ByteCount { contacts.withLock { $0.values.flatMap(\.offered.values).reduce(.zero, +) } }
+
+    /// Nil unless a supporter has files that this node lacks.
+    var strandedSentence: String? {
+        let found = all.compactMap { supporter in
+            contact(with: supporter.node.id).flatMap { $0.stranded.isEmpty ? nil : (supporter, $0.stranded.sorted()) }
+        }
+        guard let (supporter, files) = found.first else { return nil }
+        let links = files.prefix(5).map { "\(supporter.url)/f/\($0)/file" }.joined(separator: " ")
+        return
+            "The supporter “\(supporter.node.shown)” has \(HumanReadable.count(files.count, "file", "files")) of this node "
+            + "that \(files.count == 1 ? "is" : "are") missing here, as after a restore; download and post "
+            + "\(files.count == 1 ? "it" : "them") again, starting with \(links)"
+    }
 
     func holderCount(of file: FileID) -> Int { contacts.withLock { $0.values.count { $0.held.contains(file) } } }
 

@@ -96,7 +96,8 @@ final class TorrentLibrary: Sendable {
             return nil
         }
         return TorrentInfo(
-            file: torrent.file, name: torrent.name, manifest.geometry, pieces: manifest.pieces, v1Pieces: pieces)
+            file: torrent.file, name: torrent.name, kind: torrent.kind, manifest.geometry, pieces: manifest.pieces,
+            v1Pieces: pieces)
     }
 
     private func add(_ info: TorrentInfo, as torrent: TorrentName) {

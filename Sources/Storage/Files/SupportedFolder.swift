@@ -38,6 +38,15 @@ public struct SupportedFolder: Sendable {
             mode: 0o600)
     }
 
+    /// Puts a later posting of a copy in the place of its present one.
+    public func renew(_ posting: Posting) throws(StorageError) {
+        guard let pieces = manifest(of: posting.file)?.pieces else { throw .noSuchFile(posting.file) }
+        let path = manifestPath(of: posting.file)
+        try removeFile(path + ".new")
+        try makeFile(path + ".new", Manifest(posting: posting, pieces: pieces).wireBytes, mode: 0o600)
+        guard rename(path + ".new", path) == 0 else { throw StorageError(code: errno, path: path) }
+    }
+
     public func open(_ file: FileID) throws(StorageError) -> Int32 { try files.open(file) }
 
     /// Nil if it is missing or damaged.

@@ -9,11 +9,16 @@ import Synchronization
 extension Visit {
     func importPage() -> WebResponse {
         let fields = [
-            field("Address of its RSS feed", "url", #"inputmode="url" placeholder="https://""#),
+            field("Address of its feed", "url", #"inputmode="url" placeholder="https://""#),
             fileField("Or a saved feed", "feed", hint: "An XML file of up to \(ImportRequest.feedLimit.shown)."),
             field(
                 "Account", "as", value: account.name, hint: "Or account/collection. They are created if necessary.",
                 "required"),
+            checkbox(
+                "Publish it for everybody, even if it is private at its old host (--publish)", "publish", isOn: false),
+            checkbox(
+                "Take files that may be cut off, and do without images and transcripts that fail (--as-is)", "asIs",
+                isOn: false),
         ]
         let live = [importProgress]
         return respond(
@@ -21,7 +26,7 @@ extension Visit {
             Page(
                 title: "Import a podcast",
                 lead:
-                    "Episodes keep their identity, so apps take none of them for new. Importing again fetches only what is missing.",
+                    "Episodes keep their identity, so apps take none of them for new. Importing again fetches only what is missing or wrong.",
                 content: """
                     <div data-events="/-/import/events?state=\(live.state)"></div>\(markup: live[0].markup)
                     \(markup: postForm(to: "/-/import", hasFiles: true, "\(each: fields)", button: "Import"))
@@ -39,13 +44,17 @@ extension Visit {
     }
 
     private func changeImport(by form: Form, _ file: Upload?) async throws -> WebResponse {
+        func begin(_ feed: ImportRequest.Feed) async throws {
+            var request = ImportRequest(feed, as: form["as"])
+            (request.publishes, request.takesAsItIs) = (!form["publish"].isEmpty, !form["asIs"].isEmpty)
+            _ = try await site.begin(request)
+        }
         if form.has("stop") {
             await site.stopImports(for: form["stop"])
         } else if let file {
-            let bytes = try await site.library.uploads.open(file).prefix(.max)
-            _ = try await site.begin(ImportRequest(.document(bytes), as: form["as"]))
+            try await begin(.document(site.library.uploads.open(file).prefix(.max)))
         } else if let url = try form.url("url") {
-            _ = try await site.begin(ImportRequest(.url(url), as: form["as"]))
+            try await begin(.url(url))
         } else {
             throw AdminError(.unusable, "Give the feed's address, or choose a file.", field: "url")
         }
@@ -60,7 +69,9 @@ extension Visit {
                 <p class="quiet">You can close this page meanwhile.</p>
                 \(markup: postForm(to: "/-/import", hasFiles: true, .hidden("stop", view.account), button: "Stop"))
                 """
-            let ended: Markup = #"<p class="\#(view.isComplete ? "notice" : "problem")">\#(view.advice)</p>"#
+            let cautions: [Markup] = (view.cautions ?? []).map { "<p>\($0)</p>" }
+            let ended: Markup =
+                #"\#(each: cautions)<p class="\#(view.isComplete ? "notice" : "problem")">\#(view.advice)</p>"#
             return .section(
                 view.title.isEmpty ? view.account : view.title, view.episodes > 0 ? view.summary : nil,
                 "\(markup: view.isRunning ? running : ended)\(each: view.remarks.map { #"<p class="quiet">\#($0)</p>"# })"

@@ -57,7 +57,7 @@ struct Feed: Equatable, Sendable {
         let category = channel.category.split(separator: "/").reversed().reduce(Markup()) { inner, name in
             #"<itunes:category text="\#(name)"\#(markup: inner.text.isEmpty ? "/" : ">\(markup: inner)</itunes:category")>"#
         }
-        let extras = Markup(trusted: channel.extras ?? "")
+        let extras = Markup(trusted: References.completed(channel.extras ?? "", at: site))
         let namespaces = Self.namespaces.filter {
             $0.key != "psc" || extras.text.contains("<psc:")
                 || items.contains { $0.publication.episode?.extras?.contains("<psc:") == true }
@@ -69,7 +69,7 @@ struct Feed: Equatable, Sendable {
             <title>\(channel.title)</title>
             <link>\(page)</link>
             <atom:link href="\(site + channel.feedPath)" rel="self" type="application/rss+xml"/>
-            \(markup: Self.description(channel.summary, or: channel.title))
+            \(markup: Self.description(channel.summary, or: channel.title, at: site))
             <language>\(channel.language)</language>
             <generator>Potluck</generator>
             <itunes:author>\(author)</itunes:author>
@@ -88,8 +88,8 @@ struct Feed: Equatable, Sendable {
     }
 
     /// Apps read a description as HTML. So the text is turned into HTML first, and that is escaped for XML.
-    static func description(_ text: String, or title: String) -> Markup {
-        "<description>\(text.isEmpty ? title.linkedHTML : Notes(text).html.text)</description>"
+    static func description(_ text: String, or title: String, at site: String) -> Markup {
+        "<description>\(text.isEmpty ? title.linkedHTML : References.completed(Notes(text).html.text, at: site))</description>"
     }
 
     /// `"Sat, 26 Dec 2026 14:05:00 GMT"` (RFC 822).

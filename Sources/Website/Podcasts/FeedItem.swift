@@ -73,7 +73,8 @@ struct FeedItem: Equatable, Sendable {
             Feed.element("itunes:episodeType", isEpisode ? (episode?.kind ?? .full).rawValue : nil),
             Feed.element("itunes:duration", publication.duration), Feed.element("itunes:title", episode?.shortTitle),
             Feed.element("itunes:season", episode?.season), Feed.element("itunes:episode", episode?.number),
-            torrent, image.map { #"<itunes:image href="\#($0)"/>"# }, episode?.extras.map(Markup.init(trusted:)),
+            torrent, image.map { #"<itunes:image href="\#($0)"/>"# },
+            episode?.extras.map { Markup(trusted: References.completed($0, at: site)) },
         ]
         return """
             <item>
@@ -81,7 +82,7 @@ struct FeedItem: Equatable, Sendable {
             \(markup: Feed.element("link", episode?.webPage == "" ? nil : episode?.webPage ?? site + link.pagePath))\
             <guid isPermaLink="\(episode?.isPermalink == true)">\(publication.guid)</guid>
             <pubDate>\(Feed.date(date))</pubDate>
-            \(markup: Feed.description(publication.summary, or: publication.shownTitle))
+            \(markup: Feed.description(publication.summary, or: publication.shownTitle, at: site))
             <enclosure url="\(link)" length="\(length)" type="\(type)"/>
             \(each: transcripts.map { #"<podcast:transcript url="\#($0.link)" type="\#($0.type)"/>"# })\
             \(each: optional.compactMap(\.self))</item>

@@ -8,16 +8,23 @@ extension WallTime {
         "z": 0, "ut": 0, "utc": 0, "gmt": 0, "est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7, "mdt": -6,
         "pst": -8, "pdt": -7,
         "ast": -4, "adt": -3, "bst": 1, "cet": 1, "cest": 2, "eet": 2, "eest": 3, "jst": 9, "aest": 10, "aedt": 11,
-        "nzst": 12, "nzdt": 13, "msk": 3, "hst": -10,
+        "nzst": 12, "nzdt": 13, "msk": 3, "hst": -10, "mez": 1, "mesz": 2,
     ]
 
-    /// Reads the dates of forms (ISO 8601) and of feeds (RFC 822, with the usual mistakes).
+    /// The beginnings of their names in English, German and Spanish.
+    private static let months = [
+        "jan jän ene", "feb", "mar mär mae mrz", "apr abr", "may mai", "jun", "jul", "aug ago", "sep set", "oct okt",
+        "nov",
+        "dec dez dic",
+    ].map { $0.split(separator: " ") }
+
+    /// Reads the dates of forms (ISO 8601) and of feeds (RFC 822, with the usual mistakes, also in German and Spanish).
     /// - Parameter zone: for a text without one.
     init?(written: String, zone: TimeZone = .gmt) {
         guard written.utf8.count <= 80, let (day, rest) = Self.day(in: written.lowercased()),
             let time = rest.wholeMatch(
                 of:
-                    #/[t,\s]*(?:(\d\d?):(\d\d?)(?::(\d\d?)(?:\.\d+)?)?)?\s*([ap]m)?\s*([a-z]*)\s*(?:([+-])(\d\d??):?(\d\d)?)?(?:\s+\(?[a-z]+\)?)?/#
+                    #/[t,\s]*(?:um |a las? )?(?:(\d\d?):(\d\d?)(?::(\d\d?)(?:\.\d+)?)?)?\s*(?:uhr\b)?([ap]m)?\s*([a-z]*)\s*(?:([+-])(\d\d??):?(\d\d)?)?(?:\s+\(?[a-z]+\)?)?/#
             )
         else { return nil }
         func number(_ text: Substring?) -> Int { text.flatMap { Int($0) } ?? 0 }
@@ -48,10 +55,17 @@ extension WallTime {
         if let iso = text.prefixMatch(of: #/([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})/#) {
             return (DateComponents(year: Int(iso.1), month: Int(iso.2), day: Int(iso.3)), text[iso.range.upperBound...])
         }
+        if let dotted = text.firstMatch(of: #/\b([0-9]{1,2})\.([0-9]{1,2})\.([0-9]{4})/#) {
+            return (
+                DateComponents(year: Int(dotted.3), month: Int(dotted.2), day: Int(dotted.1)),
+                text[dotted.range.upperBound...]
+            )
+        }
+        let text = text.replacing(#/ del? /#, with: " ")
         guard
             let found = text.firstMatch(
-                of: #/(?:(\d\d?)[\s-]+([a-z]{3})[a-z.]*|([a-z]{3})[a-z.]*\s+(\d\d?))[,\s-]+(\d{4}|\d\d)/#),
-            let month = English.months.firstIndex(where: { $0.lowercased().prefix(3) == found.2 ?? found.3 }),
+                of: #/(?:(\d\d?)[.\s-]+([a-zä]{3})[a-z.]*|([a-zä]{3})[a-z.]*\s+(\d\d?))[,\s-]+(\d{4}|\d\d)/#),
+            let month = months.firstIndex(where: { $0.contains(found.2 ?? found.3 ?? "") }),
             let year = Int(found.5), let day = Int(found.1 ?? found.4 ?? "")
         else { return nil }
         return (

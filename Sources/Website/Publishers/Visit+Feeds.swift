@@ -135,7 +135,8 @@ extension Visit {
         try await replaceImage(form, files) { records, replace in
             guard let current = records.channels[old.key] else { return }
             var new = changed
-            new.image = current.image
+            (new.image, new.attachments, new.held) = (current.image, current.attachments, current.held)
+            (new.isEditedSinceHeld, new.exposedHost) = (current.held == nil ? nil : true, nil)
             replace(&new.image)
             records.channels.save(new)
         }
@@ -186,7 +187,9 @@ extension Visit {
         try await replaceImage(Form(encoded: "removeImage=on"), []) { records, replace in
             var image = records.channels[channel.key]?.image
             replace(&image)
+            let files = records.channels[channel.key]?.ownFiles ?? []
             records.channels[channel.key] = nil
+            for file in files { records.withdraw(ifUnused: file) }
             for publication in records.index.byAccount[channel.account] ?? []
             where publication.collection == channel.collection {
                 records.publications[publication.id]?.collection = nil

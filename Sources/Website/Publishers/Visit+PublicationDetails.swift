@@ -126,7 +126,10 @@ extension Visit {
             records.save(withEarlierVersions: new)
         }
         guard options.changesAudience == true else { return .redirect(to: "/-/files/\(old.id)", .saved) }
-        if options.isPrivate { try await hideImage(of: old.id) }
+        if options.isPrivate {
+            try await hideImage(of: old.id)
+            try await hideAttachments(of: old.id)
+        }
         let isStillPublic = try await site.node.current().posting(here: old.file) != nil && options.isPrivate
         return .redirect(to: "/-/files/\(old.id)", isStillPublic ? .shared : .saved)
     }
@@ -140,6 +143,27 @@ extension Visit {
         try await site.library.change { records in
             records.publications[id]?.image = hidden.id
             records.withdraw(ifUnused: image.id)
+        }
+    }
+
+    private func hideAttachments(of id: String) async throws {
+        let all = site.library.records.publications
+        for file in (all[id]?.attachments ?? []).compactMap({ all[$0] }) where !file.file.isPrivate && !file.isWithdrawn
+        {
+            let hidden = try await site.library.publish(
+                site.library.open(file), for: file.account,
+                with: PublishingOptions(name: file.name, isPrivate: true, isImage: true))
+            let snapshot = try await site.node.current()
+            guard let old = file.path(in: snapshot), let new = hidden.path(in: snapshot) else { continue }
+            try await site.library.change { records in
+                guard var publication = records.publications[id] else { return }
+                publication.attachments = publication.attachments?.map { $0 == file.id ? hidden.id : $0 }
+                publication.summary = References.replacing(old, with: new, in: publication.summary)
+                let extras = publication.episode?.extras.map { References.replacing(old, with: new, in: $0) }
+                publication.episode?.extras = extras
+                records.publications.save(publication)
+                records.withdraw(ifUnused: file.id)
+            }
         }
     }
 

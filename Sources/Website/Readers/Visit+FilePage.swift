@@ -118,7 +118,7 @@ extension Visit {
     private func otherWays(to link: String, _ snapshot: NodeSnapshot) -> Markup? {
         guard var link = FileLink(link) else { return nil }
         link.node = ""
-        let formats = FormatLinks(link, withTorrents: snapshot.facts.offersTorrents)
+        let formats = snapshot.formats(of: link)
         let buttons: [Markup] = formats.named.map {
             #"<a class="button plain" rel="nofollow" lang="en" href="\#($1)">\#($0)</a>"#
         }

@@ -7,15 +7,16 @@ struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Move a podcast to your node, and print the address of its new feed.",
         discussion: """
-            Your node fetches the audio and images of all episodes. They keep their GUIDs, dates, notes and numbers, so \
-            apps take none of them for new. You can interrupt the command. Running it again fetches only what is missing.
+            Your node fetches the audio, images, transcripts and chapters of all episodes. They keep their GUIDs, dates, \
+            notes and numbers, so apps take none of them for new. The exit status is 0 only if all of that has arrived. You \
+            can interrupt the command. Running it again fetches only what is missing or wrong.
 
             Examples:
               \(program) import https://old-host.example/feed.xml --as podcast
               \(program) import saved-feed.xml --as radio/night-talk
             """)
 
-    @Argument(help: ArgumentHelp("The show's RSS feed.", valueName: "URL or file"), completion: .file())
+    @Argument(help: ArgumentHelp("The show's RSS or Atom feed.", valueName: "URL or file"), completion: .file())
     var feed: String
 
     @Option(
@@ -29,6 +30,13 @@ struct ImportCommand: AsyncParsableCommand {
                 + "episodes, up to a quarter of the allowance that is left.", valueName: "n"))
     var replicas: Int?
 
+    @Flag(help: "Publish a show for everybody although it has a password, or is blocked for directories.")
+    var publish = false
+
+    @Flag(
+        help: "Take files that may be cut off, and do without images, transcripts and chapters that cannot be fetched.")
+    var asIs = false
+
     @OptionGroup var commonOptions: CommonOptions
 
     func run() async throws {
@@ -37,9 +45,11 @@ struct ImportCommand: AsyncParsableCommand {
         defer { withExtendedLifetime(interrupt) {} }
         var parameters = ["as": target, "watched": "1"]
         (parameters["url"], parameters["replicas"]) = (document == nil ? feed : nil, replicas.map { "\($0)" })
+        (parameters["publish"], parameters["asIs"]) = (publish ? "1" : nil, asIs ? "1" : nil)
         let view = try await follow(daemon.tell(AdminAPI.Path.imports, parameters, document ?? []), daemon)
         try commonOptions.show(view) { if $0.imported + $0.present > 0 { Terminal.print($0.feed) } }
         if view.episodes > 0 { Terminal.remark(view.summary) }
+        for caution in view.cautions ?? [] { Terminal.remark(caution) }
         guard view.isComplete else { throw CommandError(view.advice) }
         Terminal.remark(view.advice)
     }

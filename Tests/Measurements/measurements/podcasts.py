@@ -21,7 +21,7 @@ from harness.podcast_scene import (
 )
 from harness.shows import NOTES, enclosure, mp3
 from harness.visitors import PAGE, account
-from measurements import podcast_imports
+from measurements import podcast_completeness, podcast_imports
 
 LONG = False
 # A new holder is audited after two to four minutes.
@@ -389,6 +389,11 @@ STEPS = {
     "failures": podcast_imports.failures,
     "interruptions": podcast_imports.interruptions,
     "website": podcast_imports.website,
+    "attachments": podcast_completeness.attachments,
+    "cut_files": podcast_completeness.cut_files,
+    "private": podcast_completeness.private_shows,
+    "earlier": podcast_completeness.earlier_release,
+    "bounds": podcast_completeness.bounds,
     "posting": posting,
     "schedule": schedule,
     "previews": previews,

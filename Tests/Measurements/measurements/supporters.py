@@ -18,7 +18,7 @@ from harness.source_scene import Reading
 from harness.visitors import Visitor, account
 from measurements.lines import RELEASED
 from measurements.networks import MARKUP, TIMEOUT, Scene, alive, play
-from measurements.recovery import start
+from measurements.recovery import erase, start
 
 # A node takes a reader who asks again for one who has not reached the holder.
 READERS = itertools.count()
@@ -115,6 +115,7 @@ def failing(scene: Scene) -> None:
     allowance = ben.ask("status")
     scene.expect("  it has kept to its share", allowance["used"] <= allowance["share"], True)
     ben.succeed("allowance", "--share", "8GB")
+    until(TIMEOUT, lambda: serves(ben, link, content), "with a larger share, it serves again")
     ben.succeed("supporters", "--stop", "anna")
     scene.expect("it stops: its files, the publisher's supporters", (held(ben), supporter_of(anna)), (set(), {}))
 
@@ -136,6 +137,32 @@ def changing(scene: Scene) -> None:
     ben.start("run", "--disk", "1500kB")
     until(TIMEOUT, lambda: ben.is_up() and held(ben) == {file_id(late)} and serves(ben, late, files[late]), "with less disk, it serves the publisher's new identity")
     scene.expect("the publishers that it supports", len(ben.ask("supporters")["supported"]), 1)
+
+
+def restoring(scene: Scene) -> None:
+    """A posting changes, the supporter stops, and the publisher goes back to a backup."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "early.mp3", seconds=60)
+    ben, backup = scene.add("ben", anna.succeed("invite", "--supporter")), str(scene.folder / "anna.tar")
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file")
+    anna.succeed("post", "--replace", "--type", "video/mp4", str(scene.folder / "early.mp3"))
+    until(TIMEOUT, lambda: Visitor(ben).request("HEAD", urlsplit(link).path).fields["Content-Type"] == "video/mp4", "it takes over a new media type")
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file still")
+    ben.stop()
+    scene.expect("readers right after it has stopped", read(link, content), ({"right"}, {urlsplit(anna.url).netloc}))
+    start(ben)
+
+    anna.succeed("backup", backup)
+    later, later_content = scene.post(anna, "later.mp3", seconds=60)
+    until(TIMEOUT, lambda: serves(ben, later, later_content), "it serves a later file")
+    erase(anna)
+    anna.succeed("restore", "--used", "100MB", backup)
+    start(anna)
+    until(TIMEOUT, lambda: anna.troubles("onlyAtSupporter"), "`status` names the file that only the supporter has")
+    rescued = Reading(anna.troubles("onlyAtSupporter")[0].split()[-1]).finish().outcome(later_content)
+    scene.expect("after a restore, the link to the last copy", rescued, "right")
+    anna.succeed("post", str(scene.folder / "later.mp3"))
+    until(TIMEOUT, lambda: not anna.troubles("onlyAtSupporter"), "posting it again ends the message")
 
 
 def rescuing(scene: Scene) -> None:
@@ -218,4 +245,4 @@ def trespassing(scene: Scene) -> None:
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play([helping, failing, changing, rescuing, lying, trespassing], program, folder, figures)
+    play([helping, failing, changing, restoring, rescuing, lying, trespassing], program, folder, figures)

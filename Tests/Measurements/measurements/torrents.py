@@ -8,7 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
-from urllib.parse import urlsplit
+from urllib.parse import urljoin, urlsplit
 
 from harness.figures import Figures
 from harness.network import ROOT, Folder, Network, Node, Plan, free_ports, until
@@ -47,6 +47,12 @@ def post(node: Node, file: Path, copies: int) -> str:
         "the holders answer",
     )
     return link
+
+
+def offers(link: str) -> dict[str, str]:
+    """The other ways to download that the file's page has, by their buttons."""
+    page = get(link.rpartition("/")[0] + "/", Accept="text/html")[1].decode()
+    return {name: urljoin(link, path) for path, name in re.findall(r'lang="en" href="([^"]+)">(\w+)<', page)}
 
 
 def fetch(sources: list[bytes], files: list[Path]) -> int:
@@ -174,12 +180,17 @@ def seeds(
         for ending in (".torrent", ".magnet")
     )
     figures.expect("libtorrent by torrent", fetch(torrents, files), 4)
-    for version, other in ("v1", rb"xt=urn:btmh:\w+&"), ("v2", rb"xt=urn:btih:\w+&"):
-        figures.expect(
-            f"libtorrent by magnet, {version}",
-            fetch([re.sub(other, b"", m) for m in magnets], files),
-            4,
-        )
+    second = [f"btmh:1220{libtorrent().torrent_info(each).info_hashes().v2}".encode() for each in torrents]
+    by_second = [re.sub(rb"btih:\w+", new, magnet) for new, magnet in zip(second, magnets, strict=True)]
+    for version, sources in ("v1", magnets), ("v2", by_second):
+        figures.expect(f"libtorrent by magnet, {version}", fetch(sources, files), 4)
+    figures.expect("magnet links that rtorrent refuses", [each for each in magnets if b"btmh" in each], [])
+    offered = [offers(link) for link in links]
+    plain = [document(each["Torrent"]) for each in offered]
+    keys = {key for each in plain for key in libtorrent().bdecode(each)[b"info"]}
+    figures.expect("the page's torrents have only the keys of version 1", keys, {b"length", b"name", b"piece length", b"pieces"})
+    figures.expect("  libtorrent by them, and by the page's magnet links", fetch(plain + [document(each["Magnet"]) for each in offered], files * 2), 8)
+    figures.expect("  aria2 by the page's magnet link", aria2(document(offered[3]["Magnet"]).decode().strip(), files[3]), True)
     figures.expect(
         "aria2 by magnet", aria2(magnets[3].decode().strip(), files[3]), True
     )
@@ -238,6 +249,9 @@ def behind_nginx(
             fetch_with_aria2(links, ".torrent", files),
             4,
         )
+        offered = offers(links[3])
+        figures.expect("  the page's offers, and a magnet link", (list(offered), get(links[3] + ".magnet")[0]), (["Torrent", "Metalink", "Checksum"], 404))
+        figures.expect("  libtorrent by the page's torrent", fetch([document(offered["Torrent"])], files[3:]), 1)
 
         def exhaust() -> None:
             node.succeed(
