@@ -259,6 +259,9 @@ extension Connection {
                 $0.writeSharing()
             }
         }
+        if request.isForWebSeed, isRefusedFallback {
+            return refuse(HTTPError(.notFound, "This node is a seed for your client, and no web seed."))
+        }
         if signer != nil { serveMember(request) } else { serveReader(request) }
     }
 

@@ -84,6 +84,13 @@ extension Connection {
         }
     }
 
+    /// Transmission before version 4 tries a seed by uTP, which nodes do not speak, and then gives it up. All other clients
+    /// have to use the seed.
+    var isRefusedFallback: Bool {
+        guard head.queryValue("fallback") != nil else { return false }
+        return !["Transmission/2", "Transmission/3"].contains { head.value(of: "user-agent")?.hasPrefix($0) == true }
+    }
+
     var isWebSeedRequest: Bool {
         guard case .file(let id, let name)? = try? head.target(), let file = services.routing.file(id) else {
             return false

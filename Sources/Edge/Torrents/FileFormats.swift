@@ -38,9 +38,14 @@ struct TorrentLinks {
         trackers = holders.filter { $0.status?.isOn == true }
             .sorted { ($0.node == publisher ? 0 : 1, $0.node) < ($1.node == publisher ? 0 : 1, $1.node) }
             .prefix(Self.trackerLimit).map { $0.url + "/announce" + path(torrent.inLinks) }
-        // Readers do not pass on what they can get from a web seed, so a node that can be a seed is none.
-        webSeeds = holders.filter { $0.status?.port == nil && $0.status?.isOn != false && paying.contains($0.node) }
-            .map { $0.url + "/f" + path(torrent.name) + ($0.status == nil ? "" : FileResourceKind.webSeedEnding) }
+        // Readers do not pass on what they can get from a web seed. So a node that can be a seed is one only for the
+        // clients that cannot reach it otherwise.
+        webSeeds = holders.filter { $0.status?.isOn != false && paying.contains($0.node) }.compactMap { holder in
+            let url = holder.url + "/f" + path(torrent.name)
+            guard let status = holder.status else { return url }
+            if status.port == nil { return url + FileResourceKind.webSeedEnding }
+            return torrent.kind == .version1 ? url + FileResourceKind.webSeedEnding + "?fallback" : nil
+        }
     }
 
     func magnet(_ info: TorrentInfo) -> String {

@@ -5,7 +5,6 @@ import Overlay
 import Primitives
 import ServiceLifecycle
 import Storage
-import Torrent
 import Transport
 
 extension NodeRunner {
@@ -80,7 +79,7 @@ extension NodeRunner {
                 received: { [inbox] in inbox.offer(.datagram($0, from: $1)) },
                 onOutage: { [alerts, settings] outage in
                     alerts.update(.network, outage.map(SocketErrorAdvice(settings: settings).silent))
-                }, refusal: { [isOn = settings.torrents] in isOn ? MicroTransport.reset(answering: $0) : nil })
+                })
         }
         dialBack.attach(datagrams)
         // The card's version is saved before members can see the card. Otherwise, after a restart, the node could

@@ -18,8 +18,6 @@ public final class DatagramTransport: Sendable {
     let probing = Mutex<[UInt64: AsyncStream<Void>.Continuation]>([:])
     private let received: @Sendable (Verified<Envelope>, NodeID) -> Void
     private let onOutage: @Sendable (DatagramOutage?) -> Void
-    private let refusal: @Sendable ([UInt8]) -> [UInt8]?
-    private let refusalBudget = SideBudget(percent: 1)
     private let failures = Mutex(OutageDetector())
     private let start = ContinuousClock.now
     private let counter = Mutex(DatagramCounts())
@@ -29,9 +27,8 @@ public final class DatagramTransport: Sendable {
         _ sealer: DatagramSealer, _ statementVerifier: StatementVerifier, _ allowance: LockedAllowance,
         refusesPrivate: Bool,
         received: @escaping @Sendable (Verified<Envelope>, NodeID) -> Void,
-        onOutage: @escaping @Sendable (DatagramOutage?) -> Void, refusal: @escaping @Sendable ([UInt8]) -> [UInt8]?
+        onOutage: @escaping @Sendable (DatagramOutage?) -> Void
     ) {
-        self.refusal = refusal
         self.sealer = sealer
         self.statementVerifier = statementVerifier
         self.allowance = allowance
@@ -46,19 +43,17 @@ public final class DatagramTransport: Sendable {
     ///   - received: called on the sockets' event loops; must not block.
     ///   - onOutage: called with the reason when no datagrams can be sent, possibly many times in one outage. Called
     ///     with nil when the outage ends.
-    ///   - refusal: the reply to a datagram of another protocol, if it deserves one. It is sent only if it is not longer.
     public static func bind(
         to addresses: [Endpoint], on group: any EventLoopGroup, identity: Identity,
         statementVerifier: StatementVerifier,
         networkKey: Bytes32, allowance: LockedAllowance, refusesPrivate: Bool = false,
         received: @escaping @Sendable (Verified<Envelope>, NodeID) -> Void,
-        onOutage: @escaping @Sendable (DatagramOutage?) -> Void = { _ in },
-        refusal: @escaping @Sendable ([UInt8]) -> [UInt8]? = { _ in nil }
+        onOutage: @escaping @Sendable (DatagramOutage?) -> Void = { _ in }
     ) async throws -> DatagramTransport {
         let datagrams = DatagramTransport(
             DatagramSealer(identity: identity, statementVerifier: statementVerifier, networkKey: networkKey),
             statementVerifier, allowance,
-            refusesPrivate: refusesPrivate, received: received, onOutage: onOutage, refusal: refusal)
+            refusesPrivate: refusesPrivate, received: received, onOutage: onOutage)
         // If there is an IPv4 socket, the IPv6 sockets must not receive IPv4 too. If there is no IPv4 socket, an IPv6
         // wildcard socket serves both families.
         let separate = addresses.contains { !$0.address.isIPv6 }
@@ -199,7 +194,6 @@ public final class DatagramTransport: Sendable {
             $0.bytesReceived += Self.cost(of: bytes.count, with: source)
         }
         allowance.recordReceived(Self.cost(of: bytes.count, with: source))
-        if let reply = refusal(bytes), reply.count <= bytes.count { return refuse(with: reply, source) }
         let opened: DatagramSealer.Opened
         switch sealer.open(bytes) {
         case .success(let content): opened = content
@@ -221,15 +215,6 @@ public final class DatagramTransport: Sendable {
             envelope.news = statementVerifier.verifying(envelope.news).map(\.value)
             received(Verified(checked: envelope), opened.sender)
         }
-    }
-
-    /// Anybody can cause these, so they are paid as answers, and take at most an eighth of a percent of the share.
-    private func refuse(with reply: [UInt8], _ stranger: Endpoint) {
-        let cost = Self.cost(of: reply.count, with: stranger)
-        guard let route = route(to: [stranger]), !allowance.isSuspended,
-            refusalBudget.admit(cost * 8, of: allowance, at: now), allowance.spend(cost, for: .answers)
-        else { return }
-        route.socket.send(reply, to: route.address) { _ in }
     }
 
     private func drop(_ reason: DropReason) {

@@ -194,6 +194,9 @@ def seeds(
     figures.expect(
         "aria2 by magnet", aria2(magnets[3].decode().strip(), files[3]), True
     )
+    fallback = libtorrent().bdecode(plain[0])[b"url-list"][0].decode()
+    statuses = [get(fallback, **{"User-Agent": agent})[0] for agent in ("Transmission/3.00", "aria2/1.36.0")]
+    figures.expect("  a seed as a web seed, for Transmission 3 and for others", statuses, [200, 404])
     publisher, holder, other = network.nodes
     for node in network.nodes:
         node.kill()
