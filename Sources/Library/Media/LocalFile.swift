@@ -14,6 +14,10 @@ public struct LocalFile: Sendable {
 
     public init(_ read: @escaping BlockingReader, length: ByteCount) { (self.read, self.length) = (read, length) }
 
+    public init(_ bytes: [UInt8]) {
+        self.init({ Array(bytes.dropFirst(Int($0)).prefix($1)) }, length: ByteCount(bytes.count))
+    }
+
     public var bytes: AsyncThrowingStream<[UInt8], any Error> {
         let offset = Atomic<Int64>(0)
         return AsyncThrowingStream {

@@ -44,6 +44,31 @@ public struct MediaCondition: Equatable, Sendable {
             let stated = file.littleEndian(4, at: start + 4)
             return (.unknown, stated < 0x7FFF_0000 && start + stated > file.length)
         }
+        if file.bigEndian(4, at: start) == 0x1A45_DFA3 { return (endOfMatroska(file, from: start), false) }
+        if file.bigEndian(2, at: start) & 0xFFF6 == 0xFFF0 { return (endOfAAC(file, from: start), false) }
         return mp3.end(from: start)
+    }
+
+    /// A header is followed by one segment. The size of that has all bits set if it is unknown.
+    private static func endOfMatroska(_ file: MediaBytes, from start: Int) -> Ending {
+        var end = start
+        for _ in 0..<2 {
+            let width = UInt8(file[end + 4]).leadingZeroBitCount + 1
+            guard width <= 8 else { return .unknown }
+            let mask = 1 << (7 * width) - 1
+            let size = file.bigEndian(width, at: end + 4) & mask
+            guard size != mask else { return .unknown }
+            end += 4 + width + size
+        }
+        return end > file.length ? .broken : .clean
+    }
+
+    /// Each frame of ADTS states its length.
+    private static func endOfAAC(_ file: MediaBytes, from start: Int) -> Ending {
+        var end = start
+        while file.bigEndian(2, at: end) & 0xFFF6 == 0xFFF0 {
+            end += max(7, file.bigEndian(3, at: end + 3) >> 5 & 0x1FFF)
+        }
+        return end == file.length ? .clean : end > file.length ? .ragged : .unknown
     }
 }

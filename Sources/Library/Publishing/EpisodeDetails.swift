@@ -40,6 +40,9 @@ public struct ImportReceipt: Codable, Equatable, Sendable {
     public var isUnchecked: Bool?
     /// In seconds since 1970.
     public var date: Int64?
+    /// A digest of the extras that the feed had.
+    public var extras: String?
+    public var hadImage: Bool?
     /// True while it is a draft because its show is protected.
     public var isHeld: Bool?
 

@@ -61,7 +61,8 @@ struct Attachments {
 
     mutating func note(_ address: String?, as kind: Dependency, in show: OldShow) {
         guard let url = show.feed.address(address), show.isAtOldHost(url) || kind == .alternative else { return }
-        let shown = String(url.withoutCredentials.absoluteString.prefix { $0 != "?" }.prefix(200))
+        let shown = String(
+            show.feed.keys.hidden(in: url.withoutCredentials.absoluteString).prefix { $0 != "?" }.prefix(200))
         dependencies[kind, default: (0, shown)].count += 1
     }
 

@@ -22,6 +22,13 @@ enum ContentCheck {
         return ["<!doctype html", "<html", "<head", "<body"].contains(where: text.hasPrefix)
     }
 
+    static func mayBeTranscript(_ bytes: [UInt8], withEnding ending: String) -> Bool {
+        guard !bytes.isEmpty, ending == "html" || !isPage(bytes) else { return false }
+        // UTF-16 has zeros.
+        let start = String(decoding: bytes.prefix(10_000).filter { $0 != 0 }, as: UTF8.self)
+        return !["vtt", "srt"].contains(ending) || start.contains("WEBVTT") || start.contains("-->")
+    }
+
     /// Why a file with this start is something else than an enclosure of this media type; nil if it may be one.
     static func substitute(_ start: [UInt8], for type: String) -> String? {
         guard !start.isEmpty else { return "its server sends nothing in its place" }
@@ -59,7 +66,9 @@ enum ContentCheck {
         var signs: [String] = []
         if let stated = evidence.statedSeconds, let seconds {
             guard abs(seconds - stated) > 1 + stated / 200 || condition.promisesMore || stated < 10 else { return nil }
-            if seconds + 2 < stated - stated / 20 { signs.append("it plays \(seconds) s instead of \(stated) s") }
+            // A feed's numbers often count advertisements that the file lacks, so a file with a proper end has more leeway.
+            let leeway = condition.ending == .clean && !condition.promisesMore ? stated / 3 : stated / 20
+            if seconds + 2 < stated - leeway { signs.append("it plays \(seconds) s instead of \(stated) s") }
         }
         if let stated = evidence.statedLength, length < stated - stated / 100 {
             signs.append("it has \(length) instead of \(stated)")

@@ -28,8 +28,6 @@ struct ForeignEpisode: Sendable {
     /// Whether its texts were beyond the limits.
     var isShortened: Bool
     var details: EpisodeDetails
-    /// The links for payments, which version 0.3 has left out.
-    var payments: String
 
     private struct Enclosure {
         let address: String
@@ -75,12 +73,13 @@ struct ForeignEpisode: Sendable {
             to: 100)
         date = dateText.flatMap { WallTime(written: $0) }
         (audio, hasEnclosure, hasGUID) = (feed.address(enclosure?.address), enclosure != nil, guid != nil)
-        (type, image, payments) = (enclosure?.type ?? "", feed.image(in: item), feed.extras([], of: item).xml)
+        (type, image) = (enclosure?.type ?? "", feed.image(in: item))
         statedLength = enclosure?.length.flatMap {
             (Self.leastLength...PieceGeometry.lengthLimit.bytes).contains($0) ? ByteCount($0) : nil
         }
         let sources = item.all("podcast:alternateEnclosure").flatMap { $0.all("podcast:source") }
-        alternatives = (enclosures.map(\.address) + sources.compactMap { $0.attributes["uri"] })
+        let chapters = item.links("http://podlove.org/simple-chapters").compactMap { $0.attributes["href"] }
+        alternatives = (enclosures.map(\.address) + chapters + sources.compactMap { $0.attributes["uri"] })
             .filter { $0 != enclosure?.address }.prefix(3).compactMap { feed.address($0)?.withoutCredentials }
 
         details = EpisodeDetails(season: number("itunes:season"), number: number("itunes:episode"))
@@ -88,7 +87,7 @@ struct ForeignEpisode: Sendable {
         let link = (item.line("link") ?? item.links("alternate").first?.attributes["href"]).flatMap {
             $0.utf8.count > URL.lengthLimit ? nil : $0.contains(":") ? $0 : feed.address($0)?.absoluteString ?? $0
         }
-        details.webPage = Credentials.removed(from: link ?? "")
+        details.webPage = Credentials.removed(from: feed.keys.hidden(in: link ?? ""))
         // Apps know an episode without a GUID by its enclosure.
         details.guid = (guid.map(feed.withoutSecrets) ?? enclosure.map { Credentials.removed(from: $0.address) }).map {
             $0.utf8.count > Self.guidLimit ? Secret.hash($0) : $0

@@ -29,8 +29,9 @@ struct ForeignFeed {
     private(set) var episodes: [ForeignEpisode] = []
     /// The logins that its notes must not have.
     private(set) var logins: Set<String>
+    private(set) var keys: ListenerKeys
 
-    init(_ bytes: [UInt8], at url: URL?, logins: Set<String> = []) throws(AdminError) {
+    init(_ bytes: [UInt8], at url: URL?, logins: Set<String> = [], keys: ListenerKeys = .init()) throws(AdminError) {
         // Object storage sends a compressed feed as it is.
         let document = try FeedDocument(Gzip.decompress(bytes, limit: Int(ImportRequest.feedLimit.bytes)) ?? bytes)
         var count = 0
@@ -43,6 +44,8 @@ struct ForeignFeed {
         (self.channel, length) = (channel, document.length)
         self.url = (url ?? URL(web: own))?.withoutCredentials
         self.logins = logins.union(Credentials.logins(in: own).map(\.text))
+        self.keys = keys
+        for address in [url, URL(web: own)] { self.keys.add(from: address) }
         var episodes: [ForeignEpisode] = []
         _ = try document.read { episodes.append(ForeignEpisode($0, in: self)) }
         self.episodes = episodes
@@ -68,7 +71,7 @@ struct ForeignFeed {
     var webPage: URL? { address(channel.line("link") ?? channel.links("alternate").first?.attributes["href"]) }
 
     var cover: URL? {
-        image(in: channel) ?? address(channel.all("image").first?.line("url") ?? channel.line("atom:logo", "atom:icon"))
+        image(in: channel) ?? address(channel.line("atom:logo", "atom:icon"))
     }
 
     /// Whether directories are told not to list the show.
@@ -92,7 +95,7 @@ struct ForeignFeed {
         own.language = line(channel.line("language") ?? channel.attributes["lang"], limit: 20) ?? own.language
         own.isExplicit = ["yes", "true", "explicit"].contains(channel.line("itunes:explicit")?.lowercased())
         own.isSerial = channel.line("itunes:type")?.lowercased() == "serial"
-        own.webPage = webPage?.withoutCredentials.absoluteString
+        own.webPage = webPage.map { keys.hidden(in: $0.withoutCredentials.absoluteString) }
         own.guid =
             line(channel.line("podcast:guid")) ?? url.map {
                 Channel.guid(ofFeed: $0.absoluteString.trimmingCharacters(in: ["/"]))
@@ -103,8 +106,7 @@ struct ForeignFeed {
             ).xml
     }
 
-    /// The links for payments, which version 0.3 has left out.
-    var payments: String { extras([], of: channel).xml }
+    var payments: String { extras(channel.all("podcast:funding"), of: channel).xml }
 
     // MARK: Parts that episodes have too
 
@@ -117,7 +119,10 @@ struct ForeignFeed {
 
     func image(in parent: Element) -> URL? {
         let thumbnails = ([parent] + parent.all("media:group")).flatMap { $0.all("media:thumbnail") }
-        return address(parent.all("itunes:image").first?.attributes["href"] ?? thumbnails.first?.attributes["url"])
+        let largest = parent.all("podcast:images").first?.attributes["srcset"]?.split(separator: " ").first.map(
+            String.init)
+        let stated = parent.all("itunes:image").first?.attributes["href"] ?? parent.all("image").first?.line("url")
+        return address(stated ?? thumbnails.first?.attributes["url"] ?? largest)
     }
 
     static func title(of parent: Element) -> String {
@@ -136,7 +141,7 @@ struct ForeignFeed {
         // Some feeds do not escape their HTML.
         let text = (found.children.isEmpty ? found.text : found.innerHTML).trimmed.unicodeScalars
         let start = String(text.prefix(2 * PublishedText.descriptionLimit)).replacingOccurrences(of: "\r\n", with: "\n")
-        return Notes.text(ofFeeds: Credentials.removed(from: start) { logins.contains($0.text) })
+        return Notes.text(ofFeeds: Credentials.removed(from: keys.hidden(in: start)) { logins.contains($0.text) })
     }
 
     /// The elements with the parent's links for payments, as far as they keep the limit.
@@ -164,7 +169,7 @@ struct ForeignFeed {
     }
 
     func withoutSecrets(_ text: String) -> String {
-        Credentials.removed(from: text) { $0.hasPassword || logins.contains($0.text) }
+        Credentials.removed(from: keys.hidden(in: text)) { $0.hasPassword || logins.contains($0.text) }
     }
 }
 

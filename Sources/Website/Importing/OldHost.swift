@@ -19,8 +19,9 @@ struct OldHost: Sendable {
 
     struct Answer {
         let file: LocalFile
-        /// The URL that has answered, without a login.
-        let url: URL
+        /// The URL that has answered.
+        let urlWithLogin: URL
+        var url: URL { urlWithLogin.withoutCredentials }
         /// Whether the response said where it ends.
         let isDelimited: Bool
     }
@@ -60,11 +61,12 @@ struct OldHost: Sendable {
         for _ in 0...Self.redirectLimit {
             do {
                 host.note(loginOf: url)
-                url = url.withoutCredentials
-                let (head, file) = try await host.get(url, limit: limit)
+                let (head, file) = try await host.get(url.withoutCredentials, limit: limit)
                 if head.status == 200 { return try Answer(head, file, from: url) }
                 guard (301...308).contains(head.status),
-                    let next = head.fields.value(of: "location").flatMap({ URL(web: $0, relativeTo: url) })
+                    let next = head.fields.value(of: "location").flatMap({
+                        URL(web: $0, relativeTo: url.withoutCredentials)
+                    })
                 else {
                     let pause = Duration.seconds(
                         min(head.fields.value(of: "retry-after").flatMap { UInt($0) } ?? 1, 60))
@@ -140,6 +142,6 @@ extension OldHost.Answer {
             throw OldHost.Failure(description: "its server sends only a part of it")
         }
         let isDelimited = ["content-length", "transfer-encoding"].contains { head.fields.value(of: $0) != nil }
-        self.init(file: file, url: url, isDelimited: isDelimited)
+        self.init(file: file, urlWithLogin: url, isDelimited: isDelimited)
     }
 }

@@ -8,8 +8,6 @@ struct OldShow {
     private static let pageLimit = 500
     /// Hosts list only so many episodes unless their customer changes that.
     private static let usualLimits: Set = [10, 20, 25, 30, 50, 100, 150, 200, 250, 300, 500, 1000, 2000]
-    /// Parts of the names of parameters that carry a listener's key.
-    private static let secretParameters = ["token", "auth", "key", "secret", "pass", "access"]
 
     let feed: ForeignFeed
     /// Has the logins of the feed and of its files.
@@ -27,10 +25,13 @@ struct OldShow {
 
     init(_ source: ImportRequest.Feed, from host: OldHost, at now: WallTime) async throws {
         var (host, room, seen) = (host, ImportRequest.feedLimit, Set<URL>())
+        var keys = ListenerKeys()
         func page(at url: URL) async throws -> ForeignFeed {
             seen.insert(url)
             let answer = try await host.fetch(url, limit: ImportRequest.feedLimit)
-            let page = try ForeignFeed(await answer.file.prefix(.max), at: answer.url, logins: host.loginTexts)
+            host.note(loginOf: answer.urlWithLogin)
+            let page = try ForeignFeed(
+                await answer.file.prefix(.max), at: answer.url, logins: host.loginTexts, keys: keys)
             room -= page.length
             guard room >= .zero, seen.count <= Self.pageLimit else { throw ImportRequest.tooLarge }
             return page
@@ -45,7 +46,9 @@ struct OldShow {
             }
             (host.trusted, host.trustsAll) = (url, url.isPrivate)
             host.note(loginOf: url)
+            keys.add(from: url)
             feed = try await page(at: url)
+            keys = feed.keys
         }
         var (items, next, number) = (feed.episodes, feed.nextPage, 2)
         // A saved feed may name files on this machine.
@@ -71,12 +74,7 @@ struct OldShow {
         }
         for url in items.compactMap(\.audio) { host.note(loginOf: url) }
         self.host = host
-        let names = seen.flatMap { ($0.query() ?? "").split(separator: "&") }.map {
-            $0.prefix { $0 != "=" }.lowercased()
-        }
-        isProtected =
-            feed.isBlocked || !host.loginTexts.isEmpty || !feed.logins.isEmpty
-            || names.contains { Self.secretParameters.contains(where: $0.contains) }
+        isProtected = feed.isBlocked || !host.loginTexts.isEmpty || !feed.logins.isEmpty || !feed.keys.isEmpty
         try take(items, at: now)
         let files = [feed.url, feed.cover] + episodes.flatMap { [$0.audio, $0.image] } + seen.map(\.self)
         servers = Set(files.compactMap { $0?.server })
@@ -85,7 +83,8 @@ struct OldShow {
     /// Gives each episode a date.
     private mutating func take(_ items: [ForeignEpisode], at now: WallTime) throws {
         var (seen, first) = (Set<[String?]>(), items.lazy.compactMap(\.date).first)
-        for var item in items where seen.insert([item.details.guid, item.details.importedAs]).inserted {
+        for var item in items
+        where seen.insert([item.details.guid, item.details.importedAs, item.audio?.lastPathComponent]).inserted {
             guard item.hasEnclosure else {
                 remarks.append("“\(item.title.excerpt)” has no file, and is left out.")
                 continue

@@ -71,6 +71,7 @@ extension ShowImport {
         guard attachments.withLock(\.results.count) < Attachments.totalLimit else {
             throw OldHost.Failure(description: "the show has more than \(Attachments.totalLimit) such files")
         }
+        let url = show.isAtOldHost(url) ? show.feed.keys.restored(in: url) : url
         let answer = try await fetch(url, limit: Publication.imageLimit, copies: owner.copies, from: show)
         var (bytes, pictures) = (try await answer.file.prefix(.max), [String]())
         let name: String
@@ -78,8 +79,8 @@ extension ShowImport {
         case .transcript:
             let hint = type.isEmpty ? url.pathExtension.lowercased() : type
             let ending = Self.transcriptEndings.first { hint.contains($0.0) }?.1 ?? "txt"
-            guard !bytes.isEmpty, ending == "html" || !ContentCheck.isPage(bytes) else {
-                throw OldHost.Failure(description: "its server sends a page or nothing in its place")
+            guard ContentCheck.mayBeTranscript(bytes, withEnding: ending) else {
+                throw OldHost.Failure(description: "its server sends something else in its place")
             }
             name = "transcript.\(ending)"
         case .chapters:
@@ -89,11 +90,14 @@ extension ShowImport {
             guard let ending = ContentCheck.pictureEnding(of: bytes) else {
                 throw OldHost.Failure(description: "it is no PNG, JPEG, GIF, WebP or AVIF picture")
             }
+            guard ending != "png" || bytes.reversed().firstRange(of: "DNEI".utf8) != nil else {
+                throw OldHost.Failure(description: "it lacks its end")
+            }
             name = "image.\(ending)"
         }
         var options = PublishingOptions(name: name, replicas: owner.copies, isPrivate: owner.isPrivate, isImage: true)
         options.isDraft = owner.isDraft ? true : nil
-        let file = LocalFile({ [bytes] in Array(bytes.dropFirst(Int($0)).prefix($1)) }, length: ByteCount(bytes.count))
+        let file = LocalFile(bytes)
         return try await publish(file, with: options) { [pictures] in $0.attachments = pictures.isEmpty ? nil : pictures
         }
     }

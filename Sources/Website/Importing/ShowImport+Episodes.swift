@@ -22,8 +22,7 @@ extension ShowImport {
             try Task.checkCancellation()
             let (guid, mark) = (episode.details.guid, episode.details.importedAs)
             var publication = present[guid ?? ""]?.first {
-                inFeed[guid]?.count == 1 && (collection == nil || $0.collection == collection)
-                    || $0.episode?.importedAs == mark
+                $0.episode?.importedAs == mark || inFeed[guid]?.count == 1 && mayBe($0, episode)
             }
             // Links that expire differ each time.
             if !episode.hasGUID {
@@ -54,6 +53,16 @@ extension ShowImport {
         return [
             "This show is private at its old host, but \(HumanReadable.count(shown, "episode is", "episodes are")) public here already."
         ]
+    }
+
+    /// Whether a publication with an episode's GUID, but with another title or date, is that episode. Shows use the same GUIDs
+    /// as others, and some use one again.
+    private func mayBe(_ old: Publication, _ episode: ForeignEpisode) -> Bool {
+        guard old.collection == collection else { return collection == nil && old.title == episode.title }
+        let receipt = old.episode?.receipt
+        return old.title == episode.title
+            || receipt?.date ?? old.shownDate.milliseconds / 1000 == episode.date.map { $0.milliseconds / 1000 }
+            || [receipt?.statedLength, old.length].contains(episode.statedLength)
     }
 
     /// Nil if it has failed.
@@ -141,9 +150,11 @@ extension ShowImport {
             next.isUnchecked = isUnchecked ? true : nil
             if !isOwnDate { next.date = receipt?.date }
             publication.episode?.receipt = next
-            if isOlder, let extras = publication.episode?.extras {
-                publication.episode?.extras = extras.adding(payments: episode.payments)
+            // The publisher can only remove all extras.
+            if publication.episode?.extras != nil, receipt?.extras != next.extras {
+                publication.episode?.extras = episode.details.extras
             }
+            if receipt?.hadImage == false, next.hadImage == true { publication.episode?.lacksImage = true }
             if releases { publication.schedule(asDraft: false, at: now) }
         }
         var wanted = new
@@ -153,7 +164,9 @@ extension ShowImport {
             guard var publication = records.publications[id] else { return nil }
             change(&publication)
             records.save(withEarlierVersions: publication)
-            for wrong in records.earlierVersions(of: publication) where wrong.file == old.file {
+            // A file that was found whole stays, like any that is replaced.
+            for wrong in records.earlierVersions(of: publication)
+            where wrong.file == old.file && (isOlder || receipt?.isUnchecked == true) {
                 records.withdraw(wrong.id)
             }
             return publication
@@ -207,6 +220,7 @@ extension ShowImport {
 extension ImportReceipt {
     fileprivate init(of publication: Publication, as episode: ForeignEpisode) {
         self.init()
+        (extras, hadImage) = (String(Secret.hash(episode.details.extras ?? "").prefix(12)), episode.image != nil)
         (file, statedLength, date) = (publication.file, episode.statedLength, publication.shownDate.milliseconds / 1000)
     }
 }

@@ -5,6 +5,7 @@ import Library
 import Operations
 import Primitives
 import Synchronization
+import XMLTree
 
 /// Moves one show to this node. Each episode is saved by itself, so another import continues where this one has ended.
 final class ShowImport: Sendable {
@@ -105,7 +106,7 @@ final class ShowImport: Sendable {
                 feed.describe(&details)
                 details.lacksImage = true
                 if isHeld { channel.held = details } else { channel.details = details }
-            } else if records.hasOnlyOlderImports(in: channel) {
+            } else if !isHeld, channel.extras != "" || records.hasOnlyOlderImports(in: channel) {
                 channel.extras = channel.extras?.adding(payments: feed.payments)
             }
             records.channels.save(channel)
@@ -113,7 +114,9 @@ final class ShowImport: Sendable {
         }
         let details = channel.imported
         guard details.extras != nil else {
-            return remark("The feed here has episodes already, so it keeps its own title and details.")
+            return remark(
+                "The feed here has episodes already, so it keeps its own title, cover and details, and gets no links for payments."
+            )
         }
         let owner = Attachments.Owner(title: feed.title, copies: replicas, isDraft: channel.held != nil)
         if details.image == nil, details.lacksImage == true, let cover = feed.cover,
@@ -181,9 +184,13 @@ extension Records {
 }
 
 extension String {
-    /// For extras from version 0.3.
-    func adding(payments: String) -> String {
-        let new = payments.split(separator: "\n").filter { !contains($0) }
-        return self + new.map { $0 + "\n" }.joined()
+    /// For a channel's extras.
+    fileprivate func adding(payments: String) -> String {
+        guard utf8.count < PublishedText.byteLimit else { return self }
+        var extras = self
+        for link in XMLTree.Element(extras: payments)?.children ?? [] where !contains(link.xml) {
+            extras += link.xml + "\n"
+        }
+        return extras
     }
 }

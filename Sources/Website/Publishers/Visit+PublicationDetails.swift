@@ -148,22 +148,32 @@ extension Visit {
 
     private func hideAttachments(of id: String) async throws {
         let all = site.library.records.publications
-        for file in (all[id]?.attachments ?? []).compactMap({ all[$0] }) where !file.file.isPrivate && !file.isWithdrawn
-        {
-            let hidden = try await site.library.publish(
-                site.library.open(file), for: file.account,
-                with: PublishingOptions(name: file.name, isPrivate: true, isImage: true))
-            let snapshot = try await site.node.current()
-            guard let old = file.path(in: snapshot), let new = hidden.path(in: snapshot) else { continue }
-            try await site.library.change { records in
-                guard var publication = records.publications[id] else { return }
-                publication.attachments = publication.attachments?.map { $0 == file.id ? hidden.id : $0 }
-                publication.summary = References.replacing(old, with: new, in: publication.summary)
-                let extras = publication.episode?.extras.map { References.replacing(old, with: new, in: $0) }
-                publication.episode?.extras = extras
-                records.publications.save(publication)
-                records.withdraw(ifUnused: file.id)
+        let files = (all[id]?.attachments ?? []).compactMap { all[$0] }.filter { !$0.file.isPrivate && !$0.isWithdrawn }
+        var moved: [(old: FileLink, new: FileLink, ids: (old: String, new: String))] = []
+        // A file of chapters has the links of its pictures, so these come first.
+        for file in files.sorted(by: { $0.attachments == nil && $1.attachments != nil }) {
+            var content = try await site.library.open(file)
+            if file.attachments != nil {
+                let text = String(decoding: try await content.prefix(.max), as: UTF8.self)
+                content = LocalFile(Array(moved.reduce(text) { $0.replacing($1.old.path, with: $1.new.path) }.utf8))
             }
+            let pictures = file.attachments?.map { old in moved.first { $0.ids.old == old }?.ids.new ?? old }
+            let hidden = try await site.library.publish(
+                content, for: file.account, with: PublishingOptions(name: file.name, isPrivate: true, isImage: true)
+            ) { $0.attachments = pictures }
+            let snapshot = try await site.node.current()
+            guard let old = file.link(in: snapshot), let new = hidden.link(in: snapshot) else { continue }
+            moved.append((old, new, (file.id, hidden.id)))
+        }
+        guard !moved.isEmpty else { return }
+        try await site.library.change { [moved] records in
+            guard var publication = records.publications[id], var episode = publication.episode else { return }
+            publication.attachments?.removeAll { id in moved.contains { $0.ids.old == id } }
+            Attachments.Changes(moved: moved.map { ($0.old.path, $0.new.path, $0.ids.new) })
+                .apply(to: &publication.summary, &episode.extras, &publication.attachments)
+            publication.episode = episode
+            records.publications.save(publication)
+            for file in moved { records.withdraw(ifUnused: file.ids.old) }
         }
     }
 

@@ -78,6 +78,7 @@ def cut_files(scene: PodcastScene) -> None:
     whole = mp3(30)
     for name, audio, length, seconds, status in (
         ("a wrong length", Resource(whole), 9_000_000, "30", 0),
+        ("both a tenth too high", Resource(whole), 530_000, "35", 0),
         ("a wrong duration", Resource(whole), 1, "1:00:00", 0),
         ("no length in the response", Resource(whole, {"Content-Length": None}), 9_000_000, None, 0),
         ("a lost connection without one", Resource(whole[:100_001], {"Content-Length": None}), len(whole), None, 1),
@@ -122,6 +123,12 @@ def private_shows(scene: PodcastScene) -> None:
     feed = scene.feed("patrons").decode()
     scene.expect("with --publish: episodes, title, cover", (feed.count("<item>"), "Café patrons" in feed, "<itunes:image" in feed), (2, True, True))
     scene.expect("  the password in the feed or the output", "ses%40me" in feed + json.dumps(view), False)
+    show = Show(scene.host, "keyed")
+    show.add(link="https://example.org/1?auth=k3y4anna")
+    keyed = show.serve("feed.xml?auth=k3y4anna", Resource(show.feed()))
+    held = run(scene, keyed, "keyed").get("held")
+    run(scene, keyed, "keyed", "--publish")
+    scene.expect("a key in the address: drafts; once published, the key in the feed", (held, b"k3y4anna" in scene.feed("keyed")), (1, False))
     show = Show(scene.host, "blocked", 1)
     scene.expect("a blocked show: drafts", run(scene, publish(show, "<itunes:block>Yes</itunes:block>"), "blocked").get("held"), 1)
 
@@ -172,6 +179,15 @@ def bounds(scene: PodcastScene) -> None:
     show.add(title="a" * 3_000_000)
     view = run(scene, show.publish(), "long")
     scene.expect("a title of 3 MB: status, its length", (view["status"], len(scene.episodes("long")[0]["title"])), (1, 300))
+
+    bees, cars = Show(scene.host, "bees"), Show(scene.host, "cars")
+    for show, target, seconds in (bees, "two/bees", 1), (cars, "two", 2):
+        show.add(audio=mp3(seconds), guid="1", title=show.name)
+        run(scene, publish(show, length=str(len(show.audio[0].body))), target)
+    scene.expect("two shows with the same GUID", set(scene.audio("two")) == {bees.audio[0].body, cars.audio[0].body}, True)
+    transcript = f'<podcast:transcript url="{cars.serve("1.vtt", Resource(TRANSCRIPT))}" type="text/vtt"/>'
+    run(scene, publish(cars, item=transcript), "two")
+    scene.expect("  a transcript that the old host adds later", b"transcript.vtt" in scene.feed("two"), True)
 
     show = Show(scene.host, "latest", 5)
     del show.items[3:]
