@@ -69,6 +69,15 @@ extension FileCatalogue {
         withdrawals.toSign[file] != nil || withdrawals.sequence(of: file, by: own) != nil
     }
 
+    /// The highest sequence number for which this node has posted or withdrawn the file; 0 if it has done neither. A posting
+    /// of this node with a higher one is newer than the backup from which the node was restored.
+    public func lastKnownSequence(of file: FileID) -> UInt64 {
+        let signed = withdrawals[file].first { $0.publisher == own }?.statement.value
+        return max(
+            ownPosting(of: file)?.sequence ?? 0, signed?.lastKnownSequence ?? 0,
+            withdrawals.toSign[file]?.lastKnownSequence ?? 0)
+    }
+
     /// Whether this node holds any file that was posted here.
     public var hasPosted: Bool { files.ownCount > 0 }
 

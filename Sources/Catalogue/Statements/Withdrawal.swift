@@ -22,6 +22,10 @@ public struct Withdrawal: Statement {
     /// this duration.
     public static let afterlife = Duration.seconds(86_400)
 
+    /// The highest sequence number that an earlier posting can have, even one that the publisher has lost in a restore.
+    /// Sequence numbers follow the publisher's clock.
+    public var lastKnownSequence: UInt64 { max(sequence, UInt64(clamping: at.milliseconds)) }
+
     /// Creates an unsigned draft if no signature is given.
     public init(
         file: FileID, publisher: NodeID, sequence: UInt64, at: WallTime, keptUntil: WallTime?,

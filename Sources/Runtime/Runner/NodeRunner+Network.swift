@@ -113,6 +113,7 @@ extension NodeRunner {
             support: SupportService(
                 desk: support, offers: SupportOffers(desk: support, sender: ApplicationSender(joiner: joiner)),
                 context: SupporterLink.Context(
+                    identity: identity,
                     choice: SupportedFileChoice(
                         inbox: inbox, library: library, allowance: allowance, roster: roster, budgets: budgets,
                         archive: peerRequests.archive),

@@ -151,11 +151,14 @@ extension SupportDesk: SupportBackend {
     private func note(_ order: SupportOrder, from publisher: SupportedPublisher) async throws {
         let (id, now, dropped) = (publisher.node.id, SystemClock.wallTime, Set(order.drop))
         guard !order.isEnded else { return try await end(id, as: .declined) }
-        if publisher.state != .serving || publisher.address != order.address || now - publisher.since > .seconds(86_400)
+        let pass = order.pass.map { Base32.encode($0.wireBytes) }
+        if publisher.state != .serving || publisher.address != order.address || publisher.pass != pass
+            || now - publisher.since > .seconds(86_400)
         {
             try await publishers.change(id) { stored in
                 guard var publisher = stored, publisher.isPartner else { return }
                 (publisher.state, publisher.address, publisher.since) = (.serving, order.address, now)
+                publisher.pass = pass
                 stored = publisher
             }
         }

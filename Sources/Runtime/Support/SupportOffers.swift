@@ -157,6 +157,7 @@ struct SupportOffers: SupportOperations {
         var application = sender.application(publisher.message)
         (application.support, application.isWithdrawn) = (publisher.support, isWithdrawn)
         application.support?.isReturning = publisher.state == .serving
+        application.pass = publisher.pass.flatMap(Base32.decode).flatMap { try? SupportPass(wireBytes: $0) }
         return try await sender.joiner.client.submit(
             application, to: isKnown ? publisher.node.id : nil, at: publisher.address.url)
     }

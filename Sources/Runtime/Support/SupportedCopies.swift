@@ -46,13 +46,13 @@ final class SupportedCopies: Sendable {
 
     /// Fills in the files that the publisher does not know of yet.
     func list(for publisher: NodeID, after known: ListPosition, in report: inout SupportReport) {
-        let shelf = state.withLock { state in
-            if state.shelves[publisher] == nil { state.shelves[publisher] = Shelf() }
-            return state.shelves[publisher] ?? Shelf()
+        (report.start, report.files, report.isFetching) = state.withLock { state in
+            let shelf = state.shelves[publisher] ?? Shelf()
+            state.shelves[publisher] = shelf
+            let count = known.edition == shelf.edition && known.count <= shelf.files.count ? known.count : 0
+            let files = shelf.files[count...].compactMap { state.postings[$0].map(SupportedCopy.init) }
+            return (ListPosition(edition: shelf.edition, count: count), files, !shelf.wanted.isEmpty)
         }
-        let count = known.edition == shelf.edition && known.count <= shelf.files.count ? known.count : 0
-        report.start = ListPosition(edition: shelf.edition, count: count)
-        (report.files, report.isFetching) = (Array(shelf.files[count...]), !shelf.wanted.isEmpty)
     }
 
     // MARK: Fetching

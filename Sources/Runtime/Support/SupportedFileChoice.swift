@@ -29,24 +29,25 @@ struct SupportedFileChoice: Sendable {
         }?.filter { mayHold($0, for: account) }
     }
 
-    /// Those of these files that this node has not withdrawn, and yet lacks, as after the restore of an older backup. A
-    /// supporter may have the last copy. Nil if that cannot be told now.
-    func stranded(among files: [FileID]) async -> Set<FileID>? {
+    /// Those of a supporter's copies that this node lacks although it has not ended their postings, as after the restore of
+    /// an older backup. The supporter may have the last copy. Nil if that cannot be told now.
+    /// - Parameter copies: with the sequence numbers of their postings.
+    func stranded(among copies: [FileID: UInt64]) async -> Set<FileID>? {
         guard
-            let lacking = await inbox.ask({ overlay in
-                var lacking: [(file: FileID, isPosted: Bool)] = []
-                for file in files {
-                    let isPosted = overlay.catalogue.isPosted(here: file)
-                    if isPosted
-                        ? overlay.catalogue.route(of: file)?.own != .complete : !overlay.catalogue.hasWithdrawn(file)
-                    {
-                        lacking.append((file, isPosted))
+            let (unknown, incomplete) = await inbox.ask({ overlay in
+                var (unknown, incomplete) = (Set<FileID>(), Set<FileID>())
+                for (file, sequence) in copies {
+                    if overlay.catalogue.isPosted(here: file) {
+                        if overlay.catalogue.route(of: file)?.own != .complete { incomplete.insert(file) }
+                    } else if overlay.catalogue.lastKnownSequence(of: file) < sequence {
+                        unknown.insert(file)
                     }
                 }
-                return lacking
-            }), let archived = try? await archive.withdrawals(of: lacking.filter { !$0.isPosted }.map(\.file))
+                return (unknown, incomplete)
+            }), let archived = try? await archive.withdrawals(of: Array(unknown))
         else { return nil }
-        return Set(lacking.map(\.file)).subtracting(archived.map(\.file))
+        let ended = archived.filter { $0.statement.value.lastKnownSequence >= copies[$0.file] ?? 0 }
+        return unknown.subtracting(ended.map(\.file)).union(incomplete)
     }
 
     /// - Parameter resting: files whose copies have failed lately.

@@ -16,6 +16,8 @@ struct SupportedPublisher: Codable, Equatable, Sendable {
     var state: SupportedView.State
     /// When this node made its offer, or about when the publisher last answered.
     var since: WallTime
+    /// The `SupportPass` of the latest order, in wire form.
+    var pass: String?
 
     var isPartner: Bool { state == .waiting || state == .serving }
 }

@@ -40,7 +40,7 @@ struct SupporterAdmission: Sendable {
             }
             return (application.isWithdrawn ? .declined : .accepted, now.terms)
         }
-        guard !support.isReturning else { return (.declined, nil) }
+        guard !support.isReturning else { return try await readmit(node, application, support) }
         guard await inbox.ask({ $0.membership[node.id].map { $0.condition != .left } ?? false }) == false else {
             throw HTTPError(.conflict, "Your node is a member of this network, and so holds copies already.")
         }
@@ -59,6 +59,18 @@ struct SupporterAdmission: Sendable {
             guard redemption == .redeemed else { throw HTTPError(.forbidden, "\(JoinRefusal.inviteVoid)") }
             try await roster.add(Supporter(node, at: application.url, terms))
         }
+        return (.accepted, terms)
+    }
+
+    /// A node that was restored from a backup has no record of a later supporter, which may have the last copies of files.
+    private func readmit(_ node: NodeReference, _ application: Application, _ support: Application.Support)
+        async throws(HTTPError) -> (ApplicationView.State, SupportTerms?)
+    {
+        guard let pass = application.pass, pass.publisher == own, pass.supporter == node.id, !application.isWithdrawn,
+            !roster.hasRemoved(node.id), pass.isAuthentic
+        else { return (.declined, nil) }
+        let terms = SupportTerms(account: pass.account, isNamed: support.isNamed)
+        try await saving { try await roster.add(Supporter(node, at: application.url, terms)) }
         return (.accepted, terms)
     }
 

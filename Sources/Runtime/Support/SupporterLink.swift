@@ -13,6 +13,7 @@ import Transport
 struct SupporterLink {
     /// What all links need.
     struct Context: Sendable {
+        let identity: Identity
         let choice: SupportedFileChoice
         let client: PeerClient
         let routing: Edge.RoutingTable
@@ -38,12 +39,13 @@ struct SupporterLink {
 
     /// Nil while it does not answer.
     private var report: SupportReport?
+    private var pass: SupportPass?
     private var known = ListPosition()
     private var held: Set<FileID> = []
     /// The latest of its files, until it has been audited for that.
     private var newest: FileID?
     private var offered: [Posting] = []
-    /// The sequence numbers of the postings that it has got in this run.
+    /// The sequence numbers of the postings that it has.
     private var told: [FileID: UInt64] = [:]
     private var resting: [FileID: (until: Instant, pause: Duration)] = [:]
     private var secure: (url: String, isAnswered: Bool, at: Instant)?
@@ -88,7 +90,7 @@ struct SupporterLink {
         if let use = context.routing.takeUse(ofSupporter: id) {
             redirected = (redirected.sinceCheck + use.size, redirected.sinceAudit + use.size, use.file)
         }
-        var order = SupportOrder(from: context.address(), knowing: known)
+        var order = order(for: supporter)
         let isWanted = roster.update(id) { exchange(&$0.isWanted, with: false) } == true
         // Readers may be waiting, so a check that they have caused carries nothing else.
         if !isWanted, report != nil, reviewDue <= now { await review(supporter, &order) }
@@ -105,13 +107,26 @@ struct SupporterLink {
         publish(supporter)
     }
 
+    private mutating func order(for supporter: Supporter) -> SupportOrder {
+        if pass == nil || pass?.account != supporter.terms.account {
+            let draft = SupportPass(by: context.identity.nodeID, for: id, account: supporter.terms.account)
+            pass = context.identity.sign(draft).value
+        }
+        var order = SupportOrder(from: context.address(), knowing: known)
+        order.pass = pass
+        return order
+    }
+
     // MARK: Files
 
     private mutating func review(_ supporter: Supporter, _ order: inout SupportOrder) async {
         reviewDue = now + .seconds(2)
         let (choice, files) = (context.choice, Array(held) + offered.map(\.file))
+        let copies = told.filter {
+            held.contains($0.key) && ![.denied, .blocked].contains(context.routing.absence(of: $0.key))
+        }
         guard let permitted = await choice.permitted(among: files, for: supporter.terms.account),
-            let stranded = await choice.stranded(among: held.filter { context.routing.absence(of: $0) == nil }),
+            let stranded = await choice.stranded(among: copies),
             let (count, isMember) = await choice.inbox.ask({ [id] in
                 ($0.catalogue.postedCount, $0.membership[id]?.isPresent == true)
             })
@@ -160,14 +175,15 @@ struct SupporterLink {
             return contactDue = now + min(max((now - changedAt) / 2, .seconds(2)), Self.idlePause)
         }
         if report == nil || new.lendable / 2 > report?.lendable ?? .zero { planDue = now }
-        let before = held
+        let (before, listed) = (held, new.files.map(\.file))
         for posting in order.take { told[posting.file] = posting.sequence }
         if told.count > 2 * SupportOrder.fileLimit { told = told.filter { before.contains($0.key) } }
-        held = (new.start == known ? held : []).union(new.files)
-        if held.count > SupportOrder.fileLimit { held = Set(new.files) }
+        for copy in new.files where told[copy.file] == nil { told[copy.file] = copy.sequence }
+        held = (new.start == known ? held : []).union(listed)
+        if held.count > SupportOrder.fileLimit { held = Set(listed) }
         known = ListPosition(edition: new.start.edition, count: new.start.count + new.files.count)
         if !before.isSubset(of: held) { planDue = now }
-        newest = new.files.last { !before.contains($0) } ?? newest
+        newest = listed.last { !before.contains($0) } ?? newest
         (report, heardAt) = (new, now)
         let wasFetching = !offered.isEmpty
         offered.removeAll { held.contains($0.file) }
@@ -207,8 +223,7 @@ struct SupporterLink {
     private mutating func checkHTTPS(of supporter: Supporter, _ report: SupportReport) async {
         guard let url = report.address.secureURL, !supporter.url.hasPrefix("https:") else { return secure = nil }
         if let secure, now - secure.at < .seconds(secure.url == url && secure.isAnswered ? 6 * 3600 : 60) { return }
-        let order = SupportOrder(from: context.address(), knowing: known)
-        let result = await context.client.send(order, to: id, at: url, claiming: supporter.url)
+        let result = await context.client.send(order(for: supporter), to: id, at: url, claiming: supporter.url)
         secure = (url, (try? result.get()) != nil, now)
     }
 

@@ -21,11 +21,15 @@ struct Supporter: Codable, Equatable, Sendable {
 final class SupporterRoster: Sendable {
     /// Further ones are refused. Each costs the node its copies, and a few megabytes a month.
     static let limit = 32
+    /// Beyond so many removals, the earliest is forgotten.
+    private static let removalLimit = 1_000
     private static let key = "owner.supporters"
 
     private struct Stored: Codable {
         var wantsHelp = false
         var supporters: [Supporter] = []
+        /// The former supporters, whose passes are void.
+        var removed: [NodeID]?
     }
 
     /// What a `SupporterLink` shares with others.
@@ -63,6 +67,8 @@ final class SupporterRoster: Sendable {
     var all: [Supporter] { stored.withLock(\.supporters) }
 
     subscript(node: NodeID) -> Supporter? { all.first { $0.node.id == node } }
+
+    func hasRemoved(_ node: NodeID) -> Bool { stored.withLock { $0.removed?.contains(node) == true } }
 
     var views: [SupporterView] {
         all.map { supporter in
@@ -103,7 +109,10 @@ final class SupporterRoster: Sendable {
     }
 
     func remove(_ node: NodeID) async throws {
-        try await save { $0.supporters.removeAll { $0.node.id == node } }
+        try await save { stored in
+            stored.supporters.removeAll { $0.node.id == node }
+            stored.removed = ((stored.removed ?? []).filter { $0 != node } + [node]).suffix(Self.removalLimit)
+        }
         call(node)
     }
 

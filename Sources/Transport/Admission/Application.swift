@@ -34,6 +34,8 @@ public struct Application: Hashable, Sendable {
     public var isWithdrawn = false
     /// Nil if it wants to become a member.
     public var support: Support?
+    /// From the latest order that a returning supporter has got.
+    public var pass: SupportPass?
 
     public init(
         _ request: JoinRequest, name: String, url: String, place: Place?, monthlyShare: ByteCount, message: String
@@ -69,6 +71,7 @@ extension Application: WireCodable {
         writer.write(monthlyShare)
         writer.write(isWithdrawn)
         writer.write(optional: support)
+        writer.write(optional: pass)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
@@ -77,7 +80,7 @@ extension Application: WireCodable {
         (name, url) = try reader.nameAndURL()
         message = try reader.text(limit: Self.messageLimit, what: "a message")
         (place, monthlyShare, isWithdrawn) = try (reader.optional(), reader.byteCount(), reader.bool())
-        support = try reader.optional()
+        (support, pass) = try (reader.optional(), reader.optional())
     }
 }
 

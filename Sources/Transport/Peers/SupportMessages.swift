@@ -21,6 +21,8 @@ public struct SupportOrder: WireCodable, Hashable, Sendable {
     public var drop: [FileID] = []
     /// Whether the publisher wants no more help from this supporter.
     public var isEnded = false
+    /// Nil if `isEnded`.
+    public var pass: SupportPass?
 
     public init(from address: NodeAddress, knowing known: ListPosition) {
         var random = SystemRandomNumberGenerator()
@@ -37,13 +39,61 @@ public struct SupportOrder: WireCodable, Hashable, Sendable {
         writer.write(list: take)
         writer.write(list: drop)
         writer.write(isEnded)
+        writer.write(optional: pass)
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         try reader.checkSupportVersion()
         (nonce, address, known) = try (reader.bytes32(), reader.value(), reader.value())
         take = try reader.list(limit: Self.offerLimit, what: "offered files")
-        (drop, isEnded) = try (reader.files(), reader.bool())
+        (drop, isEnded, pass) = try (reader.files(), reader.bool(), reader.optional())
+    }
+}
+
+/// A publisher's word that it has accepted a supporter. The supporter shows it to a publisher that has lost its records.
+public struct SupportPass: Statement {
+    public static let context = "potluck support pass 1"
+
+    public let publisher: NodeID
+    public let supporter: NodeID
+    /// Nil for all public files.
+    public let account: String?
+    public var signature = Signature.none
+
+    public init(by publisher: NodeID, for supporter: NodeID, account: String?) {
+        (self.publisher, self.supporter, self.account) = (publisher, supporter, account)
+    }
+
+    public var signer: SignerID { .node(publisher) }
+
+    public func encodeBody(into writer: inout WireWriter) {
+        writer.write(publisher)
+        writer.write(supporter)
+        writer.write(account ?? "")
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        (publisher, supporter) = try (reader.nodeID(), reader.nodeID())
+        let name = try reader.text(limit: Application.Support.scopeLimit, what: "the supported account")
+        (account, signature) = (name.isEmpty ? nil : name, try reader.signature())
+    }
+}
+
+/// A complete file at a supporter.
+public struct SupportedCopy: WireCodable, Hashable, Sendable {
+    public let file: FileID
+    /// That of the posting under which the supporter holds the file.
+    public let sequence: UInt64
+
+    public init(of posting: Posting) { (file, sequence) = (posting.file, posting.sequence) }
+
+    public func encode(into writer: inout WireWriter) {
+        writer.write(file)
+        writer.write(sequence)
+    }
+
+    public init(from reader: inout WireReader) throws(WireError) {
+        (file, sequence) = try (reader.value(), reader.uint64())
     }
 }
 
@@ -64,7 +114,7 @@ public struct SupportReport: Statement {
     public var line = LineReport(speed: .unknown)
     /// Where `files` begins in the list of its complete files.
     public var start = ListPosition()
-    public var files: [FileID] = []
+    public var files: [SupportedCopy] = []
     /// Whether it has yet to fetch some of the offered files.
     public var isFetching = false
     public var signature = Signature.none
@@ -158,7 +208,7 @@ extension PeerClient {
         let result = await post(
             body, to: PeerProtocol.prefix + PeerProtocol.supportName, at: url, receiver: supporter, paying: traffic
         ) {
-            ($0.timeLimit, $0.answerLimit, $0.refusesPrivate) = (.seconds(4), .kibibytes(72), refusesPrivate)
+            ($0.timeLimit, $0.answerLimit, $0.refusesPrivate) = (.seconds(4), .kibibytes(88), refusesPrivate)
         }
         return result.mapError(CallFailure.init).flatMap { answer in
             guard answer.status == 200 else { return .failure(.refused(status: answer.status)) }
@@ -171,7 +221,7 @@ extension PeerClient {
 }
 
 extension WireReader {
-    fileprivate mutating func files() throws(WireError) -> [FileID] {
+    fileprivate mutating func files<File: WireCodable>() throws(WireError) -> [File] {
         try list(limit: SupportOrder.fileLimit, what: "the files of a supporter")
     }
 

@@ -110,6 +110,7 @@ extension Subject {
         var order = SupportOrder(
             from: NodeAddress("http://a:1", secureURL: "https://a"), knowing: ListPosition(edition: 7, count: 2))
         order.drop = [FileID(.zero)]
+        order.pass = SupportPass(by: Samples.founder.nodeID, for: Samples.founder.nodeID, account: "show")
         let bytes = order.wireBytes
         return (try? SupportOrder(wireBytes: [bytes[0]] + Bytes32.zero.array + bytes.dropFirst(33))) ?? order
     }

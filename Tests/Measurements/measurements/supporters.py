@@ -165,6 +165,40 @@ def restoring(scene: Scene) -> None:
     until(TIMEOUT, lambda: not anna.troubles("onlyAtSupporter"), "posting it again ends the message")
 
 
+def forgetting(scene: Scene) -> None:
+    """The publisher goes back to a backup from before its supporter, in which a file is withdrawn."""
+    [anna] = scene.network("anna")
+    account(anna, "show")
+    again, content = scene.post(anna, "again.mp3", "--as", "show/again.mp3", seconds=60)
+    ended, ended_content = scene.post(anna, "ended.mp3", "--as", "show/ended.mp3", seconds=60)
+    anna.succeed("unpost", again)
+    anna.succeed("backup", backup := str(scene.folder / "anna.tar"))
+    anna.succeed("post", str(scene.folder / "again.mp3"), "--as", "show/again.mp3")
+    ben = scene.add("ben", anna.succeed("invite", "--supporter", "--account", "show"))
+    until(TIMEOUT, lambda: held(ben) == {file_id(again), file_id(ended)} and serves(ben, ended, ended_content), "it serves the files")
+    scene.expect("a supporter that has just joined needs attention", ben.ask("status")["troubles"], [])
+    record = next(ben.data.glob(f"files/supported/*/{file_id(ended)}.manifest"))
+    first = record.read_bytes()
+    anna.succeed("post", "--replace", "--replicas", "5", "--as", "show/ended.mp3", str(scene.folder / "ended.mp3"))
+    until(TIMEOUT, lambda: record.read_bytes() != first, "it takes over a later posting")
+    ben.stop()
+    erase(anna)
+    anna.succeed("restore", "--used", "100MB", backup)
+    start(anna)
+    anna.succeed("unpost", ended)
+    start(ben)
+    until(TIMEOUT, lambda: anna.troubles("onlyAtSupporter"), "`status` names the file that only the supporter has")
+    until(TIMEOUT, lambda: held(ben) == {file_id(again)}, "the supporter deletes the file that was withdrawn after the restore")
+    rescued = Reading(anna.troubles("onlyAtSupporter")[0].split()[-1]).finish().outcome(content)
+    scene.expect("the link to the last copy; the supporter's account", (rescued, supporter_of(anna)["terms"]["account"]), ("right", "show"))
+
+    ben.kill()
+    anna.succeed("supporters", "--remove", "ben")
+    start(ben)
+    until(TIMEOUT, lambda: "does not want" in ben.succeed("status"), "a supporter that was removed while it was away learns of that")
+    scene.expect("  the publisher's supporters", supporter_of(anna), {})
+
+
 def rescuing(scene: Scene) -> None:
     """The publisher's share is spent, and the supporter serves on."""
     [anna] = scene.network("anna")
@@ -245,4 +279,4 @@ def trespassing(scene: Scene) -> None:
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play([helping, failing, changing, restoring, rescuing, lying, trespassing], program, folder, figures)
+    play([helping, failing, changing, restoring, forgetting, rescuing, lying, trespassing], program, folder, figures)
