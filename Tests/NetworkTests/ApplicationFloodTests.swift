@@ -39,8 +39,12 @@ extension NetworkTests {
                     "ten thousand requests to join cost",
                     "\(ByteCount(spent)); statuses \(statuses.sorted { $0.key < $1.key })")
                 #expect(statuses[200] == 49 && statuses[0, default: 0] > 5000)
-                // The kernel answers the opening and the end of any connection, which takes two packets.
-                #expect(spent <= ByteCount.megabytes(200).percent(3).bytes / 8 + Int64(statuses[0, default: 0]) * 140)
+                // The packets that end the last answered connection are known only afterwards.
+                #expect(spent <= ByteCount.megabytes(200).percent(3).bytes / 8 + 500)
+                // The kernel answers the opening and the end of any connection, before the node knows what it is for.
+                let unanswered = after.spent(on: "serving") - before.spent(on: "serving")
+                figure("  the connections without an answer", ByteCount(unanswered))
+                #expect(unanswered <= 10_000 * 140)
                 #expect(after.spent(on: "overlay") - before.spent(on: "overlay") < 20_000)
                 let kept: Requests = try await anna.ask(["requests"])
                 #expect(kept.requests.count == 50 && kept.requests.first?.name == guest.name)

@@ -157,9 +157,10 @@ extension Connection {
         guard !current.isUnpaid else { return endPaid(status, traffic, .zero, sent: length, bodyLength: bodyLength) }
         let size = ByteCount(opening + cost.of(Int64(length)))
         let allowance = services.allowance
+        usage?.isForStranger = isStranger
         let isAdmitted =
             isStranger
-            ? allowance.admitAnswerToStranger(size)
+            ? allowance.admitAnswerToStranger(size + ByteCount(usage?.prepaidOpening ?? 0))
             : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400, to: client)
         guard isAdmitted else {
             outgoing.moveWriterIndex(to: start)

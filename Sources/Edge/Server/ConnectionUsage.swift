@@ -36,6 +36,8 @@ struct ConnectionUsage {
     private var isFree = false
     /// True if the node resets this connection without having answered any request on it.
     private var isUnanswered = false
+    /// Whether the latest response is for a stranger, whose part of the allowance then pays for corrections too.
+    var isForStranger = false
     private var isProxied = false
     /// The cost of the TLS handshake between a proxy and its reader.
     private var handshake: Int64 = 0
@@ -52,6 +54,9 @@ struct ConnectionUsage {
     /// The unpaid cost of opening and closing the connection. The next response must pay it. Zero if this cost was
     /// already paid in this period.
     var opening: Int64 { paid == .zero ? costAround : 0 }
+
+    /// The cost of opening and closing the connection if it is paid already, and belongs to no earlier response.
+    var prepaidOpening: Int64 { isUnused ? paid.sum.bytes : 0 }
 
     var costAround: Int64 {
         isUnanswered
@@ -130,6 +135,7 @@ struct ConnectionUsage {
                 ByteCount(max(0, owed)), likely: ByteCount(tcpUsage.likely + min(0, owed)), for: traffic,
                 in: periodNumber)
             pay(counted.bytes, for: traffic)
+            if isForStranger, traffic == .answers { _ = allowance.admitAnswerToStranger(counted) }
         } else {
             let unspent = min(ByteCount(-owed - tcpUsage.likely), paid[traffic])
             allowance.credit(unspent, to: traffic, debitedIn: periodNumber)
