@@ -67,12 +67,27 @@ public struct XMLRepair {
 
     /// Follows a `&`.
     private mutating func reference() {
-        guard let end = rest.prefix(Self.longestEntity).firstIndex(of: UInt8(ascii: ";")),
-            let value = Self.value(of: String(decoding: rest[..<end], as: UTF8.self))
-        else { return result += "&amp;".utf8 }
-        rest = rest[(end + 1)...]
+        guard var value = takeEntity() else { return result += "&amp;".utf8 }
+        // Some programs write an emoji as its two units of UTF-16.
+        if (0xD800..<0xDC00).contains(value), rest.first == UInt8(ascii: "&") {
+            let before = rest
+            rest.removeFirst()
+            if let low = takeEntity(), (0xDC00..<0xE000).contains(low) {
+                value = 0x10000 + (value - 0xD800) << 10 + (low - 0xDC00)
+            } else {
+                rest = before
+            }
+        }
         let isAllowed = Unicode.Scalar(value) != nil && value | 1 != 0xFFFF && (value >= 0x20 || Self.isSpace(value))
         if isAllowed { result += "&#\(value);".utf8 }
+    }
+
+    private mutating func takeEntity() -> UInt32? {
+        guard let end = rest.prefix(Self.longestEntity).firstIndex(of: UInt8(ascii: ";")),
+            let value = Self.value(of: String(decoding: rest[..<end], as: UTF8.self))
+        else { return nil }
+        rest = rest[(end + 1)...]
+        return value
     }
 
     private static func value(of entity: String) -> UInt32? {

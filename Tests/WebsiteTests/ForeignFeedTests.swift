@@ -51,7 +51,8 @@ struct ForeignFeedTests {
 
     @Test(arguments: [
         ("Q&A", "Q&A"), ("a&nbsp;b &auml; &amp;", "a\u{A0}b ä &"), ("1 < 2", "1 < 2"), ("a\u{B}b&#x1F;&#0;", "ab"),
-        ("&unknown;", "&unknown;"), ("<![CDATA[&nbsp; & <b>]]><!-- & -- -->", "&nbsp; & <b>"),
+        ("&#55357;&#xDE00; &#55357;&amp;&#56832;", "😀 &"), ("&unknown;", "&unknown;"),
+        ("<![CDATA[&nbsp; & <b>]]><!-- & -- -->", "&nbsp; & <b>"),
     ])
     func `flaws that apps put up with are repaired`(written: String, meant: String) throws {
         let text = """

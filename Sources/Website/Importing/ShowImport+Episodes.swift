@@ -206,14 +206,32 @@ extension ShowImport {
             found.note(details?.webPage, as: .page, in: show)
             for url in episode.alternatives { found.note(url.absoluteString, as: .alternative, in: show) }
         }
+        let missing = view.missing
         let changes = try await attach(inNotes: publication.summary, extras: details?.extras, of: owner, show)
-        guard !changes.isEmpty else { return }
+        guard !changes.isEmpty || publication.attachments != nil else { return }
+        // An earlier file stays until the one that replaces it has arrived.
+        let snapshot = view.missing == missing ? try await site.node.recent() : nil
         try await site.library.change { records in
-            guard var publication = records.publications[id], var episode = publication.episode else { return }
-            changes.apply(to: &publication.summary, &episode.extras, &publication.attachments)
-            publication.episode = episode
-            records.publications.save(publication)
+            guard let old = records.publications[id], var episode = old.episode else { return }
+            var new = old
+            changes.apply(to: &new.summary, &episode.extras, &new.attachments)
+            new.episode = episode
+            let unused = snapshot.map { records.unusedAttachments(of: new, $0) } ?? []
+            new.attachments?.removeAll(where: unused.contains)
+            guard new != old else { return }
+            records.publications.save(new)
+            for file in unused.sorted() { records.withdraw(ifUnused: file) }
         }
+    }
+}
+
+extension Records {
+    /// The attachments to which neither the notes, nor the extras, nor a file of chapters refer.
+    fileprivate func unusedAttachments(of publication: Publication, _ snapshot: NodeSnapshot) -> Set<String> {
+        let text = publication.summary + (publication.episode?.extras ?? "")
+        let files = (publication.attachments ?? []).compactMap { publications[$0] }
+        let used = files.filter { $0.path(in: snapshot).map(text.contains) ?? true }
+        return Set(files.map(\.id)).subtracting(used.flatMap { [$0.id] + ($0.attachments ?? []) })
     }
 }
 

@@ -188,6 +188,10 @@ def bounds(scene: PodcastScene) -> None:
     transcript = f'<podcast:transcript url="{cars.serve("1.vtt", Resource(TRANSCRIPT))}" type="text/vtt"/>'
     run(scene, publish(cars, item=transcript), "two")
     scene.expect("  a transcript that the old host adds later", b"transcript.vtt" in scene.feed("two"), True)
+    [first] = re.findall(r'url="([^"]+transcript.vtt[^"]*)"', scene.feed("two").decode())
+    for resource, status in (Resource(status=500), 200), (Resource(TRANSCRIPT + b"again\n"), 410):
+        run(scene, publish(cars, item=transcript.replace("1.vtt", cars.serve("2.vtt", resource).rpartition("/")[2])), "two")
+        until(TIMEOUT, lambda status=status: scene.get(first).status == status, f"another transcript answers {resource.status}: the first one answers {status}")
 
     show = Show(scene.host, "latest", 5)
     del show.items[3:]
