@@ -67,6 +67,7 @@ struct English: ReaderLanguage {
         case .pages: "Pages"
         case .otherWays: "Other ways to download"
         case .torrentPrivacy: "With a torrent, readers help each other. They can see your IP address."
+        case .magnetAdvice: "In Transmission 3, open the torrent and not the magnet link."
         case .torrentOffer: "Other readers have this file: get it now as a torrent"
         case .fetching: "Downloading and checking. Keep this page open."
         case .waiting: "No server answers now. The download goes on when one does."

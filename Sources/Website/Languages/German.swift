@@ -67,6 +67,7 @@ struct German: ReaderLanguage {
         case .pages: "Seiten"
         case .otherWays: "Andere Wege zum Herunterladen"
         case .torrentPrivacy: "Mit einem Torrent helfen sich Leser gegenseitig. Dabei sehen sie Ihre IP-Adresse."
+        case .magnetAdvice: "Öffnen Sie in Transmission 3 den Torrent und nicht den Magnet-Link."
         case .torrentOffer: "Andere Leser haben diese Datei: jetzt als Torrent laden"
         case .fetching: "Die Datei wird geladen und geprüft. Lassen Sie diese Seite offen."
         case .waiting: "Gerade antwortet kein Server. Sobald einer antwortet, geht es weiter."

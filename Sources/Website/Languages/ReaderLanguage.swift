@@ -27,7 +27,7 @@ enum ReaderWord: CaseIterable {
     case checkHeading, checkAdvice, placeholder, checkCommandAdvice, fileID
     case feed, noFiles, newer, older, pages, frontPage, details
     case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
-    case otherWays, torrentPrivacy, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
+    case otherWays, torrentPrivacy, magnetAdvice, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload
     case helpHeading, helpAdvice, helpTerms, helpThanks
 }
 

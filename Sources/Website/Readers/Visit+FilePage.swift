@@ -122,7 +122,8 @@ extension Visit {
         let buttons: [Markup] = formats.named.map {
             #"<a class="button plain" rel="nofollow" lang="en" href="\#($1)">\#($0)</a>"#
         }
-        let advice: Markup = #"<p class="take">\#(language.word(.torrentPrivacy))</p>"#
+        let words: [ReaderWord] = formats.magnetV1 == nil ? [.torrentPrivacy] : [.torrentPrivacy, .magnetAdvice]
+        let advice: Markup = #"<p class="take">\#(words.map(language.word).joined(separator: " "))</p>"#
         return .folded(
             language.word(.otherWays),
             #"\#(if: formats.torrent != nil, advice)<p class="actions">\#(each: buttons)</p>"#)

@@ -1,7 +1,8 @@
-"""libtorrent and aria2, with everything turned off that would look for peers elsewhere."""
+"""libtorrent, aria2, Transmission and rtorrent, with everything turned off that would look for peers elsewhere."""
 
 import functools
 import importlib
+import json
 import subprocess
 import sys
 import tempfile
@@ -10,7 +11,7 @@ import urllib.request
 from pathlib import Path
 
 from .figures import Broken
-from .network import ENVIRONMENT, ROOT
+from .network import ENVIRONMENT, ROOT, free_ports
 
 VERSION = "2.1.1"
 
@@ -128,3 +129,37 @@ def aria2(url: str, file: Path, *options: str) -> bool:
         if outcome.returncode != 0:
             print(outcome.stdout[-800:])
         return outcome.returncode == 0 and is_in(Path(folder), file)
+
+
+def transmission(source: bytes, file: Path) -> bool:
+    """Whether Transmission gets this file by a torrent or a magnet link."""
+    home = Path(tempfile.mkdtemp(dir=file.parent))
+    settings = {f"{name}-enabled": False for name in ("dht", "lpd", "pex", "port-forwarding")}
+    addresses = {"bind-address-ipv4": "127.0.0.1", "bind-address-ipv6": "::1", "peer-port": free_ports(1)[0]}
+    (home / "settings.json").write_text(json.dumps(settings | addresses))
+    return downloads(["transmission-cli", "--config-dir", str(home), "--download-dir", str(home)], source, home, file)
+
+
+def rtorrent(source: bytes, file: Path) -> bool:
+    """Whether rtorrent gets this file by a torrent or a magnet link."""
+    home, [port] = Path(tempfile.mkdtemp(dir=file.parent)), free_ports(1)
+    settings = {
+        "system.daemon": "true", "dht.mode": "disable", "protocol.pex": "no", "network.bind_address": "127.0.200.1",
+        "network.port_range": f"{port}-{port}", "directory.default": home, "session.path": home,
+    }  # fmt: skip
+    (home / "settings").write_text("".join(f"{key}.set={value}\n" for key, value in settings.items()))
+    return downloads(["rtorrent", "-n", "-o", f"import={home}/settings"], source, home, file)
+
+
+def downloads(command: list[str], source: bytes, home: Path, file: Path) -> bool:
+    """Runs a client that would go on seeding until it has the file."""
+    (home / "source.torrent").write_bytes(source)
+    target = source.decode().strip() if source.startswith(b"magnet:") else str(home / "source.torrent")
+    with subprocess.Popen(
+        [*command, target], env=ENVIRONMENT, cwd=home, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    ) as client:  # fmt: skip
+        deadline = time.monotonic() + 90
+        while not is_in(home, file) and client.poll() is None and time.monotonic() < deadline:
+            time.sleep(0.5)
+        client.kill()
+    return is_in(home, file)

@@ -12,7 +12,7 @@ from urllib.parse import urljoin, urlsplit
 
 from harness.figures import Figures
 from harness.network import ROOT, Folder, Network, Node, Plan, free_ports, until
-from harness.torrent_clients import Client, aria2, document, get, libtorrent
+from harness.torrent_clients import Client, aria2, document, get, libtorrent, rtorrent, transmission
 from harness.visitors import Visitor, account
 
 LENGTHS = {
@@ -21,13 +21,14 @@ LENGTHS = {
     "piece + a byte.bin": (1 << 18) + 1,
     "夏祭り.mp4": 17_000_000,
 }
-RELEASED = ROOT.parent / "shared/released/6de69eaa/node.xz"
+RELEASES = ROOT.parent / "shared/released"
+RELEASED = RELEASES / "6de69eaa/node.xz"
 ADDRESSES = (f"127.0.{number}.1" for number in itertools.count(1))
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     figures.title("Torrents and Metalink")
-    subprocess.run([ROOT / "deploy/packages", "aria2", "nginx"], check=True)
+    subprocess.run([ROOT / "deploy/packages", "aria2", "nginx", "rtorrent", "transmission-cli"], check=True)
     files = [folder.file(name, length) for name, length in LENGTHS.items()]
     plans = [Plan(name, "DE") for name in ("attic", "barn", "cellar")]
     with Network(program, plans, folder.folder("direct"), patience=60) as network:
@@ -37,6 +38,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     behind_nginx(program, files, folder, figures)
     if RELEASED.exists():
         beside_release(program, files[-1], folder, figures)
+        beside_hybrid_seed(program, files[-1], folder, figures)
 
 
 def post(node: Node, file: Path, copies: int) -> str:
@@ -191,6 +193,10 @@ def seeds(
     figures.expect("the page's torrents have only the keys of version 1", keys, {b"length", b"name", b"piece length", b"pieces"})
     figures.expect("  libtorrent by them, and by the page's magnet links", fetch(plain + [document(each["Magnet"]) for each in offered], files * 2), 8)
     figures.expect("  aria2 by the page's magnet link", aria2(document(offered[3]["Magnet"]).decode().strip(), files[3]), True)
+    trials = [(transmission, plain[3]), (rtorrent, plain[3]), (rtorrent, document(offered[3]["Magnet"]))]
+    with ThreadPoolExecutor(len(trials)) as pool:
+        outcomes = [pool.submit(client, source, files[3]) for client, source in trials]
+    figures.expect("  Transmission by the torrent; rtorrent by it, and by the magnet link", [each.result() for each in outcomes], [True] * 3)
     figures.expect(
         "aria2 by magnet", aria2(magnets[3].decode().strip(), files[3]), True
     )
@@ -294,21 +300,31 @@ def behind_nginx(
         client.leave()
 
 
-def beside_release(program: str, file: Path, folder: Folder, figures: Figures) -> None:
-    released = folder.path / "released"
-    released.write_bytes(lzma.decompress(RELEASED.read_bytes()))
+def mixed_network(program: str, release: str, folder: Folder) -> Network:
+    """A node of this program, and one of a release."""
+    released = folder.path / f"node-{release}"
+    released.write_bytes(lzma.decompress((RELEASES / release / "node.xz").read_bytes()))
     released.chmod(0o755)
 
     def make(program: str, plan: Plan, *rest) -> Node:
         return Node(str(released) if plan.name == "old" else program, plan, *rest)
 
-    with Network(
-        program,
-        [Plan("new", "DE"), Plan("old", "DE")],
-        folder.folder("mixed"),
-        make,
-        60,
-    ) as network:
+    return Network(program, [Plan("new", "DE"), Plan("old", "DE")], folder.folder(release), make, 60)
+
+
+def beside_hybrid_seed(program: str, file: Path, folder: Folder, figures: Figures) -> None:
+    """Version 0.3 seeds only the hybrid torrent."""
+    with mixed_network(program, "8e25bc46", folder) as network:
+        new, _ = network.nodes
+        offered = offers(post(new, file, 1))
+        torrent = document(offered["Torrent"])
+        figures.expect("the page's magnet link beside a holder of version 0.3", fetch([document(offered["Magnet"])], [file]), 1)
+        new.stop()
+        figures.expect("  its torrent from that holder alone: libtorrent, Transmission", (fetch([torrent], [file]), transmission(torrent, file)), (1, True))
+
+
+def beside_release(program: str, file: Path, folder: Folder, figures: Figures) -> None:
+    with mixed_network(program, "6de69eaa", folder) as network:
         new, old = network.nodes
         torrent = document(post(new, file, 1) + ".torrent")
         fields = libtorrent().bdecode(torrent)
