@@ -5,7 +5,7 @@ extension Tag {
     @Tag public static var timingSensitive: Self
 }
 
-/// Prints a figure that depends on the machine's load. `Tests/Measurements/run timing` has the limit for each name.
+/// Prints a figure that depends on the machine's load. `Tests/EndToEnd/run timing` has the limit for each name.
 public func reportTiming(_ name: String, _ value: Double) {
     print("    timing: \(name) = \(value)")
 }

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import pkgutil
 import re
 import shutil
 import signal
@@ -18,16 +19,13 @@ from lanes import Lanes
 from results import Result, is_success, summary
 
 LOGS = Path(".build/test-logs")
-RELEASED = Path("../shared/released/95bd057/node.xz")
+RELEASED = Path("../shared/released/8e25bc46/node.xz")
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 # These tests never wait for a clock, so they can take whatever processor time the others leave.
 VIRTUAL_TIME = re.compile(
     r"(Primitives|Membership|Allowance|Catalogue|Claims|Indexes|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b"
 )
-MEASUREMENTS = (
-    "publishing", "website", "guards", "backups", "month", "torrents", "verified", "many_files", "trees", "sources",
-    "podcasts", "buckets", "claims", "recovery", "networks", "moves", "supporters",
-)  # fmt: skip
+END_TO_END = [module.name for module in pkgutil.iter_modules(["Tests/EndToEnd/tests"])]
 
 
 class Run:
@@ -68,8 +66,8 @@ class Run:
         for part in range(1, 9):
             computing.append(Job(f"random scenarios {part}", ["Tests/RandomScenarios/run", "--part", f"{part}/8"]))
         installed = [self.package_test(node)]
-        for name in MEASUREMENTS:
-            installed.append(Job(f"as a user: {name}", ["Tests/Measurements/run", name, "--node", node]))
+        for name in END_TO_END:
+            installed.append(Job(f"as a user: {name}", ["Tests/EndToEnd/run", name, "--node", node]))
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: self.lanes.is_cancelled.set())
         with ThreadPoolExecutor(1) as pool:

@@ -62,7 +62,7 @@ extension NetworkTests {
 
         /// Lies about files come last, because a member that was caught at a few is no longer asked for files. The slow
         /// attacks are floods and stalled holders that take minutes. They run only if their names contain the value of
-        /// `POTLUCK_ATTACK`, which may be empty, as in `Tests/Measurements/run hostile`.
+        /// `POTLUCK_ATTACK`, which may be empty, as in `Tests/EndToEnd/run hostile`.
         private static func attacks(withSlow isThorough: Bool) -> [Attack] {
             [
                 DatagramAttacks.all, RequestAttacks.all, AdmissionAttacks.all, MembershipAttacks.all,

@@ -1,0 +1,164 @@
+"""Old links of sites that hand their large files to a node."""
+
+import http.client
+import signal
+import subprocess
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from urllib.parse import quote
+
+from harness.existing_sites import ApacheSite, CaddySite, NginxSite, Site
+from harness.network import ROOT, Plan, until
+from harness.origins import Origin, Resource
+from harness.source_scene import COUNTRIES, SMALL, TIMEOUT, Scene, write
+from harness.visitors import Visitor
+from tests.proxies import NAMES
+
+READERS = 200
+NEAREST = READERS // len(COUNTRIES)
+
+
+def servers(scene: Scene) -> None:
+    subprocess.run([ROOT / "deploy/packages", "nginx", "apache2", "caddy"], check=True)
+    for kind in NginxSite, ApacheSite, CaddySite:
+        root = scene.folder.folder(kind.name)
+        files = {quote(f"a b/{name}.zip"): write(root / f"files/a b/{name}.zip", SMALL) for name in NAMES}
+        files["film.mp4"] = write(root / "files/film.mp4")
+        # Apache does not read as root.
+        for folder in root.parent, root, root / "files", root / "files/a b":
+            folder.chmod(0o755)
+        with kind(root, scene.node.port) as site:
+            for name, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
+                scene.add("downloads", place)
+                found = senders(scene, site, files)
+                scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
+            scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+            hanging(scene, site, files)
+        with Origin() as node, kind(root, node.port) as site:
+            with_mock_node(scene, site, node, root, files)
+
+
+def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
+    scene.node.process.send_signal(signal.SIGSTOP)
+    try:
+        began = time.monotonic()
+        found = senders(scene, site, {"film.mp4": files["film.mp4"]})
+    finally:
+        scene.node.process.send_signal(signal.SIGCONT)
+    scene.figures.expect("  the node hangs: files from", found, {"site": 1})
+    scene.figures.aim_at_most("    after", time.monotonic() - began, 5, "s")
+
+
+def spent(scene: Scene) -> None:
+    subprocess.run([ROOT / "deploy/packages", "nginx", "apache2", "caddy"], check=True)
+    root, expect = scene.folder.folder("spent"), scene.figures.expect
+    files = {"film.mp4": write(root / "files/film.mp4")}
+    for folder in root.parent, root, root / "files":
+        folder.chmod(0o755)
+    with scene.new_network("alone", [Plan("alone", "DE", "100MB")]) as network:
+        [node] = network.nodes
+        node.succeed("source", "add", "downloads", str(root / "files"))
+        welcome = node.succeed("account", "add", "olga", "--owner")
+        node.succeed("allowance", "--provider-shows", "100MB")
+        until(TIMEOUT, lambda: not answers(Visitor(node, {"X-Forwarded-For": "192.0.2.1"})), "readers get no answer")
+        for kind in NginxSite, ApacheSite, CaddySite:
+            for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
+                with kind(root, node.port, is_unlimited) as site:
+                    expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
+        owner = Visitor(node).enter(welcome)
+        expect("the owner's pages on the machine", {owner.page(path).status for path in ("/", "/-/settings")}, {200})
+        expect("  through a web server", answers(Visitor(node, owner.fields | {"X-Forwarded-For": "192.0.2.1"})), False)
+
+
+def answers(visitor: Visitor) -> bool:
+    try:
+        visitor.page("/")
+    except (OSError, http.client.HTTPException):
+        return False
+    return True
+
+
+def senders(scene: Scene, site: Site, files: dict[str, bytes], **fields: str) -> dict:
+    """Counts who has sent the right bytes, and all other outcomes."""
+
+    def sender(path: str) -> str | int:
+        reading = scene.get(f"{site.url}/files/{path}", **fields)
+        if (outcome := reading.outcome(files[path])) != "right":
+            return outcome
+        return "node" if "Content-Disposition" in reading.response.headers else "site"
+
+    return dict(Counter(map(sender, files)))
+
+
+def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: dict[str, bytes]) -> None:
+    expect, link, film = scene.figures.expect, f"{site.url}/files/film.mp4", files["film.mp4"]
+    others = {path: write(root / path, SMALL) for path in ("files/page.html", "other.zip")}
+    found = {scene.get(f"{site.url}/{path}").outcome(content) for path, content in others.items()}
+    found.add(scene.get(link, **{"CDN-Loop": "potluck"}).outcome(film))
+    expect("  other files and own fetches; requests to the node", (found, node.requests), ({"right"}, []))
+    node.files = {"downloads/film.mp4": Resource(b"", {"Location": node.url + "copy"}, 302), "copy": Resource(b"copy")}
+    node.files["-/running"] = Resource()
+    reading = scene.get(link + "?key=1", Cookie="a=b", Authorization="Basic YTpi", Forwarded="for=192.0.2.1")
+    expect("  the node's redirect", reading.outcome(b"copy"), "right")
+    fields = next(request.fields for request in node.requests if request.method == "GET")
+    expect("  private fields", [name for name in ("Cookie", "Authorization", "Forwarded") if name in fields], [])
+    expect("  address, protocol", ("X-Forwarded-For" in fields, fields["X-Forwarded-Proto"]), (True, "http"))
+    passed = []
+    for status in 400, 403, 404, 410, 429, 451, 500, 502, 503:
+        node.files["downloads/film.mp4"] = Resource(b"No.", status=status)
+        if scene.get(link).outcome(film) != "right":
+            passed.append(status)
+    expect("  the node's errors that reach readers", passed, [429, 451, 503])
+    node.files["downloads/film.mp4"] = Resource(film, is_cut_off=True)
+    expect("  the node breaks off", scene.get(link).outcome(film), "broken off")
+    node.stop()
+    expect("  the node is down: files from", senders(scene, site, files), {"site": len(files)})
+    reading = scene.get(link + "?v=1", Range="bytes=5-9")
+    expect("    a range", (reading.status, reading.outcome(film[5:10])), (206, "right"))
+    expect("    a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+
+
+def crowds(scene: Scene) -> None:
+    subprocess.run([ROOT / "deploy/packages", "nginx"], check=True)
+    root, figures = scene.folder.folder("site"), scene.figures
+    length, spread = (5_000_000, 60) if scene.is_long else (500_000, 3)
+    files = {name: write(root / "files" / name, length) for name in ("gradual.zip", "sudden.zip")}
+    scene.add("downloads", root / "files")
+    figures.note(f"{READERS} readers of {length:,} bytes; the site is nearest for {NEAREST}")
+    with NginxSite(root, scene.node.port) as site:
+
+        def holder(name: str, country: str) -> object:
+            return scene.network.at(scene.get(f"{site.url}/files/{name}", country).url)
+
+        for title, name, seconds in (
+            (f"a new file, readers within {spread} s", "gradual.zip", spread),
+            ("a new file, all at once", "sudden.zip", 0),
+            ("a file with copies, all at once", "gradual.zip", 0),
+        ):
+            link, before = f"{site.url}/files/{name}", scene.node.spent("replication")
+            served = crowd(scene, title, link, files[name], seconds)
+            scene.copy(link)
+            copied = (scene.node.spent("replication") - before) / length
+            figures.aim_at_most("  copies that the site's machine sends", served + copied, 1.2 + NEAREST)
+            figures.note(f"{served} to readers, without heads and redirects; {copied:.2f} to other nodes")
+            until(TIMEOUT, lambda name=name: [holder(name, "US"), holder(name, "JP")] == scene.others, "redirects")
+        scene.node.stop()
+        crowd(scene, "the node is stopped", link, files[name], 0)
+        scene.start()
+
+
+def crowd(scene: Scene, title: str, link: str, content: bytes, seconds: float) -> int:
+    """Returns how many readers the site or its node has served."""
+    began = time.monotonic() + 0.1
+
+    def read(number: int) -> tuple[str | int, bool]:
+        time.sleep(max(0, began + seconds * number / READERS - time.monotonic()))
+        reading = scene.get(link, COUNTRIES[number % len(COUNTRIES)])
+        return reading.outcome(content), scene.network.at(reading.url) not in scene.others
+
+    with ThreadPoolExecutor(READERS) as threads:
+        outcomes, served = zip(*threads.map(read, range(READERS)), strict=True)
+    scene.figures.expect(title, dict(Counter(outcomes)), {"right": READERS})
+    return sum(served)

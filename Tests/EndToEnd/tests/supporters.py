@@ -1,0 +1,282 @@
+"""Strangers lend their servers to one publisher."""
+
+import http.client
+import itertools
+import signal
+import threading
+import time
+from contextlib import closing
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+from urllib.parse import urlsplit
+
+from harness import shows
+from harness.figures import Figures
+from harness.members import Messenger, key_of
+from harness.network import Folder, Node, free_ports, until
+from harness.source_scene import Reading
+from harness.visitors import Visitor, account
+from benchmarks.lines import RELEASED
+from tests.networks import MARKUP, TIMEOUT, Scene, alive, play
+from tests.recovery import erase, start
+
+# A node takes a reader who asks again for one who has not reached the holder.
+READERS = itertools.count()
+BROWSER = {"Accept": "text/html"}
+
+
+def file_id(link: str) -> str:
+    return urlsplit(link).path.split("/")[2]
+
+
+def held(supporter: Node) -> set[str]:
+    return {path.stem for path in supporter.data.glob("files/supported/*/*.manifest")}
+
+
+def supporter_of(publisher: Node) -> dict[str, Any]:
+    views: list[dict[str, Any]] = publisher.ask("supporters")["supporters"]
+    return views[0] if views else {}
+
+
+def read(link: str, content: bytes, count: int = 12) -> tuple[set[str | int], set[str]]:
+    """The outcomes of some downloads, and the nodes that have answered."""
+    readings = [Reading(link, {"User-Agent": f"reader {next(READERS)}"}).finish() for _ in range(count)]
+    return {each.outcome(content) for each in readings}, {urlsplit(each.url).netloc for each in readings}
+
+
+def serves(supporter: Node, link: str, content: bytes) -> bool:
+    return read(link, content, 1) == ({"right"}, {urlsplit(supporter.url).netloc})
+
+
+def helping(scene: Scene) -> None:
+    """A reader offers a server for one account, and the owner accepts on the website."""
+    [anna] = scene.network("anna")
+    owner, show = account(anna, "anna"), account(anna, "show")
+    link, content = scene.post(anna, "first.mp3", "--as", "show/first.mp3", seconds=60)
+    scene.post(anna, "elsewhere.mp3")
+    show.publish("secret.mp3", shows.mp3(5), audience="private")
+    scene.post(anna, "limited.mp3", "--budget", "1GB", "--as", "show/limited.mp3")
+    page = f"/f/{file_id(link)}/"
+    before = Visitor(anna).page(page, BROWSER).text
+    owner.submit("/-/network", action="help", what="on")
+    command = Visitor(anna).page(page, BROWSER).find(r"potluck join (--support [^<\s]+)").split()
+    scene.expect("the file's page asks for help: before, and with which command", ("Help serve this" in before, command[1]), (False, f"{anna.url}/show/"))
+
+    ben = scene.add("<i>ben", *command, "--named", "--message", MARKUP)
+    until(TIMEOUT, lambda: "as a supporter" in anna.succeed("status"), "`status` shows the offer")
+    [request] = anna.ask("requests")["requests"]
+    scene.expect("it asks to be a member instead", "ask for an invite" in ben.command("join", "--ask", anna.url).stderr, True)
+    owner.submit("/-/network", action="accept", what=request["id"])
+    until(TIMEOUT, lambda: serves(ben, link, content), "the supporter serves the file")
+    later, later_content = scene.post(anna, "second.mp3", "--as", "show/second.mp3", seconds=60)
+    until(TIMEOUT, lambda: serves(ben, f"{anna.url}/show/second.mp3", later_content), "it serves a later one")
+    scene.expect("it holds the account's public files without a budget", held(ben), {file_id(link), file_id(later)})
+    scene.expect("joining as a member, and the members", (ben.command("join", anna.url).returncode, alive(anna), alive(ben)), (1, 0, 0))
+    texts = [Visitor(anna).page(page, BROWSER).text, owner.page("/-/network").text]
+    scene.expect("the pages name it, as text", [("&lt;i&gt;ben" in text, "<i>" in text) for text in texts], [(True, False)] * 2)
+    until(TIMEOUT, lambda: 0 < ben.ask("supporters")["supported"][0]["given"] == supporter_of(anna)["sent"], "both see what it has given")
+    served = Reading(ben.url + page, BROWSER).finish()
+    scene.expect("the file's page at the supporter leads to the publisher", served.url, anna.url + page)
+
+    anna.succeed("unpost", later)
+    until(TIMEOUT, lambda: held(ben) == {file_id(link)}, "a withdrawn file is deleted")
+    scene.expect("  its link at the supporter", Reading(ben.url + urlsplit(later).path).finish().status, 410)
+    for node in ben, anna:
+        node.kill()
+        start(node)
+        until(TIMEOUT, lambda: serves(ben, link, content), f"it serves again after a crash of {node.name}")
+    scene.expect("nothing needs attention", [node.ask("status")["troubles"] for node in (anna, ben)], [[], []])
+    anna.succeed("supporters", "--remove", "<i>ben")
+    until(TIMEOUT, lambda: not held(ben) and "does not want" in ben.succeed("status"), "once removed, it deletes its copies, and says why")
+    scene.expect("  readers", read(link, content), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
+def failing(scene: Scene) -> None:
+    """A supporter loses its allowance, its bytes and its life."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    invite = anna.succeed("invite", "--supporter")
+    ben = scene.add("ben", invite)
+    until(TIMEOUT, lambda: serves(ben, link, content), "with an invite, it serves at once")
+    [carl] = scene.network("carl")
+    scene.expect("the invite is used again", "was used up" in carl.command("join", "--support", invite).stderr, True)
+
+    copy = next(ben.data.glob(f"files/supported/*/{file_id(link)}"))
+    copy.write_bytes(bytes(len(content)))
+    scene.expect("readers while its copy is damaged", read(link, content, 30)[0], {"right"})
+    until(TIMEOUT, lambda: serves(ben, link, content), "it gets the file again")
+    ben.process.send_signal(signal.SIGSTOP)
+    time.sleep(5)
+    scene.expect("readers after it has hung for 5 s", read(link, content, 4), ({"right"}, {urlsplit(anna.url).netloc}))
+    ben.process.send_signal(signal.SIGCONT)
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves again")
+    ben.succeed("allowance", "--share", str(ben.ask("status")["used"] + 5 * len(content)))
+    scene.expect("readers while its allowance runs out", read(link, content, 30)[0], {"right"})
+    allowance = ben.ask("status")
+    scene.expect("  it has kept to its share", allowance["used"] <= allowance["share"], True)
+    ben.succeed("allowance", "--share", "8GB")
+    until(TIMEOUT, lambda: serves(ben, link, content), "with a larger share, it serves again")
+    ben.succeed("supporters", "--stop", "anna")
+    scene.expect("it stops: its files, the publisher's supporters", (held(ben), supporter_of(anna)), (set(), {}))
+
+
+def changing(scene: Scene) -> None:
+    """The publisher and the supporter change their minds."""
+    _, anna = scene.network("xena", "anna")
+    files = dict(scene.post(anna, f"{name}.mp3", seconds=60) for name in ("limited", "blocked", "early", "late"))
+    _, blocked, early, late = files
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: len(held(ben)) == 4 and serves(ben, blocked, files[blocked]), "it serves the files")
+    scene.expect("`supporters` lists them", set(ben.ask("supporters")["supported"][0]["links"]), set(files))
+    anna.succeed("post", "--replace", "--budget", "1GB", str(scene.folder / "limited.mp3"))
+    ben.succeed("deny", "--legal", blocked)
+    scene.expect("readers of a file that it blocks", read(blocked, files[blocked], 30)[0], {"right"})
+    until(TIMEOUT, lambda: held(ben) == {file_id(early), file_id(late)}, "it deletes that file, and one with a new budget")
+    anna.succeed("renew-identity")
+    ben.stop()
+    ben.start("run", "--disk", "1500kB")
+    until(TIMEOUT, lambda: ben.is_up() and held(ben) == {file_id(late)} and serves(ben, late, files[late]), "with less disk, it serves the publisher's new identity")
+    scene.expect("the publishers that it supports", len(ben.ask("supporters")["supported"]), 1)
+
+
+def restoring(scene: Scene) -> None:
+    """A posting changes, the supporter stops, and the publisher goes back to a backup."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "early.mp3", seconds=60)
+    ben, backup = scene.add("ben", anna.succeed("invite", "--supporter")), str(scene.folder / "anna.tar")
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file")
+    anna.succeed("post", "--replace", "--type", "video/mp4", str(scene.folder / "early.mp3"))
+    until(TIMEOUT, lambda: Visitor(ben).request("HEAD", urlsplit(link).path).fields["Content-Type"] == "video/mp4", "it takes over a new media type")
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file still")
+    ben.stop()
+    scene.expect("readers right after it has stopped", read(link, content), ({"right"}, {urlsplit(anna.url).netloc}))
+    start(ben)
+
+    anna.succeed("backup", backup)
+    later, later_content = scene.post(anna, "later.mp3", seconds=60)
+    until(TIMEOUT, lambda: serves(ben, later, later_content), "it serves a later file")
+    erase(anna)
+    anna.succeed("restore", "--used", "100MB", backup)
+    start(anna)
+    until(TIMEOUT, lambda: anna.troubles("onlyAtSupporter"), "`status` names the file that only the supporter has")
+    rescued = Reading(anna.troubles("onlyAtSupporter")[0].split()[-1]).finish().outcome(later_content)
+    scene.expect("after a restore, the link to the last copy", rescued, "right")
+    anna.succeed("post", str(scene.folder / "later.mp3"))
+    until(TIMEOUT, lambda: not anna.troubles("onlyAtSupporter"), "posting it again ends the message")
+
+
+def forgetting(scene: Scene) -> None:
+    """The publisher goes back to a backup from before its supporter, in which a file is withdrawn."""
+    [anna] = scene.network("anna")
+    account(anna, "show")
+    again, content = scene.post(anna, "again.mp3", "--as", "show/again.mp3", seconds=60)
+    ended, ended_content = scene.post(anna, "ended.mp3", "--as", "show/ended.mp3", seconds=60)
+    anna.succeed("unpost", again)
+    anna.succeed("backup", backup := str(scene.folder / "anna.tar"))
+    anna.succeed("post", str(scene.folder / "again.mp3"), "--as", "show/again.mp3")
+    ben = scene.add("ben", anna.succeed("invite", "--supporter", "--account", "show"))
+    until(TIMEOUT, lambda: held(ben) == {file_id(again), file_id(ended)} and serves(ben, ended, ended_content), "it serves the files")
+    scene.expect("a supporter that has just joined needs attention", ben.ask("status")["troubles"], [])
+    record = next(ben.data.glob(f"files/supported/*/{file_id(ended)}.manifest"))
+    first = record.read_bytes()
+    anna.succeed("post", "--replace", "--replicas", "5", "--as", "show/ended.mp3", str(scene.folder / "ended.mp3"))
+    until(TIMEOUT, lambda: record.read_bytes() != first, "it takes over a later posting")
+    ben.stop()
+    erase(anna)
+    anna.succeed("restore", "--used", "100MB", backup)
+    start(anna)
+    anna.succeed("unpost", ended)
+    start(ben)
+    until(TIMEOUT, lambda: anna.troubles("onlyAtSupporter"), "`status` names the file that only the supporter has")
+    until(TIMEOUT, lambda: held(ben) == {file_id(again)}, "the supporter deletes the file that was withdrawn after the restore")
+    rescued = Reading(anna.troubles("onlyAtSupporter")[0].split()[-1]).finish().outcome(content)
+    scene.expect("the link to the last copy; the supporter's account", (rescued, supporter_of(anna)["terms"]["account"]), ("right", "show"))
+
+    ben.kill()
+    anna.succeed("supporters", "--remove", "ben")
+    start(ben)
+    until(TIMEOUT, lambda: "does not want" in ben.succeed("status"), "a supporter that was removed while it was away learns of that")
+    scene.expect("  the publisher's supporters", supporter_of(anna), {})
+
+
+def rescuing(scene: Scene) -> None:
+    """The publisher's share is spent, and the supporter serves on."""
+    [anna] = scene.network("anna")
+    anna.succeed("supporters", "--on")
+    popular, content = scene.post(anna, "popular.mp3", seconds=60)
+    unread, _ = scene.post(anna, "unread.mp3", seconds=600)
+    anna.succeed("allowance", "--share", "40MB")
+    read(popular, content, 5)
+    until(TIMEOUT, lambda: anna.ask("status").get("savings", {}).get("downloads", 0) > 0, "the downloads are counted")
+    ben = scene.add("ben", "--support", popular)
+    until(TIMEOUT, lambda: bool(anna.ask("requests")["requests"]), "the offer arrives")
+    anna.succeed("requests", "--accept", "ben")
+    until(TIMEOUT, lambda: serves(ben, popular, content), "the supporter serves the file")
+    scene.expect("100 readers of 100 MB, with a share of 40 MB", read(popular, content, 100)[0], {"right"})
+    scene.expect("a large file that nobody reads is copied", file_id(unread) in held(ben), False)
+    anna.succeed("allowance", "--share", str(anna.ask("status")["used"] + 2_000_000))
+    refusal = Reading(unread, BROWSER).finish()
+    scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
+
+
+def lying(scene: Scene) -> None:
+    """A supporter's web server changes the bytes."""
+    [anna], [ben], port = scene.network("anna"), scene.network("ben"), free_ports(1)[0]
+
+    class Forger(BaseHTTPRequestHandler):
+        def forward(self) -> None:
+            with closing(http.client.HTTPConnection(ben.host, ben.port)) as connection:
+                body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+                connection.request(self.command, self.path, body, dict(self.headers))
+                response = connection.getresponse()
+                answer = response.read()
+            self.send_response(response.status)
+            for name, value in response.getheaders():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(answer[::-1] if self.command == "GET" else answer)
+
+        do_GET = do_POST = forward
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    server = scene.stack.enter_context(ThreadingHTTPServer((ben.host, port), Forger))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    scene.stack.callback(server.shutdown)
+    ben.stop()
+    ben.start("run", "--url", f"http://{ben.host}:{port}")
+    until(TIMEOUT, ben.is_up, "it answers")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    ben.succeed("join", "--support", anna.succeed("invite", "--supporter"))
+    outcomes: set[str | int] = set()
+
+    def is_excluded() -> bool:
+        outcomes.update(read(link, content, 2)[0])
+        return "has sent wrong bytes" in anna.succeed("status")
+
+    until(TIMEOUT, is_excluded, "`status` says that it has sent wrong bytes")
+    scene.expect("what readers have got meanwhile", outcomes, {"right"})
+
+
+def trespassing(scene: Scene) -> None:
+    """A supporter signs the requests of members."""
+    anna, ben = scene.network("anna", "ben")
+    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if RELEASED.exists() else [])
+    account(anna, "show")
+    link, content = scene.post(anna, "talk.mp3", "--wait", "--as", "show/talk.mp3", seconds=60)
+    scene.post(anna, "other.mp3", "--wait")
+    scene.post(anna, "secret.mp3", "--private", "--wait")
+    carl = scene.add("carl", anna.succeed("invite", "--supporter", "--account", "show"))
+    until(TIMEOUT, lambda: serves(carl, link, content), "the supporter serves the file")
+    names = "announce", "look-up", "offer", "manifest", "rules", "certificate-check", "file-report", "file-budget", "index", "arrivals"
+    files = [file["id"] for file in anna.ask("list") if file["name"] != "talk.mp3"]
+    for node in nodes:
+        sender = Messenger(key_of(carl), node)
+        statuses = {sender.status_of("POST", f"/peer/v1/{name}") for name in names} | {sender.status_of("GET", f"/f/{id}/copy") for id in files}
+        scene.expect(f"{node.name}: the statuses; it is among the members", (statuses, "carl" in node.succeed("peers")), ({403}, False))
+    scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    play([helping, failing, changing, restoring, forgetting, rescuing, lying, trespassing], program, folder, figures)
