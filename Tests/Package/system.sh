@@ -27,13 +27,18 @@ isolate() {
     exit
 }
 
-# boot_system <folder> <package>: creates a system that has the package as /packages/potluck.deb, and starts it.
+# boot_system <folder> <package> [<older package>]: creates a system that has the package as /packages/potluck.deb, and starts it.
 boot_system() {
     quietly "$here/../../deploy/debian/bootstrap" "$1" --include=systemd-sysv
     mkdir "$1/packages"
     cp "$2" "$1/packages/potluck.deb"
     # The running system has no network, so apt gets the packages that Potluck depends on now.
     quietly chroot "$1" apt-get install --yes --download-only --no-install-recommends /packages/potluck.deb
+    # An older package may need further ones.
+    [ -z "${3:-}" ] || {
+        cp "$3" "$1/packages/older.deb"
+        quietly chroot "$1" apt-get install --yes --download-only --no-install-recommends /packages/older.deb
+    }
     "$here/boot" "$1" &
     system=$!
     local deadline=$((SECONDS + 30))
