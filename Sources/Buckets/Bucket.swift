@@ -199,7 +199,6 @@ public final class Bucket: Sendable {
             isNews ? .passing : .refused)
     }
 
-    /// libcurl 7.88 signs the path and the query as they are, so they have to be in their canonical form.
     private func signed(_ request: Request, with keys: BucketKeys?, skew: Double) throws(BucketError)
         -> HTTPClientRequest
     {
@@ -216,16 +215,10 @@ public final class Bucket: Sendable {
         if request.method == "PUT" {
             fields["Content-MD5"] = Data(Insecure.MD5.hash(data: request.body ?? [])).base64EncodedString()
         }
-        if skew != 0 {
-            fields["X-Amz-Date"] = Date(timeIntervalSinceNow: skew).formatted(
-                .iso8601.dateSeparator(.omitted).timeSeparator(.omitted))
-        }
-        var signed = HTTPClientRequest(
-            request.method, "\(url)/\(path)" + (query.isEmpty ? "" : "?" + query), fields: fields.map(HeaderField.init),
-            body: request.body)
-        (signed.range, signed.signing, signed.answerLimit) = (
-            request.download?.bytes, keys.map { (region, $0.key, $0.secret) }, .mebibytes(20)
-        )
+        let target = "\(url)/\(path)" + (query.isEmpty ? "" : "?" + query)
+        keys?.sign(request.method, target, &fields, in: region, at: Date(timeIntervalSinceNow: skew))
+        var signed = HTTPClientRequest(request.method, target, fields: fields.map(HeaderField.init), body: request.body)
+        (signed.range, signed.answerLimit) = (request.download?.bytes, .mebibytes(20))
         // Joining the parts of an upload can take minutes.
         let isJoining = request.method == "POST" && request.query["uploadId"] != nil
         signed.slowest = HTTPClientRequest.Pace(

@@ -28,12 +28,22 @@ static inline CURLcode curl_set_list(CURL *handle, CURLoption option, struct cur
 
 /// Lets a transfer end without waiting for its DNS look-up. Otherwise libcurl blocks the thread until the look-up ends,
 /// and with it all other transfers. Has no effect before libcurl 7.87.
-static inline void curl_set_quick_exit(CURL *handle) {
+static inline CURLcode curl_set_quick_exit(CURL *handle) {
 #if LIBCURL_VERSION_NUM >= 0x075700
-    curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);
-#else
-    (void)handle;
+    if (curl_version_info(CURLVERSION_NOW)->version_num >= 0x075700) return curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);
 #endif
+    (void)handle;
+    return CURLE_OK;
+}
+
+/// Allows only `http` and `https`, also after a redirect. The successors of these options need libcurl 7.85.
+static inline CURLcode curl_allow_only_http(CURL *handle) {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+    const long protocols = CURLPROTO_HTTP | CURLPROTO_HTTPS;
+    const CURLcode code = curl_easy_setopt(handle, CURLOPT_PROTOCOLS, protocols);
+    return code != CURLE_OK ? code : curl_easy_setopt(handle, CURLOPT_REDIR_PROTOCOLS, protocols);
+#pragma GCC diagnostic pop
 }
 
 /// For the callbacks that move bytes: headers, bodies received, bodies sent.
@@ -88,27 +98,6 @@ static inline CURLMcode curl_multi_set_long(CURLM *multi, CURLMoption option, lo
 /// The outcome of a finished transfer. `message->data` is a union; libcurl uses only this member of it.
 static inline CURLcode curl_result(const CURLMsg *message) {
     return message->data.result;
-}
-
-static inline int curl_blank_after_signing(CURL *handle, curl_infotype kind, char *text, size_t length, void *line) {
-    static const char sign[] = "Server auth using AWS_SIGV4";
-    if (kind == CURLINFO_TEXT && length >= strlen(sign) && memcmp(text, sign, strlen(sign)) == 0) {
-        strchr(line, ':')[1] = 0;
-    }
-    return 0;
-}
-
-/// Before version 8.3, libcurl sends a given date with the signature and again with the other fields, which servers
-/// refuse. Only its log runs between the two steps, so that removes the field's value. A request on a used connection
-/// could be signed a second time.
-static inline void curl_send_date_once(CURL *handle, struct curl_slist *fields) {
-    while (fields && strstr(fields->data, "X-Amz-Date:") != fields->data) fields = fields->next;
-    if (!fields || curl_version_info(CURLVERSION_NOW)->version_num >= 0x080300) return;
-    curl_easy_setopt(handle, CURLOPT_DEBUGFUNCTION, curl_blank_after_signing);
-    curl_easy_setopt(handle, CURLOPT_DEBUGDATA, fields->data);
-    curl_easy_setopt(handle, CURLOPT_VERBOSE, 1L);
-    curl_easy_setopt(handle, CURLOPT_FRESH_CONNECT, 1L);
-    curl_easy_setopt(handle, CURLOPT_FORBID_REUSE, 1L);
 }
 
 /// The server's last status; 0 if there is none.

@@ -35,13 +35,19 @@ public final class HTTPClient: Sendable {
 
     public init(settings: Settings = Settings()) throws(HTTPClientError) {
         guard Self.isLibraryReady, let multi = curl_multi_init() else { throw .other("libcurl cannot be started") }
-        curl_multi_set_long(multi, CURLMOPT_MAXCONNECTS, Self.idleConnections)
         // libcurl has no time limit for transfers that wait for a connection. So libcurl's two connection limits are
         // set as high as those of all lanes of `HTTPClientQueue` together. Transfers then wait only in that queue,
         // which has a time limit.
         let lanes = HTTPClientQueue.Lane.allCases.count
-        curl_multi_set_long(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, settings.connections * lanes)
-        curl_multi_set_long(multi, CURLMOPT_MAX_HOST_CONNECTIONS, settings.connectionsPerHost * lanes)
+        let limits = [
+            (CURLMOPT_MAXCONNECTS, Self.idleConnections),
+            (CURLMOPT_MAX_TOTAL_CONNECTIONS, settings.connections * lanes),
+            (CURLMOPT_MAX_HOST_CONNECTIONS, settings.connectionsPerHost * lanes),
+        ]
+        guard limits.allSatisfy({ curl_multi_set_long(multi, $0, $1) == CURLM_OK }) else {
+            curl_multi_cleanup(multi)
+            throw .other("this system's libcurl refuses to limit its connections")
+        }
         let mailbox = HTTPClientMailbox(multi, limit: settings.transfers)
         self.mailbox = mailbox
         authority = settings.authority

@@ -38,8 +38,6 @@ public struct HTTPClientRequest: Sendable {
     public var timeLimit: Duration?
     /// Ends the transfer if it is slower than this; nil for no limit.
     public var slowest: Pace?
-    /// Lets libcurl sign the request for S3 (AWS Signature Version 4).
-    public var signing: (region: String, key: String, secret: String)?
     /// Charges the allowance for the bytes that this node sends in the exchange, including packet headers. Nil if the
     /// exchange is not charged.
     var metering: RequestMetering?

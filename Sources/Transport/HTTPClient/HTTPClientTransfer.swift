@@ -36,6 +36,8 @@ final class HTTPClientTransfer {
     private(set) var pausedSource: Int32?
     /// The error with which a callback ended the transfer. libcurl's result code does not identify this error.
     private var verdict: HTTPClientError?
+    /// Why libcurl has not taken one of the options.
+    private var refusal: CURLcode?
 
     private enum Destination {
         case undecided
@@ -52,6 +54,9 @@ final class HTTPClientTransfer {
         errorText = .allocate(capacity: Int(CURL_ERROR_SIZE))
         errorText.initialize(repeating: 0, count: Int(CURL_ERROR_SIZE))
         try prepare(order.request)
+        if let refusal {
+            throw .other("this system's libcurl refuses an option (\(String(cString: curl_easy_strerror(refusal))))")
+        }
     }
 
     deinit {
@@ -97,9 +102,9 @@ final class HTTPClientTransfer {
         set(CURLOPT_PRIVATE, context)
         set(CURLOPT_ERRORBUFFER, errorText)
         set(CURLOPT_NOSIGNAL, 1)
-        curl_set_quick_exit(handle)
+        check(curl_set_quick_exit(handle))
         set(CURLOPT_URL, request.url)
-        set(CURLOPT_PROTOCOLS_STR, "http,https")
+        check(curl_allow_only_http(handle))
         set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
         // The path is signed, so libcurl must not change it.
         set(CURLOPT_PATH_AS_IS, 1)
@@ -113,20 +118,14 @@ final class HTTPClientTransfer {
             let host = if case .v4 = address { "\(address)" } else { "[\(address)]" }
             // Connects to this address instead of the URL's host, and keeps the port.
             addressList = curl_slist_append(nil, "::\(host):")
-            curl_set_list(handle, CURLOPT_CONNECT_TO, addressList)
+            check(curl_set_list(handle, CURLOPT_CONNECT_TO, addressList))
         }
         set(CURLOPT_FOLLOWLOCATION, request.redirects > 0 ? 1 : 0)
         set(CURLOPT_MAXREDIRS, request.redirects)
-        set(CURLOPT_REDIR_PROTOCOLS_STR, "http,https")
         // This option replaces the system's file of certificate authorities. libcurl still trusts the system's
         // authorities, since it also finds them in the system's certificate folder.
         if let authority = request.authority { set(CURLOPT_CAINFO, authority) }
         set(CURLOPT_CONNECTTIMEOUT_MS, Self.connectMilliseconds)
-        if let (region, key, secret) = request.signing {
-            set(CURLOPT_AWS_SIGV4, "aws:amz:\(region):s3")
-            set(CURLOPT_USERNAME, key)
-            set(CURLOPT_PASSWORD, secret)
-        }
         if let address = request.localAddress { set(CURLOPT_INTERFACE, "host!\(address)") }
         if request.opensConnection {
             set(CURLOPT_FRESH_CONNECT, 1)
@@ -156,20 +155,20 @@ final class HTTPClientTransfer {
     /// connection's cost.
     private func prepareConnection(_ context: UnsafeMutableRawPointer) {
         set(CURLOPT_OPENSOCKETDATA, context)
-        curl_set_open_socket_callback(handle) { context, purpose, address in
+        let opening = curl_set_open_socket_callback(handle) { context, purpose, address in
             guard purpose == CURLSOCKTYPE_IPCXN, let address else { return -1 }
             return HTTPClientTransfer.from(context).open(address)
         }
         // The callback gets `connections` and not `context`, since the transfer may no longer exist when its connection
         // is closed.
         set(CURLOPT_CLOSESOCKETDATA, Unmanaged.passUnretained(connections).toOpaque())
-        curl_set_close_socket_callback(handle) { connections, descriptor in
+        let closing = curl_set_close_socket_callback(handle) { connections, descriptor in
             guard let connections else { preconditionFailure("the callback was given its connections") }
             Unmanaged<HTTPConnectionMeter>.fromOpaque(connections).takeUnretainedValue().closing(descriptor)
             return Glibc.close(descriptor)
         }
         set(CURLOPT_PREREQDATA, context)
-        curl_set_prerequest_callback(handle) { context, address, _, port, localPort in
+        let beginning = curl_set_prerequest_callback(handle) { context, address, _, port, localPort in
             let transfer = HTTPClientTransfer.from(context)
             let (port, localPort) = (UInt16(truncatingIfNeeded: port), UInt16(truncatingIfNeeded: localPort))
             guard let address, let target = IPAddress(String(cString: address)),
@@ -180,6 +179,7 @@ final class HTTPClientTransfer {
             }
             return CURL_PREREQFUNC_OK
         }
+        for code in [opening, closing, beginning] { check(code) }
     }
 
     private func open(_ address: UnsafeMutablePointer<curl_sockaddr>) -> Int32 {
@@ -214,22 +214,23 @@ final class HTTPClientTransfer {
         switch order.kind {
         case .upload(let source, _):
             set(CURLOPT_UPLOAD, 1)
-            curl_set_offset(handle, CURLOPT_INFILESIZE_LARGE, source.length.map { curl_off_t($0.bytes) } ?? -1)
+            check(curl_set_offset(handle, CURLOPT_INFILESIZE_LARGE, source.length.map { curl_off_t($0.bytes) } ?? -1))
             // Uses a new connection, since the server may have closed an idle one already. A failed upload cannot be
             // repeated, because its source can be read only once.
             set(CURLOPT_FRESH_CONNECT, 1)
-            curl_set_long(handle, CURLOPT_UPLOAD_BUFFERSIZE, 512 << 10)
+            set(CURLOPT_UPLOAD_BUFFERSIZE, 512 << 10)
             set(CURLOPT_READDATA, context)
             setCallback(CURLOPT_READFUNCTION) { bytes, size, count, context in
                 HTTPClientTransfer.from(context).fill(UnsafeMutableRawBufferPointer(start: bytes, count: size * count))
             }
         case .exchange, .download:
             if let body = request.body {
-                curl_set_offset(handle, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t(body.count))
+                check(curl_set_offset(handle, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t(body.count)))
                 body.withUnsafeBytes { bytes in
                     // libcurl makes its own copy.
-                    _ = curl_set_pointer(
-                        handle, CURLOPT_COPYPOSTFIELDS, UnsafeMutableRawPointer(mutating: bytes.baseAddress))
+                    check(
+                        curl_set_pointer(
+                            handle, CURLOPT_COPYPOSTFIELDS, UnsafeMutableRawPointer(mutating: bytes.baseAddress)))
                 }
                 if body.isEmpty { set(CURLOPT_COPYPOSTFIELDS, "") }
             } else if request.method == "HEAD" {
@@ -250,23 +251,23 @@ final class HTTPClientTransfer {
         var lines = fields.values(of: "expect").isEmpty ? ["Expect:"] : []
         if fields.values(of: "content-type").isEmpty { lines.append("Content-Type:") }
         if fields.values(of: "accept").isEmpty { lines.append("Accept:") }
-        // Before version 8.1, libcurl signs these lines although it does not send them.
-        if request.signing != nil { lines = [] }
         for field in fields {
             let isSafe = (field.name + field.value).unicodeScalars.allSatisfy { $0 != "\r" && $0 != "\n" && $0 != "\0" }
             guard isSafe, !field.name.isEmpty else { throw .badRequest("a field with a line break") }
             lines.append(field.value.isEmpty ? "\(field.name);" : "\(field.name): \(field.value)")
         }
         for line in lines { fieldList = curl_slist_append(fieldList, line) }
-        curl_set_list(handle, CURLOPT_HTTPHEADER, fieldList)
-        if request.signing != nil { curl_send_date_once(handle, fieldList) }
+        check(curl_set_list(handle, CURLOPT_HTTPHEADER, fieldList))
     }
 
-    private func set(_ option: CURLoption, _ value: Int) { curl_set_long(handle, option, value) }
-    private func set(_ option: CURLoption, _ value: String) { curl_set_string(handle, option, value) }
-    private func set(_ option: CURLoption, _ value: UnsafeMutableRawPointer) { curl_set_pointer(handle, option, value) }
+    private func check(_ code: CURLcode) { if code != CURLE_OK { refusal = refusal ?? code } }
+    private func set(_ option: CURLoption, _ value: Int) { check(curl_set_long(handle, option, value)) }
+    private func set(_ option: CURLoption, _ value: String) { check(curl_set_string(handle, option, value)) }
+    private func set(_ option: CURLoption, _ value: UnsafeMutableRawPointer) {
+        check(curl_set_pointer(handle, option, value))
+    }
     private func setCallback(_ option: CURLoption, _ value: curl_read_callback?) {
-        curl_set_transfer_callback(handle, option, value)
+        check(curl_set_transfer_callback(handle, option, value))
     }
 
     private static func from(_ context: UnsafeMutableRawPointer?) -> HTTPClientTransfer {

@@ -45,8 +45,7 @@ public struct Mail: Equatable, Sendable {
         var results = texts.compactMap { option, text in text.map { curl_set_string(handle, option, $0) } }
         results +=
             numbers.map { curl_set_long(handle, $0, $1) } + [curl_set_list(handle, CURLOPT_MAIL_RCPT, recipients)]
-        curl_set_quick_exit(handle)
-        curl_set_transfer_callback(handle, CURLOPT_READFUNCTION) { buffer, size, count, context in
+        let reading = curl_set_transfer_callback(handle, CURLOPT_READFUNCTION) { buffer, size, count, context in
             guard let rest = context?.assumingMemoryBound(to: ArraySlice<UInt8>.self) else { return 0 }
             let part = rest.pointee.prefix(size * count)
             UnsafeMutableRawBufferPointer(start: buffer, count: part.count).copyBytes(from: part)
@@ -55,7 +54,7 @@ public struct Mail: Equatable, Sendable {
         }
         var rest = message[...]
         let result = withUnsafeMutablePointer(to: &rest) { rest in
-            curl_set_pointer(handle, CURLOPT_READDATA, rest)
+            results += [curl_set_quick_exit(handle), reading, curl_set_pointer(handle, CURLOPT_READDATA, rest)]
             return results.first { $0 != CURLE_OK } ?? curl_easy_perform(handle)
         }
         guard result != CURLE_OK else { return }
