@@ -9,7 +9,7 @@ struct NodeCommand: AsyncParsableCommand {
         discussion: """
             Most servers have a monthly transfer allowance that goes unused, except in the week when one of their files \
             becomes popular. The nodes of a Potluck network lend each other that allowance. You post a large file on your \
-            node, and other nodes make copies. Readers open the link in a normal browser, and are sent to the nearest \
+            node, and other nodes make copies. Readers open the link in a normal browser, and are sent to the fastest \
             node that has the file and enough allowance left to send it. No node ever sends more than its owner allows.
 
             To start a network of your own, and let a friend join:
@@ -42,7 +42,7 @@ struct NodeCommand: AsyncParsableCommand {
                     SupportersCommand.self,
                     NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
-                    RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self,
+                    RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self, WebServerCommand.self,
                 ]),
             CommandGroup(
                 name: "SHARING FILES",

@@ -22,7 +22,8 @@ struct RenewIdentityCommand: AsyncParsableCommand {
             until the operator of the founder or of a deputy confirms one with `\(program) ban --undo <ID>`. They can also do \
             that in advance.
 
-            The node that founded the network cannot renew its identity, because the network is named after its key.
+            The node that founded the network cannot renew its identity, because the network is named after its key. \
+            It first has to hand over to a member, with `\(program) network --founder <member>`.
             """)
 
     @OptionGroup var commonOptions: CommonOptions

@@ -1,0 +1,112 @@
+import ArgumentParser
+import Foundation
+import Operations
+
+/// Fills in the configurations from the folder `deploy`.
+enum WebServer: String, CaseIterable, ExpressibleByArgument {
+    case nginx, apache, caddy
+
+    /// Where readers reach the web server.
+    struct Site {
+        let host: String
+        let isSecure: Bool
+        let port: Int
+
+        init?(_ url: String) {
+            guard let parts = URLComponents(string: url), let host = parts.percentEncodedHost else { return nil }
+            (self.host, isSecure) = (host, parts.scheme == "https")
+            port = parts.port ?? (isSecure ? 443 : 80)
+        }
+    }
+
+    /// The files below `folder` in the links of an existing site are those of a source.
+    struct OldLinks {
+        /// Without a slash at its end; empty for the whole site.
+        let folder: String
+        let source: String
+    }
+
+    private static let example = (host: "potluck.example.org", node: "127.0.0.1:8080")
+
+    private var template: (site: String, oldLinks: String) {
+        let bytes =
+            switch self {
+            case .nginx: PackageResources.nginx
+            case .apache: PackageResources.apache
+            case .caddy: PackageResources.caddy
+            }
+        let parts = String(decoding: bytes, as: UTF8.self).components(separatedBy: "\n# Old links")
+        let lines = parts[1].split(separator: "\n").drop { $0 != "#" }.dropFirst()
+        let indent = self == .caddy ? "#\t" : "#   "
+        return (parts[0], lines.map { $0.dropFirst(indent.count) + "\n" }.joined())
+    }
+
+    /// The whole configuration for the node's own host name.
+    /// - Parameter node: the address and port at which the web server reaches the node.
+    func configuration(of site: Site, node: String) -> String {
+        var text = template.site.replacing(#/# Replace potluck.*\n/#, with: "")
+        let (plain, secure) = site.isSecure ? (80, site.port) : (site.port, 443)
+        switch self {
+        case .nginx:
+            if !site.isSecure { text.replace(#/ *(listen .* ssl|ssl_certificate).*\n/#, with: "") }
+            text.replace(#/ *# Without a certificate.*\n/#, with: "")
+            text.replace(#/(listen (?:\[::\]:)?)(80|443)\b/#) { "\($0.1)\($0.2 == "80" ? plain : secure)" }
+        case .apache:
+            if !site.isSecure { text = text.components(separatedBy: "\n# The same with https.")[0] }
+            text.replace(" Without a certificate, remove this part.", with: "")
+            text.replace(#/\*:(80|443)>/#) { "*:\($0.1 == "80" ? plain : secure)>" }
+            if ![80, 443].contains(site.port) { text += "\nListen \(site.port)\n" }
+        case .caddy:
+            let host = Self.example.host
+            let addresses =
+                ["http://\(host)" + (plain == 80 ? "" : ":\(plain)")]
+                + (site.isSecure ? ["https://\(host)" + (secure == 443 ? "" : ":\(secure)")] : [])
+            if !site.isSecure { text.replace(#/# Both are named.*\n/#, with: "") }
+            text.replace("http://\(host), https://\(host)", with: addresses.joined(separator: ", "))
+        }
+        return text.replacing(Self.example.node, with: node).replacing(Self.example.host, with: site.host)
+    }
+
+    /// The lines for the configuration of an existing site.
+    func lines(for sources: [OldLinks], node: String) -> String {
+        var (each, once) = (template.oldLinks.replacing(Self.example.node, with: node), "")
+        if self == .nginx, let start = each.firstRange(of: "# A node that hangs")?.lowerBound {
+            (each, once) = (String(each[..<start]), String(each[start...]))
+        }
+        if self == .caddy, let start = each.firstRange(of: "handle_errors")?.lowerBound {
+            let rules = sources.map { "\tredir @potluck-\($0.source) ?direct=1\n" }
+            (each, once) = (String(each[..<start]), "handle_errors {\n\(rules.joined())}\n")
+        }
+        return sources.map { links in
+            each.replacing(#//files|/downloads|@potluck\b/#) { match in
+                switch match.0 {
+                case "/files": links.folder.replacing(".", with: #"\."#)
+                case "/downloads": "/" + links.source
+                default: "@potluck-" + links.source
+                }
+            }
+        }.joined() + once
+    }
+}
+
+extension WebServer.OldLinks {
+    /// Folders that are usually the root of a site.
+    private static let roots: Set<Substring> = ["html", "public_html", "htdocs", "httpdocs", "public"]
+
+    /// Guesses where a source's files are in the links of their site. Nil for a bucket.
+    init?(guessedFor view: SourceView) {
+        let segments: [Substring]
+        if let url = view.source.url {
+            segments = (URLComponents(string: url)?.path ?? "").split(separator: "/")
+        } else if let all = view.source.folder?.split(separator: "/") {
+            let start = all.lastIndex(of: "wp-content") ?? all.lastIndex(where: Self.roots.contains).map { $0 + 1 }
+            segments = Array(start.map { all[$0...] } ?? all.suffix(1))
+        } else {
+            return nil
+        }
+        self.init(folder: segments.map { "/" + $0 }.joined(), source: view.name)
+    }
+
+    /// Whether the folder means the same in the patterns and strings of all three web servers.
+    var isPlain: Bool { folder.wholeMatch(of: #/(/[A-Za-z0-9._~-]+)*/#) != nil }
+}

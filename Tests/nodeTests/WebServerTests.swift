@@ -1,0 +1,39 @@
+import Operations
+import Testing
+
+@testable import node
+
+@Suite struct WebServerTests {
+    private func text(_ server: WebServer, _ url: String) throws -> String {
+        server.configuration(of: try #require(WebServer.Site(url)), node: "127.0.0.1:9090")
+    }
+
+    @Test(arguments: WebServer.allCases)
+    func `nothing of the example is left, and only https needs a certificate`(server: WebServer) throws {
+        let (secure, plain) = try (text(server, "https://a.example"), text(server, "http://a.example"))
+        for each in [secure, plain] {
+            #expect(each.contains("a.example") && each.contains("127.0.0.1:9090"))
+            #expect(["example.org", "8080", "Replace", "Old links"].filter(each.contains) == [])
+        }
+        let sign = server == .caddy ? "https://a.example" : "/etc/letsencrypt/live/a.example/fullchain.pem"
+        #expect(secure.contains(sign) && !plain.contains(sign))
+    }
+
+    @Test func `the port of the URL is filled in`() throws {
+        let nginx = try text(.nginx, "https://a.example:8443").matches(of: /listen (\S+?)[ ;]/).map(\.1)
+        #expect(nginx == ["80", "[::]:80", "8443", "[::]:8443"])
+        let apache = try text(.apache, "http://a.example:8000").matches(of: /(?:Listen |\*:)\d+/).map(\.0)
+        #expect(apache == ["*:8000", "Listen 8000"])
+        #expect(try text(.caddy, "https://a.example:8443").contains("\nhttp://a.example, https://a.example:8443 {"))
+    }
+
+    @Test func `a folder and a source may have the names of each other's examples`() {
+        let lines = WebServer.caddy.lines(for: [.init(folder: "/downloads/1.0", source: "files")], node: "a:1")
+        #expect(lines.contains(#"uri path_regexp ^/downloads/1\.0/ /files/"#))
+    }
+
+    @Test(arguments: ["/a b", "/a;", "/a\"", "/$a", "/a\n", "/ä", "a", "/a/"])
+    func `a folder that a configuration would misread is refused`(folder: String) {
+        #expect(!WebServer.OldLinks(folder: folder, source: "files").isPlain)
+    }
+}
