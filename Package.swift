@@ -170,12 +170,16 @@ let package = Package(
                 "Runtime", "Operations", "Catalogue", "Claims", "Primitives", "Transport", "Simulation",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
+            resources: ["nginx", "apache", "caddy"].map { .embedInCode("WebServers/" + $0) },
             swiftSettings: settings),
 
         // C code and C libraries.
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .systemLibrary(name: "CMaxMindDB", pkgConfig: "libmaxminddb", providers: [.apt(["libmaxminddb-dev"])]),
-        .systemLibrary(name: "CLibXML", pkgConfig: "libxml-2.0", providers: [.apt(["libxml2-dev"])]),
+        // The program has its own copy; see Sources/Decisions/0067-System-libraries.md.
+        .target(
+            name: "CLibXML", exclude: ["include/libxml"],
+            linkerSettings: [":libxml2.a", "lzma", "z", "m"].map { .linkedLibrary($0) }),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .target(name: "CLinux"),
         // Hashing is a hundred times slower without optimisation, so debug builds optimise it too.
