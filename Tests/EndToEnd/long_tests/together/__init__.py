@@ -1,0 +1,108 @@
+"""Everything together: eight nodes for half an hour, with publishers, readers and mishaps, judged from outside."""
+
+import os
+import random
+import subprocess
+import time
+from collections.abc import Callable
+from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
+from contextlib import ExitStack
+
+from harness.figures import Broken, Figures
+from harness.network import ROOT, Folder, until
+from harness.s3 import SERVE
+from harness.torrent_clients import libtorrent
+
+from . import sabotage
+from .mishaps import Mishaps
+from .publishers import Publishers
+from .readers import Readers
+from .record import Check, Link, Record
+from .servers import RELEASED, TIMEOUT, World
+from .watch import Watch
+
+SEED = 1
+MINUTES = 30.0
+# Whether faults are put in on purpose. Then each check has to fail.
+IS_SABOTAGED = False
+BROWSERS = 6
+WAYS = "link", "private", "listed", "name", "tree", "source", "episode", "feed", "torrent"
+
+
+def measure(program: str, folder: Folder, figures: Figures) -> None:
+    if os.geteuid() != 0 or not RELEASED.exists():
+        raise Broken(f"this takes root, and the program of version 0.3.0 in {RELEASED}")
+    subprocess.run([ROOT / "deploy/packages", "gcc", "iproute2", "nginx", "procps"], check=True)
+    subprocess.run([SERVE, "--install"], check=True)
+    libtorrent()
+    figures.title(f"Everything together: {MINUTES:.0f} minutes, seed {SEED}")
+    with ExitStack() as stack:
+        world = World(program, folder, stack, seconds_to_midnight=MINUTES * 30)
+        if IS_SABOTAGED:
+            sabotage.before_start(world)
+        world.start()
+        record = Record()
+        stack.callback(record.is_over.set)
+        world.internet.among_readers(lambda: run(world, record, figures))
+    figures.heading("Checks")
+    for check, faults in record.faults.items():
+        figures.promise(check.value, str(len(faults)), "some" if IS_SABOTAGED else "0", bool(faults) == IS_SABOTAGED)
+
+
+def run(world: World, record: Record, figures: Figures) -> None:
+    seconds, seeds = MINUTES * 60, random.Random(SEED)
+
+    def chance() -> random.Random:
+        return random.Random(seeds.random())
+
+    publishers, readers = Publishers(world, record, chance()), Readers(world, record)
+    watch = Watch(world, record, readers)
+    mishaps = Mishaps(world, record, publishers, readers, watch, seconds)
+    if IS_SABOTAGED:
+        sabotage.after_start(world, record, publishers)
+    tasks: list[tuple[Callable[..., None], ...]] = [
+        (publishers.work,), (watch.sample,), (watch.await_period_end,),
+        *((task, chance()) for task in [readers.browse] * BROWSERS + [readers.listen, readers.share, readers.pry]),
+        *((watch.follow_failures, server) for server in world.members),
+        *((mishaps.happen, series, chance()) for series in mishaps.series()),
+    ]  # fmt: skip
+    with ThreadPoolExecutor(len(tasks)) as pool:
+        running = [pool.submit(*task) for task in tasks]
+        wait(running, seconds, FIRST_EXCEPTION)
+        record.is_over.set()
+    for task in running:
+        task.result()
+
+    figures.heading("Servers")
+    watch.judge_allowances(figures)
+    watched = watch.judge_growth(seconds, figures)
+    find_all(world, record, readers)
+    figures.heading("What has happened")
+    for what, count in sorted(record.counts.items()):
+        figures.figure(what, str(count))
+    if not IS_SABOTAGED:
+        wanted = [*(f"downloads by {way}" for way in WAYS), *(f"downloads from {name}" for name in world.servers)]
+        wanted += ["requests for withdrawn files", "requests for private files"]
+        figures.expect("what has not been tried", [what for what in wanted if not record.counts[what]], [])
+        figures.expect("mishaps", record.counts["mishaps"], sum(map(len, mishaps.series())))
+        figures.promise("processes that were watched for long", str(watched), "2 or more", watched >= 2)
+
+
+def find_all(world: World, record: Record, readers: Readers) -> None:
+    """With enough allowance, and all nodes running, each link works."""
+    for server in world.servers.values():
+        server.succeed("allowance", "--set", "100GB/month", "--share", "80GB")
+    until(TIMEOUT, world.is_whole, "all members answer each other again")
+    links, deadline = record.live(), time.monotonic() + TIMEOUT
+    record.counts["links at the end"] = len(links)
+
+    def find(link: Link) -> None:
+        is_served, reading = readers.read(link)
+        while not is_served and link.is_live and time.monotonic() < deadline:
+            time.sleep(5)
+            is_served, reading = readers.read(link)
+        if not is_served and link.is_live:
+            record.fault(Check.LOST, f"{link.url} gives {reading.status}: {reading.body[:200]!r}")
+
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(find, links))

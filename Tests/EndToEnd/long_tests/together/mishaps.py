@@ -1,0 +1,128 @@
+"""Nodes are killed, updated, cut off and restored, disks fill, and crowds come."""
+
+import math
+import os
+import random
+import shutil
+import time
+from collections.abc import Callable
+
+from harness.figures import Broken
+from harness.network import until
+
+from .publishers import Publishers
+from .readers import Readers
+from .record import Record
+from .servers import TIMEOUT, Server, World
+from .watch import Watch
+
+Mishap = tuple[Callable[[Server], None], str]
+
+
+class Mishaps:
+    """`small` and `proxied` are never restarted, so that their memory can be watched."""
+
+    def __init__(self, world: World, record: Record, publishers: Publishers, readers: Readers, watch: Watch, seconds: float) -> None:
+        self.world, self.record, self.publishers, self.readers, self.watch = world, record, publishers, readers, watch
+        self.seconds = seconds
+
+    def series(self) -> list[list[Mishap]]:
+        """Each has its own servers, and goes on beside the others."""
+        return [
+            [
+                (self.kill, "founder"), (self.fill, "founder"), (self.cut, "founder"), (self.restore_backup, "founder"),
+                (self.kill, "supporter"), (self.cut, "supporter"), (self.kill, "old"), (self.fill, "slow"),
+            ],
+            [
+                (self.kill, "stored"), (self.restore_by_key, "stored"), (self.fill, "stored"), (self.update, "updated"),
+                (self.kill, "updated"), (self.cut, "updated"), (self.cut, "proxied"), (self.cut, "small"),
+            ],
+            [(self.crowd, "small"), (self.crowd, "founder"), (self.crowd, "proxied"), (self.crowd, "old")],
+        ]  # fmt: skip
+
+    def happen(self, series: list[Mishap], chance: random.Random) -> None:
+        chance.shuffle(series)
+        for index, (mishap, name) in enumerate(series):
+            due = self.record.began + self.seconds * (0.05 + 0.85 * (index + chance.random() / 4) / len(series))
+            if self.record.is_over.wait(max(0, due - time.monotonic())):
+                return
+            self.record.say(f"{name}: {mishap.__doc__}")
+            mishap(self.world[name])
+            self.record.count("mishaps")
+
+    def last(self) -> None:
+        """Most mishaps last for longer than a minute."""
+        self.record.is_over.wait(self.seconds / 20)
+
+    def kill(self, server: Server) -> None:
+        """is killed"""
+        server.steady_since = math.inf
+        server.kill()
+        self.last()
+        server.begin()
+
+    def cut(self, server: Server) -> None:
+        """is cut off"""
+        self.world.connect(server, False)
+        self.last()
+        self.world.connect(server, True)
+
+    def fill(self, server: Server) -> None:
+        """its disk is full"""
+        self.publishers.troubled.add(server)
+        with (ballast := server.disk / "ballast").open("wb", buffering=0) as file:
+            end = time.monotonic() + self.seconds / 20
+            while time.monotonic() < end and not self.record.is_over.is_set():
+                try:
+                    os.posix_fallocate(file.fileno(), os.fstat(file.fileno()).st_size, max(4096, shutil.disk_usage(server.disk).free))
+                except OSError:
+                    time.sleep(0.5)
+        ballast.unlink()
+        time.sleep(10)
+        self.publishers.troubled.discard(server)
+
+    def update(self, server: Server) -> None:
+        """is updated"""
+        with self.publishers.locks[server.name]:
+            server.steady_since = math.inf
+            server.stop()
+            server.program = self.world.program
+            server.begin()
+
+    def crowd(self, server: Server) -> None:
+        """a crowd wants its largest file"""
+        links = self.record.live(server, "link", "episode")
+        self.readers.favourite = max(links, key=lambda link: len(link.versions[-1].content), default=None)
+        self.record.is_over.wait(self.seconds / 40)
+        self.readers.favourite = None
+
+    def restore_by_key(self, server: Server) -> None:
+        """its disk dies, and the recovery key brings it back"""
+        key = server.succeed("recovery-key")
+        self.replace_disk(server, lambda: ["--from", self.world["small"].url], key)
+        until(TIMEOUT, lambda: server.command("take-over").returncode == 0, "the restored node takes over its store")
+
+    def restore_backup(self, server: Server) -> None:
+        """its disk will die, and an older backup brings it back"""
+        backup, made = self.world.folder.path / "backup.tar", time.monotonic()
+        server.succeed("backup", str(backup))
+        self.last()
+        self.replace_disk(server, lambda: ["--used", str(self.watch.used(server)), str(backup)], made=made)
+
+    def replace_disk(self, server: Server, options: Callable[[], list[str]], key: str = "", made: float = math.inf) -> None:
+        with self.publishers.locks[server.name]:
+            # The vault is usually current within ten seconds.
+            time.sleep(20)
+            server.steady_since = math.inf
+            server.kill()
+            shutil.rmtree(server.data)
+            # Nothing can bring back a file that was neither in the backup nor at a member.
+            for link in self.record.live(server):
+                version = link.versions[-1]
+                if version.since > made - 5 and not any(other.holds(version.content) for other in self.world.members):
+                    link.is_certain = False
+                    self.record.count("files that die with their only disk")
+            outcome = server.command("restore", *options(), text=key)
+            if outcome.returncode != 0:
+                raise Broken(f"restoring {server.name}: {outcome.stderr.strip()}")
+            server.begin()

@@ -1,0 +1,175 @@
+"""Readers use links, paths, feeds and torrents, and try those that must not work."""
+
+import http.client
+import random
+import re
+import shutil
+import time
+from contextlib import closing
+from dataclasses import dataclass, field
+from urllib.parse import urljoin, urlsplit
+from xml.etree import ElementTree
+
+from harness.torrent_clients import Client
+
+from .record import Check, Link, Record
+from .servers import Server, World
+
+REDIRECTS = 5
+# Seconds without a byte.
+SILENCE = 15
+# For so many seconds after a node's return, it may still have the paths of an older backup.
+CATCHING_UP = 60
+
+
+@dataclass
+class Reading:
+    began: float = field(default_factory=time.monotonic)
+    # The last one that was asked for.
+    url: str = ""
+    status: int | str = ""
+    body: bytes = b""
+    is_whole: bool = False
+
+    @property
+    def is_file(self) -> bool:
+        return self.status in (200, 206)
+
+
+class Readers:
+    def __init__(self, world: World, record: Record) -> None:
+        self.world, self.record = world, record
+        # The latest failure of a link, for each publisher.
+        self.failures: dict[Server, tuple[Link, Reading]] = {}
+        # The link that a crowd wants.
+        self.favourite: Link | None = None
+
+    def get(self, url: str, start: int = 0) -> Reading:
+        reading, address = Reading(url=url), random.choice(self.world.internet.readers)
+        try:
+            for _ in range(REDIRECTS + 1):
+                parts = urlsplit(reading.url)
+                with closing(http.client.HTTPConnection(parts.netloc, timeout=SILENCE, source_address=(address, 0))) as connection:
+                    connection.request("GET", f"{parts.path}?{parts.query}".rstrip("?"), headers={"Range": f"bytes={start}-"} if start else {})
+                    response = connection.getresponse()
+                    reading.status = response.status
+                    if response.status // 100 == 3:
+                        reading.url = urljoin(reading.url, response.headers["Location"])
+                        continue
+                    while chunk := response.read1(1 << 18):
+                        reading.body += chunk
+                    reading.is_whole = not response.length
+                    break
+        except (OSError, http.client.HTTPException) as error:
+            reading.status = reading.status if reading.is_file else type(error).__name__
+        return reading
+
+    def server_of(self, reading: Reading) -> Server:
+        return next(server for server in self.world.servers.values() if server.address == urlsplit(reading.url).hostname)
+
+    def read(self, link: Link, url: str | None = None, start: int = 0) -> tuple[bool, Reading]:
+        """Downloads a link's file and judges the bytes. Returns whether all of them have arrived."""
+        reading = self.get(url or link.url, start)
+        if not reading.is_file:
+            return False, reading
+        start = start if reading.status == 206 else 0
+        found = [
+            version for version in link.versions
+            if (version.content[start:] == reading.body if reading.is_whole else version.content[start:].startswith(reading.body))
+        ]  # fmt: skip
+        if not found:
+            self.record.fault(Check.BYTES, f"{link.url} gives {len(reading.body)} other bytes at {reading.url}")
+        elif reading.is_whole and url is None:
+            if urlsplit(reading.url).path.startswith("/f/"):
+                found[-1].link = found[-1].link or urlsplit(reading.url).path
+            if found[-1].until < reading.began - 3 and link.publisher.steady_since < reading.began - CATCHING_UP:
+                self.record.fault(Check.WITHDRAWN, f"{link.url} gives a version that ended {reading.began - found[-1].until:.0f} s ago")
+        return bool(found) and reading.is_whole, reading
+
+    def browse(self, chance: random.Random) -> None:
+        while not self.record.is_over.wait(0.4 if self.favourite else 2):
+            if not (links := self.record.live()):
+                continue
+            link, way = self.favourite or chance.choice(links), chance.random()
+            url, kind = None, link.kind
+            if kind == "link" and way < 0.3:
+                url, kind = chance.choice(self.world.members).url + link.path, "link at another member"
+            is_served, reading = self.read(link, url, start=10_000 if way > 0.9 else 0)
+            self.record.count(f"downloads by {kind}" if is_served else f"readers who get {reading.status}")
+            if is_served:
+                self.record.count(f"downloads from {self.server_of(reading).name}")
+            elif url is None:
+                self.failures[link.publisher] = link, reading
+
+    def listen(self, chance: random.Random) -> None:
+        """A podcast app."""
+        publisher = self.world["proxied"]
+        while not self.record.is_over.wait(5):
+            episodes = {link.path.rpartition("/")[2]: link for link in self.record.links if link.kind == "episode"}
+            live = {title for title, link in episodes.items() if link.is_live}
+            feed = self.get(f"{publisher.url}/show/feed.xml?xml")
+            if not (feed.is_file and feed.is_whole):
+                continue
+            items = {item.findtext("title"): item.find("enclosure").get("url") for item in ElementTree.fromstring(feed.body).iter("item")}
+            for title, link in episodes.items():
+                if title in live and link.is_live and title not in items:
+                    self.record.fault(Check.LOST, f"the feed lacks {title}")
+                elif title in items and link.is_certain and link.versions[-1].until < feed.began - 3:
+                    self.record.fault(Check.WITHDRAWN, f"the feed has {title}")
+            if known := sorted(items.keys() & episodes.keys()):
+                title = chance.choice(known)
+                if self.read(episodes[title], items[title])[0]:
+                    self.record.count("downloads by feed")
+
+    def share(self, chance: random.Random) -> None:
+        """A torrent client."""
+        folder = self.world.folder.folder("torrents")
+        while not self.record.is_over.wait(15):
+            if not (links := self.record.live(None, "link")):
+                continue
+            link = chance.choice(links)
+            is_new = link.publisher.program == self.world.program
+            source = self.get(link.url + chance.choice([".torrent", ".v1.torrent", ".v1.magnet"] if is_new else [".torrent", ".magnet"]))
+            if not (source.is_file and source.is_whole):
+                continue
+            client = Client(folder, chance.choice(self.world.internet.readers)).add(source.body)
+            while not client.is_done() and time.monotonic() < client.began + 45 and not self.record.is_over.wait(0.5):
+                pass
+            is_done = client.is_done()
+            client.leave()
+            self.record.count("downloads by torrent" if is_done else "torrents that take more than 45 s")
+            if is_done and (client.folder / link.path.rpartition("/")[2]).read_bytes() != link.versions[-1].content:
+                self.record.fault(Check.BYTES, f"the torrent of {link.url} gives other bytes")
+            shutil.rmtree(client.folder)
+
+    def pry(self, chance: random.Random) -> None:
+        """Somebody who asks for what is gone, or is not meant for them."""
+        while not self.record.is_over.wait(0.5):
+            server = chance.choice(list(self.world.servers.values()))
+            if server.steady_since > time.monotonic():
+                continue
+            if self.record.gone:
+                self.ask_for_gone(server, chance)
+            if (secrets := self.record.live(None, "private", "listed")) and chance.random() < 0.3:
+                self.ask_for_secret(server, chance.choice(secrets))
+
+    def ask_for_gone(self, server: Server, chance: random.Random) -> None:
+        gone = chance.choice(self.record.gone[-20:] if chance.random() < 0.5 else self.record.gone)
+        if time.monotonic() - max(gone.since, gone.publisher.steady_since) < gone.grace:
+            return
+        reading = self.get((server if gone.path.startswith("/f/") else gone.publisher).url + gone.path)
+        self.record.count("requests for withdrawn files")
+        sender = self.server_of(reading)
+        if reading.body == gone.content and reading.began - max(sender.steady_since, gone.publisher.steady_since) > gone.grace:
+            self.record.fault(Check.WITHDRAWN, f"{sender.name} serves {gone.path} of {gone.publisher.name} after {reading.began - gone.since:.0f} s")
+
+    def ask_for_secret(self, server: Server, link: Link) -> None:
+        content, name = link.versions[-1].content, link.path.rpartition("/")[2]
+        self.record.count("requests for private files")
+        if link.kind == "private" and self.get(server.url + re.sub(r"^(/f/\w{52})-\w+", r"\1", link.path)).body == content:
+            self.record.fault(Check.PRIVATE, f"{server.name} serves {name} without its key")
+        if name.encode() in self.get(server.url + "/").body:
+            self.record.fault(Check.PRIVATE, f"the front page of {server.name} names {name}")
+        allowed = ("founder", "stored", "slow") if link.kind == "listed" else [member.name for member in self.world.members]
+        if server.name not in allowed and server.holds(content):
+            self.record.fault(Check.PRIVATE, f"{server.name} holds {name}")
