@@ -6,12 +6,11 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
+from benchmarks.replication import Atlas, nearest
 from harness.clients import Answer, download
 from harness.figures import Figures, megabytes, seconds
 from harness.geography import CountryTable, place
 from harness.network import Asker, Folder, Network, Node, Plan, sha256
-
-from benchmarks.replication import Atlas, nearest
 
 # Four fifths of it are for the network.
 ALLOWANCE = "75MB/month"

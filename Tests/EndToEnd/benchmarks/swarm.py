@@ -13,7 +13,6 @@ from harness.figures import Figures, mebibytes, megabytes, seconds
 from harness.network import Folder, Network, Node, Plan, until
 from harness.torrent_clients import Client, document
 from harness.websites import Internet, run
-
 from tests.torrents import ADDRESSES, post
 
 LENGTH = 32 << 20

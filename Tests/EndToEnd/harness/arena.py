@@ -212,5 +212,6 @@ class Arena(AbstractContextManager):
     def spent(self, node: RoadNode) -> int:
         return sum(row["spent"] for row in node.tell("GET", "/v1/allowance")["classes"])
 
-    def sent(self, but: RoadNode) -> int:
-        return sum(node.road.count for node in self.nodes if node is not but)
+    def sent(self, but: RoadNode | None = None) -> int:
+        """Without the samples by which nodes measure lines."""
+        return sum(node.road.count - node.road.samples for node in self.nodes if node is not but)

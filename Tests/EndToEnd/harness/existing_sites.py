@@ -21,12 +21,13 @@ class Site(AbstractContextManager):
     command = ""
     configuration = ""
 
-    def __init__(self, root: Path, node_port: int, is_unlimited: bool = False) -> None:
+    def __init__(self, root: Path, node_port: int, is_unlimited: bool = False, printed: str = "") -> None:
+        """`printed` takes the place of the lines from `deploy`."""
         [self.port] = free_ports(1)
         self.url = f"http://127.0.0.1:{self.port}"
         folder = self.folder = Path(tempfile.mkdtemp(prefix=self.name, dir=root.parent))
         self.log = folder / "log"
-        lines = self.lines(node_port, is_unlimited)
+        lines = printed or self.lines(node_port, is_unlimited)
         (folder / "conf").write_text(self.configuration.format(folder=folder, root=root, port=self.port, lines=lines))
         program, *arguments = [word.format(folder=folder) for word in self.command.split()]
         with self.log.open("ab") as log:

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import re
 import threading
 import time
 from typing import Self
@@ -43,8 +44,9 @@ class Road:
         self.node_port = port
         self.bytes_per_second = bytes_per_second
         self.port = 0
-        # What the node sent, whether or not anybody took it.
+        # What the node sent to others than itself, whether or not anybody took it; and how much of that was samples.
         self.count = 0
+        self.samples = 0
         self.free_at = 0.0
         # While this is set, connections stay open and nothing comes from the node.
         self.is_blocked = False
@@ -70,26 +72,30 @@ class Road:
         forth = None
         with contextlib.suppress(OSError):
             node, forth = await asyncio.open_connection("127.0.0.1", self.node_port, limit=CHUNK)
-            asking = asyncio.ensure_future(self.ask(client, forth))
+            latest = bytearray()
+            asking = asyncio.ensure_future(self.ask(client, forth, latest))
             try:
-                await self.answer(node, back)
+                await self.answer(node, back, latest)
             finally:
                 asking.cancel()
         for writer in (forth, back):
             if writer:
                 writer.close()
 
-    async def ask(self, client: asyncio.StreamReader, forth: asyncio.StreamWriter) -> None:
+    async def ask(self, client: asyncio.StreamReader, forth: asyncio.StreamWriter, latest: bytearray) -> None:
         with contextlib.suppress(OSError):
             while chunk := await client.read(CHUNK):
+                latest[:] = chunk
                 forth.write(chunk)
                 await forth.drain()
             forth.close()
 
-    async def answer(self, node: asyncio.StreamReader, back: asyncio.StreamWriter) -> None:
+    async def answer(self, node: asyncio.StreamReader, back: asyncio.StreamWriter, request: bytearray) -> None:
         cuts = self.cuts
         while chunk := await node.read(CHUNK):
-            self.count += len(chunk)
+            # A node takes the road for a web server on its machine, and tests it.
+            self.count += 0 if b"\r\nPotluck-Own: " in request else len(chunk)
+            self.samples += len(chunk) if re.match(rb"GET \S+[?&]sample", request) else 0
             self.free_at = max(self.free_at, time.monotonic()) + len(chunk) / self.bytes_per_second
             await asyncio.sleep(max(0, self.free_at - time.monotonic()))
             while self.is_blocked:

@@ -18,7 +18,7 @@ from pathlib import Path
 from .authorities import Authority
 from .figures import Broken
 from .geography import CountryTable
-from .network import ENVIRONMENT, ROOT, Node, Plan, until
+from .network import ENVIRONMENT, Node, Plan, until
 from .wire import enter
 
 # The name in the configurations that people copy, and where certbot puts the certificates that they need.

@@ -6,10 +6,10 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
+from benchmarks.scale import serves
 from harness.figures import Broken, Figures
 from harness.network import Folder, Network, Node, until
 from harness.service import plans, post_all, random_files, wait_for_copies
-from benchmarks.scale import serves
 
 PARTS = ["withdrawals", "restarts"]
 # Replaces the number of files in each part.

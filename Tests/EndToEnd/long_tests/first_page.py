@@ -7,9 +7,8 @@ from harness.browser_window import window
 from harness.figures import Figures
 from harness.network import Folder, Network, Plan, until
 from harness.visitors import account
-
-from tests.month import publish, read
 from long_tests.pages import Camera
+from tests.month import publish, read
 
 PLANS = [Plan("attic", "DE", "1GB/month"), Plan("cellar", "US", "50GB/month")]
 

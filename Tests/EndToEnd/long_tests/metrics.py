@@ -26,7 +26,6 @@ from harness.network import (
     free_ports,
     until,
 )  # fmt: skip
-
 from long_tests.limits import PACKET, PAYLOAD, clock_library
 
 PACKAGES = ("prometheus",)

@@ -20,7 +20,6 @@ from harness.clock import Clock
 from harness.figures import Broken, Figures, seconds
 from harness.lan import Host, Lan
 from harness.network import Folder, Node, Plan, sha256, until
-
 from long_tests.faults import mounted
 
 PORT = 8080

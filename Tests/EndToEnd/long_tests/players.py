@@ -18,7 +18,6 @@ from harness.figures import Figures, seconds
 from harness.network import Folder, Network, Node, Plan, until
 from harness.road import Road, Roads
 from harness.visitors import account, secure_nodes
-
 from tests.publishing import blog
 from tests.verified import curl
 

@@ -5,13 +5,13 @@ import re
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from benchmarks.scale import serves
 from harness import load
 from harness.clients import download
 from harness.figures import Figures
 from harness.network import Folder, Network, Node, Plan, sha256, until
 from harness.service import plans, post_all, random_files, wait_for_copies
 from harness.visitors import Visitor
-from benchmarks.scale import serves
 from tests.torrents import RELEASED
 
 # More than a node keeps unpacked.

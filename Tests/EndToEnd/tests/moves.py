@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from urllib.parse import urlsplit
 
+from benchmarks.lines import RELEASED
 from harness import shows
 from harness.figures import Broken, Figures
 from harness.network import Folder, Node, until
 from harness.source_scene import Reading
 from harness.visitors import account
-from benchmarks.lines import RELEASED
 from tests.networks import TIMEOUT, Scene, alive, offered, play
 from tests.recovery import SmallNode, start
 

@@ -5,12 +5,12 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
+from benchmarks.lines import unpack_release
 from harness import shows
 from harness.figures import Broken, Figures
 from harness.network import Folder, Network, Node, Plan, free_ports, until
 from harness.source_scene import Reading
 from harness.visitors import account
-from benchmarks.lines import unpack_release
 from tests.recovery import SmallNode, erase, restore, start
 
 TIMEOUT = 90

@@ -55,7 +55,8 @@ SEED = 2026
 # A download pauses after a tenth: seconds.
 PAUSED_LENGTH = 100_000_000
 PAUSE = 5
-# With this, it pauses for an hour, which is longer than any web server waits by default, and there are more readers.
+# With this, it pauses for an hour, which is longer than any web server waits by default, there are more
+# readers, and mistakes in configurations are tried.
 LONG = False
 # The most bytes in the buffers of two connections. They were taken from the node, but the reader does not have them.
 HELD = 14_000_000
@@ -108,7 +109,8 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             measure_text(network.nodes[0], folder, figures)
             report_troubles("lines in `node status` to confirm the proxy", network.nodes[0], figures, 1)
             report_troubles("  where that was done", network.nodes[1], figures, 0)
-        measure_mistakes(world, files[LENGTH], figures)
+        if LONG:
+            measure_mistakes(world, files[LENGTH], figures)
         for server in SERVERS:
             figures.title(f"Proxies: readers who take long, behind {server.name}")
             patient[server].report(figures)
@@ -256,7 +258,7 @@ def measure_readers(site: Website, folder: Folder, original: bytes, figures: Fig
             for address in site.internet.readers
         ]  # fmt: skip
 
-    for protocol in PROTOCOLS:
+    for protocol in PROTOCOLS if LONG else [HTTP2]:
         figures.heading(protocol.name)
         located = [is_located(site, target, address, protocol) for address in site.internet.readers]
         figures.promise("readers located", f"{sum(located)} of {len(located)}", "all", all(located))
@@ -412,7 +414,8 @@ def measure_secrets(site: Website, folder: Folder, figures: Figures) -> None:
     statuses = []
     for _ in "running", "down":
         for protocol in PROTOCOLS:
-            statuses.append([site.open(site.internet.readers[0], target, protocol).status for target in targets][0])
+            answers = [site.open(site.internet.readers[0], target, protocol) for target in targets]
+            statuses.append(answers[0].status)
         Node.stop(site)
     figures.expect("a private link while the node runs, and while it is down", [status // 100 for status in statuses], [2] * 3 + [5] * 3)
     site.server.stop()
@@ -429,7 +432,7 @@ class NginxWithSlash(Nginx):
     """With a path after the node's address, nginx decodes file names and encodes them anew."""
 
     name = "nginx with a slash after the node's address"
-    changes = ((r"(proxy_pass [^;]+);", r"\1/;"),)
+    changes = ((r"^( {8}proxy_pass [^;]+);", r"\1/;"),)
 
 
 class ApacheCanonical(Apache):
@@ -441,7 +444,7 @@ class ApacheCanonical(Apache):
 
 class NginxWithPrefix(Nginx):
     name = "nginx adds a path before each link"
-    changes = ((r"(proxy_pass [^;]+);", r"\1/potluck;"),)
+    changes = ((r"^( {8}proxy_pass [^;]+);", r"\1/potluck;"),)
 
 
 class NginxSilent(Nginx):

@@ -10,13 +10,13 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import urlsplit
 
+from benchmarks.lines import RELEASED
 from harness import shows
 from harness.figures import Figures
 from harness.members import Messenger, key_of
 from harness.network import Folder, Node, free_ports, until
 from harness.source_scene import Reading
 from harness.visitors import Visitor, account
-from benchmarks.lines import RELEASED
 from tests.networks import MARKUP, TIMEOUT, Scene, alive, play
 from tests.recovery import erase, start
 

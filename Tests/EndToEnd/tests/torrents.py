@@ -12,7 +12,15 @@ from urllib.parse import urljoin, urlsplit
 
 from harness.figures import Figures
 from harness.network import ROOT, Folder, Network, Node, Plan, free_ports, until
-from harness.torrent_clients import Client, aria2, document, get, libtorrent, rtorrent, transmission
+from harness.torrent_clients import (
+    Client,
+    aria2,
+    document,
+    get,
+    libtorrent,
+    rtorrent,
+    transmission,
+)
 from harness.visitors import Visitor, account
 
 LENGTHS = {

@@ -21,7 +21,7 @@ struct BoundedRun {
     }
 
     mutating func go(inputs count: Int) throws {
-        let recorder = try FlightRecorder(subject)
+        let recorder = try FlightRecorder(subject, times: max(1, count / subject.shortRun))
         let start = ContinuousClock.now
         var pool = subject.seeds()
         // A seed that is refused would lead only to inputs that are refused.

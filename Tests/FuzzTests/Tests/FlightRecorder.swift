@@ -12,7 +12,8 @@ final class FlightRecorder {
     /// The longest run of one parser, in seconds. A longer one means that something hangs.
     private static let longestRun: UInt32 = 300
 
-    init(_ subject: Subject) throws {
+    /// - Parameter times: how many times the usual number of inputs the run has.
+    init(_ subject: Subject, times: Int = 1) throws {
         self.subject = subject
         path = FileManager.default.temporaryDirectory.path(percentEncoded: false) + "potluck-fuzz-\(subject.name)"
         descriptor = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
@@ -26,7 +27,7 @@ final class FlightRecorder {
                 raise(number)
             }
         }
-        alarm(Self.longestRun)
+        alarm(UInt32(clamping: Int(Self.longestRun) * times))
     }
 
     /// Tells how to try a finding again.

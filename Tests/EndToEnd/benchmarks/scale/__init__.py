@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from benchmarks.scale.many_members import table
 from harness import load
 from harness.disks import Disk
 from harness.figures import Broken, Figures
@@ -32,7 +33,6 @@ from harness.service import (
 )
 from harness.tools import require, timed
 from harness.visitors import Visitor
-from benchmarks.scale.many_members import table
 
 PARTS = ["files", "busy", "power"]
 SLOW_PARTS = ["limit", "members", "table"]

@@ -14,7 +14,6 @@ from harness.clients import download
 from harness.clock import Clock
 from harness.figures import Broken, Figures, seconds
 from harness.network import Folder, Node, Plan, free_ports, sha256, until
-
 from long_tests.faults.media import FAULTS as MEDIA
 
 DISK = 96

@@ -14,7 +14,13 @@ from harness.geography import CountryTable
 from harness.network import ENVIRONMENT, Folder, allow_descriptors
 from harness.s3 import SERVE
 from harness.source_scene import COUNTRIES, NEIGHBOURHOODS
-from tests.buckets import bucket_archives, bucket_faults, bucket_keepers, bucket_sources, bucket_stores
+from tests.buckets import (
+    bucket_archives,
+    bucket_faults,
+    bucket_keepers,
+    bucket_sources,
+    bucket_stores,
+)
 
 LONG = False
 # These mostly wait, so they run side by side, the slowest first.

@@ -186,16 +186,16 @@ def kills(scene: Scene) -> None:
         abandoned += len(scene.bucket.unfinished_uploads()) > 1
     node.restart()
     scene.expect_soon(f"after {len(moments)} kills, the move ends", node.has_moved, TIMEOUT)
-    for moment in moments:
+    for moment in *moments, None:
         paths = {path.name: path for path in map(scene.file, [PART + MB, LARGE, PART + MB])}
-        is_due = after_requests(scene, moment)
+        is_due = after_requests(scene, moment) if moment else during_part(scene)
         with ThreadPoolExecutor(1) as pool:
             post = pool.submit(node.command, "post", *map(str, paths.values()))
             kill_when(node, is_due)
         files |= {link: paths[link.rpartition("/")[2]].read_bytes() for link in post.result().stdout.split()}
         abandoned += len(scene.bucket.unfinished_uploads()) > 1
         node.restart(is_cold=True)
-    scene.expect_served(f"after {len(moments)} more during posts, all {len(files)} links", files)
+    scene.expect_served(f"after {len(moments) + 1} more during posts, all {len(files)} links", files)
     expect("  files that the bucket lacks", scene.not_stored(files), [])
     scene.figures.promise("  kills that left parts behind", str(abandoned), "1 or more", abandoned > 0)
     scene.expect_soon(
@@ -207,6 +207,19 @@ def kills(scene: Scene) -> None:
 def after_requests(scene: Scene, count: int) -> threading.Event:
     is_due, numbers = threading.Event(), itertools.count(1)
     scene.proxy.on_request = lambda *_: is_due.set() if next(numbers) == count else None
+    return is_due
+
+
+def during_part(scene: Scene) -> threading.Event:
+    """Holds the first part of an upload back, so that the upload cannot end meanwhile."""
+    is_due = threading.Event()
+
+    def hold(_: str, path: str) -> None:
+        if "partNumber=1&" in path and not is_due.is_set():
+            is_due.set()
+            time.sleep(2)
+
+    scene.proxy.on_request = hold
     return is_due
 
 

@@ -11,7 +11,6 @@ from harness.arena import Arena
 from harness.figures import Broken, Figures
 from harness.network import Folder
 from harness.road import Roads
-
 from tests.crash.kills import KILLS, PHASES, Kill
 
 LONG = False
@@ -45,7 +44,7 @@ class Tally:
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     seed = SEED if SEED is not None else secrets.randbelow(1 << 32) if LONG else 1
     # The networks are worked on at the same time.
-    count, arenas = COUNT or (200 if LONG else 2 * len(MIX)), 4 if LONG else 2
+    count, arenas = COUNT or (200 if LONG else len(MIX)), 4 if LONG else 2
     figures.title(f"Crash: kill -9 at {count} random moments, {arenas} networks of three nodes (seed {seed})")
     chance = random.Random(seed)
     plan = (list(MIX) + chance.choices(list(MIX), list(MIX.values()), k=count))[:count]
@@ -58,7 +57,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         ]
         for arena in running:
             arena.result()
-    report(tally, time.monotonic() - started, figures)
+    report(tally, count, time.monotonic() - started, figures)
 
 
 def work(
@@ -73,11 +72,11 @@ def work(
                 return  # What comes after this would only repeat it.
 
 
-def report(tally: Tally, spent: float, figures: Figures) -> None:
+def report(tally: Tally, count: int, spent: float, figures: Figures) -> None:
     order = [phase for phase in PHASES if phase in tally.times]
     order += sorted(phase for phase in tally.times if phase not in PHASES)
     for phase in order:
-        outcomes = ", ".join(f"{count} {outcome}" for outcome, count in tally.outcomes[phase].most_common())
+        outcomes = ", ".join(f"{times} {outcome}" for outcome, times in tally.outcomes[phase].most_common())
         figures.figure(f"{phase}", f"{tally.times[phase]:>4}   {outcomes}")
     figures.figure("in all", f"{sum(tally.times.values()):>4}   in {spent:.0f} s")
     judged = sum(tally.times.values())
@@ -89,4 +88,4 @@ def report(tally: Tally, spent: float, figures: Figures) -> None:
     figures.promise("wrong, lost, left over, or overspent", str(len(tally.faults)), "nothing", not tally.faults)
     for fault in tally.faults:
         figures.note(fault)
-    figures.promise("kills", str(judged), str(COUNT), judged >= COUNT)
+    figures.promise("kills", str(judged), str(count), judged >= count)

@@ -179,7 +179,7 @@ def pieces_on_disk(arena: Arena, file: str, left: Remains) -> set[int]:
 
 def source(arena: Arena) -> Kill:
     """The only one that has the file is killed while two others pull it."""
-    before = sum(node.road.count for node in arena.nodes)
+    before = arena.sent()
     posting = arena.post()
     wait(moment(arena, "pull"))
     arena.poster.kill()
@@ -187,7 +187,7 @@ def source(arena: Arena) -> Kill:
     kill = Kill("source: after they were done" if is_done else "source: while replicas pull")
     end(arena, arena.poster, kill)
     arena.settle()
-    copied = sum(node.road.count for node in arena.nodes) - before
+    copied = arena.sent() - before
     # What was on its way when it died was sent, and never arrived whole.
     if copied > 2 * (LENGTH + SLACK) + (4 << 20):
         kill.faults.append(f"two copies took {copied:,} bytes")

@@ -7,13 +7,13 @@ import lzma
 import re
 from typing import Any
 
+from benchmarks.lines import RELEASED
 from harness.figures import Broken
 from harness.network import Plan, free_ports, until
 from harness.origins import Origin, Resource
 from harness.podcast_scene import TIMEOUT, PodcastNode, PodcastScene
 from harness.shows import Show, mp3, png
 from harness.visitors import account
-from benchmarks.lines import RELEASED
 from tests.recovery import start
 
 NAMESPACES = 'xmlns:podcast="https://podcastindex.org/namespace/1.0" xmlns:psc="http://podlove.org/simple-chapters"'

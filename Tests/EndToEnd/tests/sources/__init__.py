@@ -12,8 +12,15 @@ from harness.figures import Broken, Figures, mebibytes
 from harness.network import Folder, allow_descriptors, until
 from harness.origins import Origin, Resource
 from harness.source_scene import PLANS, SMALL, TIMEOUT, Scene, write
-from tests.sources import source_clients, source_folders, source_race, source_service, source_sites, source_urls
 from tests.proxies import NAMES, PRINTABLE
+from tests.sources import (
+    source_clients,
+    source_folders,
+    source_race,
+    source_service,
+    source_sites,
+    source_urls,
+)
 
 LONG = False
 SPARSE_FILES, SPARSE_LENGTH = 100_000, 10_000_000

@@ -1,6 +1,7 @@
 """Old links of sites that hand their large files to a node."""
 
 import http.client
+import os
 import signal
 import subprocess
 import time
@@ -29,7 +30,11 @@ def servers(scene: Scene) -> None:
         # Apache does not read as root.
         for folder in root.parent, root, root / "files", root / "files/a b":
             folder.chmod(0o755)
-        with kind(root, scene.node.port) as site:
+        for name in "downloads", "second":
+            scene.add(name, root / "files")
+        printed = scene.node.succeed("web-server", kind.name, "--old-links", "second=/v1.0", "downloads")
+        scene.node.succeed("source", "remove", "second")
+        with kind(root, scene.node.port, printed=printed) as site:
             for name, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
                 scene.add("downloads", place)
                 found = senders(scene, site, files)
@@ -43,6 +48,7 @@ def servers(scene: Scene) -> None:
 def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
     scene.node.process.send_signal(signal.SIGSTOP)
     try:
+        os.waitpid(scene.node.pid, os.WUNTRACED)
         began = time.monotonic()
         found = senders(scene, site, {"film.mp4": files["film.mp4"]})
     finally:

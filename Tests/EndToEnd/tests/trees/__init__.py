@@ -11,9 +11,9 @@ from harness.network import Folder, until
 from harness.source_scene import LARGE, SMALL, TIMEOUT, write
 from harness.tree_scene import TreeScene
 from harness.visitors import account
-from tests.trees import tree_clients, tree_uploads
 from tests.proxies import NAMES, PRINTABLE
 from tests.sources import ESCAPES
+from tests.trees import tree_clients, tree_uploads
 
 LONG = False
 MANY_FILES = 10_000
