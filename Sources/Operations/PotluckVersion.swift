@@ -1,4 +1,4 @@
 /// The version of Potluck.
 public enum PotluckVersion {
-    public static let version = "0.3.0"
+    public static let version = "0.4.0"
 }
