@@ -199,7 +199,10 @@ struct DaemonClient: Sendable {
             ? CommandError(
                 "The node in \(dataDirectory) is starting or stopping, and does not answer yet; try again in some "
                     + "seconds, and see its log if that does not help.")
-            : CommandError("The node in \(dataDirectory) is not running; start it with `\(program) run\(option)`.")
+            : CommandError(
+                "The node in \(dataDirectory) is not running; "
+                    + (PackagedService.runs(dataDirectory)
+                        ? PackagedService.advice : "start it with `\(program) run\(option)`."))
     }
 
     private func isFile(_ path: String) -> Bool {

@@ -10,9 +10,26 @@ enum PackagedService {
     private static let unit = "/lib/systemd/system/potluck.service"
     private static let patience = Duration.seconds(20)
 
+    static let advice =
+        "`sudo systemctl start potluck` starts it. If it does not stay running, `sudo journalctl --unit potluck --grep Error` says why."
+
     /// Whether systemd runs the node of this directory.
     static func runs(_ data: String) -> Bool {
         data == Settings.packagedData && access(unit, F_OK) == 0 && access("/run/systemd/system", F_OK) == 0
+    }
+
+    /// Lets the service wait for a node that root is about to create. Its folder may have been lost with the earlier node,
+    /// and `systemctl stop` ends the waiting too. If a step fails, `waitUntilItRuns` says so later.
+    static func expectNode(in data: DataOption) throws {
+        let folder = Settings.packagedData
+        guard geteuid() == 0, runs(folder) else { return }
+        if let user = getpwnam("potluck")?.pointee, mkdir(folder, 0o700) == 0,
+            chown(folder, user.pw_uid, user.pw_gid) == 0
+        {
+            chmod(folder, 0o2750)
+        }
+        guard try data.directory() == folder, !LocalNode.exists(in: folder) else { return }
+        try? Process.run(URL(filePath: "/bin/systemctl"), arguments: ["start", "potluck.path"]).waitUntilExit()
     }
 
     /// Switches this process to the service's user, since only that user may read the node's secret keys.
@@ -49,9 +66,7 @@ enum PackagedService {
         let end = ContinuousClock.now + patience
         while try await !daemon.answers() {
             guard .now < end else {
-                throw CommandError(
-                    "The service has not started; `systemctl status potluck` says why, and `systemctl start potluck` "
-                        + "starts it.")
+                throw CommandError("The service has not started; \(advice)")
             }
             try await Task.sleep(for: .milliseconds(100))
         }

@@ -17,6 +17,7 @@ struct InitCommand: AsyncParsableCommand {
     @OptionGroup var options: SettingsOptions
 
     mutating func run() async throws {
+        try PackagedService.expectNode(in: options.data)
         try PackagedService.becomeUser(of: try options.data.directory())
         let terms = try options.askQuestions()
         let settings = try options.settings()

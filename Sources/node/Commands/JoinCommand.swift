@@ -91,6 +91,7 @@ struct JoinCommand: AsyncParsableCommand {
             isSupport
             ? .support(SupportOffer(to: peer, message: message, isNamed: named))
             : ask ? .ask(OwnApplicationRequest(link: peer, message: message ?? "")) : .join(peer)
+        try PackagedService.expectNode(in: options.data)
         let daemon = try options.data.daemon()
         let data = try options.data.directory()
         let isRunning = try await daemon.answers() || LocalNode.isRunning(in: data)

@@ -50,6 +50,7 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try PackagedService.expectNode(in: data)
         let directory = try data.directory()
         let used = try used.map { text in
             if let ambiguity = ByteCount.ambiguity(of: text) { throw CommandError("“\(text.excerpt)” \(ambiguity).") }
