@@ -66,6 +66,8 @@ public struct Database: Sendable {
         var configuration = Configuration()
         configuration.label = "potluck.database"
         configuration.busyMode = .timeout(patienceSeconds)
+        // When SQLite 3.37 adds a column with a constraint, it runs a statement of its own that has such a literal.
+        configuration.acceptsDoubleQuotedStringLiterals = GRDB::Database.sqliteLibVersionNumber < 3_040_000
         return configuration
     }
 
