@@ -46,12 +46,14 @@ public struct AllowanceMeter: Sendable {
     private var isOverbooked = false
     /// The value of `isSuspended` in the last renewal.
     private var wasSuspended = false
+    /// Whether `handOver` has kept bytes with which responses fetch their files.
+    private var isFetching = false
     private var phase = Phase.fresh
 
     private enum Phase { case fresh, granted, renewing, ended, handedOver, closed }
 
-    /// True once the meter is closed, or handed over to another process. From then on, it reserves and leases nothing
-    /// more.
+    /// True once the meter is closed, or handed over to another process. From then on, it leases nothing more, and
+    /// reserves only what `handOver` has kept.
     public var isClosed: Bool { phase == .closed || phase == .handedOver }
     /// Whether leases cannot be written to disk at the moment. While this is true, a response may begin only if the
     /// last leases cover it. The bytes kept for error responses can then be used.
@@ -93,7 +95,7 @@ public struct AllowanceMeter: Sendable {
     {
         guard withheld == .zero || leaves(withheld, after: size, of: kind) else { return false }
         precondition(size >= .zero, "a reservation is not negative")
-        guard !isClosed, limits.fits(size, for: kind, beside: spent + reserved) else { return false }
+        guard isKept(size, for: kind), limits.fits(size, for: kind, beside: spent + reserved) else { return false }
         guard admits(kind), !cannotLease || size <= usage.covered(for: kind) else { return false }
         reserved[kind] += size
         return true
@@ -155,7 +157,8 @@ public struct AllowanceMeter: Sendable {
     ) -> ByteCount {
         precondition(sent >= .zero && likely >= .zero, "sizes are not negative")
         guard periodNumber == self.periodNumber, phase != .closed else { return .zero }
-        let counted = limits.fits(sent + likely, for: kind, beside: spent + reserved) ? sent + likely : sent
+        let fits = isKept(sent + likely, for: kind) && limits.fits(sent + likely, for: kind, beside: spent + reserved)
+        let counted = fits ? sent + likely : sent
         spent[kind] += counted
         return counted
     }
@@ -174,13 +177,16 @@ public struct AllowanceMeter: Sendable {
     public var canAnswerRequests: Bool { hasForQuestions(eighths: 3) }
 
     /// Whether the overlay's class has bytes left for announcements over HTTP. Their limit is higher than those for
-    /// requests and responses, so that a publisher can still announce a withdrawal when it has no bytes left for other
-    /// requests.
+    /// requests and responses, so that a node can still say what it holds when it has no bytes left for other requests.
     public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
 
-    /// Whether a look-up that the overlay's class cannot pay for may be paid like the redirect that it leads to. Anybody
-    /// can cause look-ups, so they never take more than the guarantee for answers.
-    public var canLookUpAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
+    /// Whether the overlay's class has bytes left for announcements that only withdraw files. They have the highest
+    /// limit.
+    public var canWithdraw: Bool { hasForQuestions(eighths: 6) }
+
+    /// Whether an urgent request that the overlay's class cannot pay for may be paid like a redirect. Anybody can cause
+    /// look-ups, so such requests never take more than the guarantee for answers.
+    public var canAskAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
 
     /// Whether a message about copies is to be paid like the copies themselves. Thousands of files need more messages than
     /// the overlay's class has, so these move once requests have taken an eighth of that class. They take at most half of
@@ -334,12 +340,15 @@ public struct AllowanceMeter: Sendable {
     /// responses in progress continue in this process. They may use the bytes that they have reserved, and some more in
     /// case packets have to be sent again. All these bytes count as spent in the returned usage, so both processes
     /// together never exceed the limits.
-    public mutating func handOver() -> AllowanceSnapshot {
+    /// - Parameter fetches: what the responses to readers may cost beyond that, since their files come from elsewhere.
+    public mutating func handOver(fetches: ByteCount = .zero) -> AllowanceSnapshot {
+        durable = spent + reserved
         for kind in TrafficClass.allCases {
             let spare = ByteCount(reserved[kind].bytes / Self.spareForRepeatedPackets)
-            let fits = limits.fits(spare, for: kind, beside: spent + reserved)
-            durable[kind] = spent[kind] + reserved[kind] + (fits ? spare : .zero)
+            if limits.fits(spare, for: kind, beside: durable) { durable[kind] += spare }
         }
+        isFetching = fetches > .zero
+        durable.serving += min(fetches, max(.zero, limits.room(for: .serving, beside: durable)))
         phase = .handedOver
         var next = self
         (next.spent, next.reserved) = (durable, .zero)
@@ -379,6 +388,11 @@ public struct AllowanceMeter: Sendable {
         wanted = .zero
         wasSuspended = isSuspended
         return usage
+    }
+
+    /// Whether the bytes are still this process's to spend.
+    private func isKept(_ size: ByteCount, for kind: TrafficClass) -> Bool {
+        !isClosed || phase == .handedOver && isFetching && kind == .serving && size <= left(of: kind) - reserved[kind]
     }
 
     private func admits(_ kind: TrafficClass) -> Bool { !isSuspended || kind != .serving }

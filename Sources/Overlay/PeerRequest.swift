@@ -37,7 +37,9 @@ public enum PeerRequest: Hashable, Sendable {
     /// allowance too.
     public static let unansweredLimit = ByteCount.kibibytes(64)
 
-    /// Whether the request is an announcement, which says which members hold some files.
+    /// Whether the request is an announcement, which says which members hold some files. A node acts on it even if it
+    /// has no allowance left for the answer. Otherwise it would go on serving withdrawn files, or leave them to a holder
+    /// that has missed the withdrawal.
     public var isAnnouncement: Bool {
         if case .catalogue(.announce) = self { true } else { false }
     }
@@ -59,8 +61,7 @@ public enum PeerRequest: Hashable, Sendable {
         }
     }
 
-    /// Whether the request withdraws files. A node acts on such a request even if it has no allowance left for the
-    /// answer, because it would otherwise go on serving these files.
+    /// Whether the request withdraws files.
     public var hasWithdrawals: Bool {
         if case .catalogue(.announce(_, _, let withdrawals)) = self { !withdrawals.isEmpty } else { false }
     }
@@ -83,9 +84,18 @@ extension AllowanceMeter {
     /// The class that pays for sending a request; nil if the node cannot afford it.
     public mutating func trafficClass(of request: PeerRequest, size: ByteCount) -> TrafficClass? {
         if request.isAboutCopies, admitAsReplication(size) { return .replication }
-        if request.isAnnouncement ? canAnnounce : canSendRequests { return .overlay }
-        guard case .catalogue(.lookUp) = request, canLookUpAsAnswer else { return nil }
-        return .answers
+        let isUrgent: Bool
+        switch request {
+        case .catalogue(.announce(_, let postings, let withdrawals)):
+            isUrgent = postings.isEmpty && !withdrawals.isEmpty
+            if isUrgent ? canWithdraw : canAnnounce { return .overlay }
+        case .catalogue(.lookUp), .prove:
+            // Redirects and withdrawals wait for the proof of a URL.
+            isUrgent = true
+            if canSendRequests { return .overlay }
+        default: return canSendRequests ? .overlay : nil
+        }
+        return isUrgent && canAskAsAnswer ? .answers : nil
     }
 }
 

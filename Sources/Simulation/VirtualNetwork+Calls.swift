@@ -74,8 +74,8 @@ extension VirtualNetwork {
         else {
             return schedule(.callFailed(call, .refused(status: 403), caller), after: back)
         }
-        guard canAnswerRequests(currentRun(of: index)) else {
-            if request.hasWithdrawals, request.wireCount <= PeerRequest.unansweredLimit.bytes {
+        guard canAnswerRequests(currentRun(of: index)) || request.name == PeerRequest.proof else {
+            if request.isAnnouncement, request.wireCount <= PeerRequest.unansweredLimit.bytes {
                 deliver(request, from: asker, Self.refusedRequest, to: currentRun(of: index))
             }
             return schedule(.callFailed(call, .refused(status: 503), caller), after: back)
@@ -100,7 +100,7 @@ extension VirtualNetwork {
         deliver(.asked(Verified(checked: request), from: asker, id), to: run)
     }
 
-    /// The ID for refused requests that the overlay still handles, because they contain withdrawals.
+    /// The ID for refused requests that the overlay still handles, because they are announcements.
     private static let refusedRequest = IncomingRequestID(0)
 
     mutating func answer(_ id: IncomingRequestID, _ answer: PeerAnswer, from run: Run) {
@@ -119,7 +119,8 @@ extension VirtualNetwork {
         guard let answer = read(answer, by: run.node) else { return schedule(.callFailed(call, .malformed, caller)) }
         let isReplication =
             isAboutCopies && nodes[run.node].process?.publicServer.meter.admitAsReplication(size) == true
-        let kind: TrafficClass = isReplication ? .replication : .overlay
+        var kind: TrafficClass = isReplication ? .replication : .overlay
+        if case .proof = answer, !canAnswerRequests(run) { kind = .answers }
         guard !isLost(from: run.node, to: caller.node), reserve(size, for: kind, at: run) else {
             return schedule(.callFailed(call, .timedOut, caller), after: VirtualNetworkSettings.callTimeout)
         }

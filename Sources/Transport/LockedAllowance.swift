@@ -287,7 +287,13 @@ public final class LockedAllowance: Sendable {
 
     /// Leaves the rest of the allowance to another process. This process continues the responses that are in progress.
     /// The bytes reserved for them count as spent in the returned usage.
-    public func handOver() -> AllowanceSnapshot { resuming { $0.meter.handOver() } }
+    /// - Parameter isFetching: whether these responses may still have to fetch their files, and pay for that.
+    public func handOver(isFetching: Bool = false) -> AllowanceSnapshot {
+        let rest = usage.reserved.serving.bytes
+        // Fetches have packet headers too, run ahead of their readers, and are paid in advance.
+        let fetches = isFetching && rest > 0 ? ByteCount(cost(ofFetching: rest + rest / 4 + (8 << 20))) : .zero
+        return resuming { $0.meter.handOver(fetches: fetches) }
+    }
 
     // MARK: -
 

@@ -45,6 +45,24 @@ struct AllowanceMeterTests {
         #expect(meter.usage.spent.serving <= next.spent.serving && meter.takeRenewal() == nil)
     }
 
+    @Test(arguments: [ByteCount.megabytes(2), .gigabytes(1)])
+    func `after handing over responses still pay for their fetches, and that counts in advance`(fetches: ByteCount) {
+        var meter = AllowanceMeter(limits: limits, spent: .zero, durable: .zero)
+        let isReserved = meter.reserve(.megabytes(10), for: .serving)
+        let next = meter.handOver(fetches: fetches)
+        var fetched = ByteCount.zero
+        while meter.reserve(.kibibytes(64), for: .serving), meter.debit(.kibibytes(64), from: .serving) {
+            fetched += .kibibytes(64)
+        }
+        let ahead = meter.record(.zero, likely: .mebibytes(1), for: .serving, in: meter.periodNumber)
+        let (isCopying, isSent) = (
+            meter.reserve(ByteCount(1), for: .replication), meter.debit(.megabytes(10), from: .serving)
+        )
+        #expect(isReserved && isSent && !isCopying && ahead == .zero)
+        #expect(fetched >= .megabytes(2) && meter.usage.spent.serving <= next.spent.serving)
+        #expect(next.spent.serving <= limits.room(for: .serving, beside: .zero))
+    }
+
     @Test func `questions leave half of what there is to datagrams in each run`() {
         let whole = limits.guaranteed(.overlay)
         var before = ByteCount.zero

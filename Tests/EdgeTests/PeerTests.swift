@@ -59,20 +59,21 @@ struct PeerTests {
     }
 
     @Test
-    func `without an allowance for answers all requests are refused, but withdrawals take effect`() async throws {
+    func `without an allowance for answers requests are refused, but announcements take effect`() async throws {
         let world = try await EdgeWorld(share: .megabytes(100))
         while world.allowance.canAnswerRequests { try #require(world.allowance.spend(.kibibytes(1), for: .overlay)) }
         let draft = Withdrawal(
             file: world.file, publisher: world.member.nodeID, sequence: 1, at: WallTime(milliseconds: 1), keptUntil: nil
         )
         let withdrawing = PeerRequest.catalogue(.announce([], [], [world.member.sign(draft).value]))
-        for request in [request, .catalogue(.announce([], [])), withdrawing] {
+        let announcing = PeerRequest.catalogue(.announce([], []))
+        for request in [request, announcing, withdrawing] {
             let body = request.wireBytes
             let head = world.signed("POST", PeerProtocol.path(of: request), body: body)
             let response = try await world.client().exchange(head, body)
             #expect(response.status == 503 && response.text.contains("used up its allowance"))
         }
-        #expect(world.backend.asked.withLock { $0.map(\.request) } == [withdrawing])
+        #expect(world.backend.asked.withLock { $0.map(\.request) } == [announcing, withdrawing])
         await world.stop()
     }
 

@@ -40,6 +40,24 @@ import Testing
             }
         }
 
+        /// Leaves the nodes nothing for requests or announcements, neither of the overlay's class nor of that for copies.
+        mutating func silence(_ indices: [Int]) {
+            for index in indices {
+                while network.nodes[index].process?.publicServer.meter.canAnnounce == true {
+                    _ = network.nodes[index].process?.publicServer.meter.record(
+                        .kibibytes(16), for: .overlay,
+                        in: network.nodes[index].process?.publicServer.meter.usage.periodNumber ?? 0)
+                }
+                var size = ByteCount.gigabytes(1)
+                while size > .zero {
+                    if network.nodes[index].process?.publicServer.meter.admitAsReplication(size) != true {
+                        size = ByteCount(size.bytes / 2)
+                    }
+                }
+            }
+            network.run(for: .seconds(15))
+        }
+
         mutating func outcomes(for file: FileID) -> [VirtualClient.Outcome?] {
             let all = network.askEverywhere(for: file)
             return others.map { all[$0] }
@@ -84,6 +102,49 @@ import Testing
         scene.network.run(for: .seconds(900))
         #expect(scene.network.holders(of: scene.file) == [])
         #expect(scene.network.violations.isEmpty, "\(scene.network.violations)")
+    }
+
+    enum Hardship: CaseIterable {
+        /// Announcements have been refused for so long that they are repeated only every ten minutes.
+        case longRefusals
+        case nothingLeftToSend
+        /// The trackers have forgotten the holders, and nobody knows that the others' URLs are right.
+        case restartedTrackers
+        case absentHolder
+    }
+
+    @Test(arguments: 1...4 as ClosedRange<UInt64>, Hardship.allCases)
+    func `a withdrawal takes effect within a minute, although no member answers`(seed: UInt64, hardship: Hardship) {
+        var scene = Scene(seed: seed, replicas: 4)
+        scene.network.run(for: .seconds(120))
+        let (everybody, holders) = (Array(scene.network.nodes.indices), scene.network.holders(of: scene.file))
+        #expect(holders.count == 5)
+        scene.exhaust(everybody)
+        for _ in 0..<5 { _ = scene.network.post(.kibibytes(20), on: 0, replicas: 1) }
+        scene.network.run(for: .seconds(1500))
+        var absence: FaultID?
+        switch hardship {
+        case .longRefusals: break
+        case .nothingLeftToSend: scene.silence(everybody)
+        case .restartedTrackers:
+            scene.silence(holders)
+            for tracker in scene.trackers where !holders.contains(tracker) {
+                scene.network.crash(tracker)
+                scene.network.start(tracker)
+                scene.exhaust([tracker])
+            }
+        case .absentHolder:
+            absence = scene.network.begin(.partition(oneWay: false), on: holders.filter { $0 != 0 }.suffix(1))
+            scene.network.run(for: .seconds(1800))
+        }
+        scene.network.withdraw(scene.file, on: 0)
+        scene.network.run(for: .seconds(60))
+        if let absence {
+            #expect(scene.network.holders(of: scene.file).count == 1)
+            scene.network.end(absence)
+            scene.network.run(for: .seconds(1200))
+        }
+        #expect(scene.network.holders(of: scene.file) == [])
     }
 
     @Test(arguments: 1...3 as ClosedRange<UInt64>)

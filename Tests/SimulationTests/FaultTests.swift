@@ -93,17 +93,19 @@ import Testing
         #expect(network.violations.isEmpty, "\(network.violations)")
     }
 
-    @Test(arguments: [0, 1])
-    func `nothing is proven where one of the two has nothing left to speak with`(poor: Int) {
+    @Test(arguments: [0, 1], [[TrafficClass.overlay], [.overlay, .answers]])
+    func `a URL is proven unless one of the two has nothing left to speak with`(poor: Int, spent: [TrafficClass]) {
         var network = VirtualNetwork.settled(2, seed: 1)
         let run = network.currentRun(of: poor)
         network.nodes[1].process?.proven = BitSet(count: 0)
-        var size = network.nodes[poor].share
-        while size > .zero { if !network.reserve(size, for: .overlay, at: run) { size = size / 2 } }
+        for kind in spent {
+            var size = network.nodes[poor].share
+            while size > .zero { if !network.reserve(size, for: kind, at: run) { size = size / 2 } }
+        }
         network.force(.prove(network.nodes[0].id), at: 1)
-        network.run(for: .seconds(5))
+        network.run(for: VirtualNetworkSettings.callTimeout + .seconds(5))
         #expect(network.nodes[1].process?.publicServer.proofs.isEmpty == true)
-        #expect(network.nodes[1].process?.proven.contains(0) == false)
+        #expect(network.nodes[1].process?.proven.contains(0) == !spent.contains(.answers))
     }
 
     @Test func `a full disk takes nothing but the ledger, and what was refused is written when there is room`() {

@@ -123,6 +123,9 @@ extension FileCatalogue {
         /// The pause before a withdrawal is sent again to holders that have not yet announced that they gave the file
         /// up.
         public static let recallPause = Duration.seconds(60)
+        /// For so long after a withdrawal, its publisher tells members itself if a tracker refuses it. Older withdrawals
+        /// are sent to trackers again after each restart, and have long been known.
+        public static let bypassPeriod = Duration.seconds(24 * 3600)
         /// If postings of a file state different lengths, a tracker asks a holder for the piece hashes, which prove the
         /// true length. This is the pause before it asks the next holder.
         public static let proofPause = Duration.seconds(10)

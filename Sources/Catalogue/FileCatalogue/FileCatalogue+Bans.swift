@@ -24,8 +24,7 @@ extension FileCatalogue {
     /// this node so.
     mutating func readmitted() {
         for tracker in outboxes.keys {
-            outboxes[tracker]?.restsUntil = now
-            outboxes[tracker]?.failures = 0
+            for lane in Outbox.Lane.allCases { outboxes[tracker]?.endRest(of: lane) }
         }
         sweep(.readmitted)
     }

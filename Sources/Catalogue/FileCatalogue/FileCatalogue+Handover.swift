@@ -62,7 +62,7 @@ extension FileCatalogue {
                 sayGoodbye()
             }
         case .sayingGoodbye(let deadline):
-            if now < deadline, outboxes.values.contains(where: { $0.count > 0 || $0.isUnderWay }) {
+            if now < deadline, outboxes.values.contains(where: { $0.isSending() }) {
                 timers.add(.leave, at: min(deadline, now + Constants.leavingPause))
             } else {
                 leaving?.stage = .counting
@@ -79,7 +79,8 @@ extension FileCatalogue {
     /// Members that keep failing are not waited for.
     private var isSendingWithdrawals: Bool {
         withdrawals.count > 0
-            && (!withdrawals.unsaved.isEmpty || outboxes.values.contains { $0.failures < Constants.confirmationTries })
+            && (!withdrawals.unsaved.isEmpty
+                || outboxes.values.contains { $0.isSending(within: Constants.confirmationTries) })
     }
 
     private mutating func sayGoodbye() {

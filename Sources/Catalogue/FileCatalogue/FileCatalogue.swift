@@ -202,6 +202,7 @@ public struct FileCatalogue: Sendable {
             case .forget(let file): forgetIfStale(file)
             case .hedge(let file): askNextTracker(file)
             case .deliver(let tracker): deliver(to: tracker)
+            case .tellMembers(let file, let holders): tellMembersOfWithdrawal(of: file, holders: holders)
             case .overdue(let call): ended(call, nil, .timedOut)
             case .confirm(let file): confirmAgain(file)
             case .hedgeInquiry(let call): hedgeInquiry(call)
@@ -260,9 +261,12 @@ public struct FileCatalogue: Sendable {
         guard let call = calls.end(id) else { return }
         if answer != nil { noteSuccessor(call.to, isThere: true) }
         if case .refused(status: 400)? = failure { noteOlderVersion(of: call.to, refusing: call.purpose.privateFiles) }
-        if answer != nil || failure == .refused(status: 503) { noteExhaustion(of: call.to, answer == nil) }
+        let isExhausted = failure == .refused(status: 503)
+        if answer != nil || isExhausted { noteExhaustion(of: call.to, isExhausted) }
+        if answer != nil { resumeWithdrawals(to: call.to) }
         switch call.purpose {
-        case .announce(let items): delivered(items, to: call.to, isTaken: answer?.value == .noted)
+        case .announce(let items):
+            delivered(items, to: call.to, isTaken: answer?.value == .noted, isExhausted: isExhausted)
         case .lookUp(let file): lookedUp(file, at: call.to, answer)
         case .offer(let file, let publisher):
             if let answer { offerAnswered(file, publisher, by: call.to, answer.value) }

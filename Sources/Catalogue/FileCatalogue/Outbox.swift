@@ -1,8 +1,11 @@
 internal import DequeModule
 internal import Primitives
 
-/// Announcements that wait to be sent to one member, in the order in which they were added. Only one request to the
-/// member is under way at a time.
+/// Announcements that wait to be sent to one member. Only one request to the member is under way at a time.
+///
+/// Withdrawals have a lane of their own. A member without allowance for answers refuses everything, so that other
+/// announcements pile up and are repeated only rarely. It still acts on what it reads, and has to learn of a withdrawal
+/// at once.
 struct Outbox: Sendable {
     /// Which holders of a file are announced to the member.
     enum Part: Equatable, Sendable {
@@ -21,60 +24,114 @@ struct Outbox: Sendable {
         let part: Part
     }
 
-    private var order: Deque<FileID> = []
-    private var parts = FileTable<Part>()
-    /// Most files have the same part, and share its memory.
-    private var lastPart = Part.everything
-    var isUnderWay = false
-    var failures = 0
-    var restsUntil: Instant
+    /// In the order of precedence.
+    enum Lane: CaseIterable, Sendable {
+        /// Files that are no longer offered to the member.
+        case withdrawn
+        case offered
+    }
 
-    /// How far `next` looks for a file of the wanted kind.
-    private static let lookAhead = 1024
+    /// The files of one lane, in the order in which they were added.
+    struct Queue: Sendable {
+        private var order: Deque<FileID> = []
+        private var parts = FileTable<Part>()
+        /// Most files have the same part, and share its memory.
+        private var lastPart = Part.everything
+        var failures = 0
+        var restsUntil = Instant(nanoseconds: .min)
 
-    init(restsUntil: Instant) { self.restsUntil = restsUntil }
+        /// How far `next` looks for a file of the wanted kind.
+        private static let lookAhead = 1024
 
-    var count: Int { order.count }
+        var count: Int { order.count }
 
-    var items: [Item] { order.compactMap { file in parts[file].map { Item(file: file, part: $0) } } }
+        var items: [Item] { order.compactMap { file in parts[file].map { Item(file: file, part: $0) } } }
 
-    func contains(_ file: FileID) -> Bool { parts[file] != nil }
+        func contains(_ file: FileID) -> Bool { parts[file] != nil }
 
-    func isReady(at now: Instant) -> Bool { !isUnderWay && restsUntil <= now }
+        /// The next file to announce.
+        /// - Parameter isPrivate: which files to consider: only private ones, only others, or all if `nil`.
+        func next(isPrivate: Bool?) -> (file: FileID, part: Part)? {
+            order.prefix(Self.lookAhead).first { isPrivate == nil || $0.isPrivate == isPrivate }.flatMap { file in
+                parts[file].map { (file, $0) }
+            }
+        }
 
-    /// The next file to announce.
-    /// - Parameter isPrivate: which files to consider: only private ones, only others, or all if `nil`.
-    func next(isPrivate: Bool?) -> (file: FileID, part: Part)? {
-        order.prefix(Self.lookAhead).first { isPrivate == nil || $0.isPrivate == isPrivate }.flatMap { file in
-            parts[file].map { (file, $0) }
+        /// Removes a file that `next` has returned.
+        mutating func remove(_ file: FileID) {
+            if let index = order.firstIndex(of: file) { order.remove(at: index) }
+            parts[file] = nil
+        }
+
+        fileprivate mutating func takePrivateFiles() -> [FileID] {
+            let taken = Array(order.filter(\.isPrivate))
+            order.removeAll(where: \.isPrivate)
+            for file in taken { parts[file] = nil }
+            return taken
+        }
+
+        fileprivate mutating func add(_ file: FileID, _ part: Part) {
+            let known = parts[file]
+            if known == nil { order.append(file) }
+            if part != lastPart { lastPart = part }
+            parts[file] = known?.joined(with: part) ?? lastPart
         }
     }
 
-    /// Removes a file that `next` has returned.
-    mutating func remove(_ file: FileID) {
-        if let index = order.firstIndex(of: file) { order.remove(at: index) }
-        parts[file] = nil
+    private var withdrawn = Queue()
+    private var offered = Queue()
+    /// Withdrawn files that the member has refused. It has most likely read them, so they are not repeated until it
+    /// answers again.
+    private var parked = FileTable<Part>()
+    /// The lane of the request that is under way.
+    var underWay: Lane?
+
+    subscript(lane: Lane) -> Queue {
+        get { lane == .withdrawn ? withdrawn : offered }
+        _modify {
+            if lane == .withdrawn { yield &withdrawn } else { yield &offered }
+        }
+    }
+
+    /// Whether there is nothing to remember.
+    var isEmpty: Bool { !isSending() && parked.count == 0 }
+
+    /// The number of files in lanes whose last request has arrived.
+    var backlog: Int { Lane.allCases.reduce(0) { $0 + (self[$1].failures == 0 ? self[$1].count : 0) } }
+
+    /// Whether files wait or are under way, in a lane that has failed less often than `tries`.
+    func isSending(within tries: Int = .max) -> Bool {
+        Lane.allCases.contains { (self[$0].count > 0 || underWay == $0) && self[$0].failures < tries }
+    }
+
+    func contains(_ file: FileID) -> Bool { withdrawn.contains(file) || offered.contains(file) || parked[file] != nil }
+
+    func readyLane(at now: Instant) -> Lane? {
+        underWay == nil ? Lane.allCases.first { self[$0].count > 0 && self[$0].restsUntil <= now } : nil
     }
 
     /// Removes the private files, and returns them.
-    mutating func takePrivateFiles() -> [FileID] {
-        let taken = Array(order.filter(\.isPrivate))
-        order.removeAll(where: \.isPrivate)
-        for file in taken { parts[file] = nil }
-        return taken
+    mutating func takePrivateFiles() -> [FileID] { withdrawn.takePrivateFiles() + offered.takePrivateFiles() }
+
+    mutating func add(_ file: FileID, _ part: Part, to lane: Lane) {
+        if lane == .offered { parked[file] = nil }
+        guard let known = parked[file] else { return self[lane].add(file, part) }
+        parked[file] = known.joined(with: part)
     }
 
-    mutating func add(_ file: FileID, _ part: Part) {
+    mutating func park(_ item: Item) { parked[item.file] = item.part }
 
-        let known = parts[file]
-        if known == nil { order.append(file) }
-        if part != lastPart { lastPart = part }
-        parts[file] = known?.joined(with: part) ?? lastPart
-
+    /// Sends the parked withdrawals again. Returns false if there are none.
+    mutating func resumeWithdrawals() -> Bool {
+        guard parked.count > 0 else { return false }
+        for file in parked.ids { withdrawn.add(file, parked[file] ?? .everything) }
+        parked = FileTable()
+        endRest(of: .withdrawn)
+        return true
     }
 
-    /// Adds back items that did not arrive.
-    mutating func put(back items: [Item]) {
-        for item in items { add(item.file, item.part) }
+    mutating func endRest(of lane: Lane) {
+        self[lane].failures = 0
+        self[lane].restsUntil = Instant(nanoseconds: .min)
     }
 }

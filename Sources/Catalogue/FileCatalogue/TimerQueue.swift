@@ -25,6 +25,8 @@ struct TimerQueue: Sendable {
         /// Ask the next tracker too, because the previous one has not answered a look-up yet.
         case hedge(FileID)
         case deliver(NodeID)
+        /// Tell members of this node's withdrawal, since a tracker has refused it.
+        case tellMembers(FileID, holders: [NodeID])
         /// Check whether a member that has returned still holds the files that it announced before `heardBefore`.
         case checkHolder(NodeID, heardBefore: Instant)
         case overdue(CallID)

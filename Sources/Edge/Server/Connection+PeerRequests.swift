@@ -14,7 +14,7 @@ struct PeerBody {
     var signed: SignedRequest
     /// Limits how many bodies are received at the same time. This body has taken one of its slots.
     var limiter: ConcurrencyLimiter<NodeID>
-    /// False if there is no allowance for an answer. The body is then only searched for withdrawals.
+    /// False if there is no allowance for an answer. The body is then an announcement, which is still acted on.
     var isAnswered = true
 
     func giveBack() { limiter.giveBack(for: signed.signer) }
@@ -41,14 +41,11 @@ extension Connection {
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
         let isStranger = isStranger(signed.signer) && !PeerProtocol.requestsFromPartners.contains(name)
-        let isAnswered =
-            services.allowance.canAnswerRequests || name == PeerProtocol.fileBudgetName
-            || [PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName, PeerProtocol.supportName]
-                .contains(name)
-        let mayWithdraw =
+        let isAnswered = services.allowance.canAnswerRequests || Self.alwaysAnswered.contains(name)
+        let isRead =
             name == CatalogueRequest.announce([], []).name && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
-        guard isAnswered || mayWithdraw else { return refuseForLackOfAllowance(isStranger: isStranger) }
+        guard isAnswered || isRead else { return refuseForLackOfAllowance(isStranger: isStranger) }
         // Strangers may have taken all the slots for join requests. So a member that asks to join again gets one of the
         // members' slots.
         let limiter = isStranger ? shared.joinBodies : shared.bodies
@@ -66,6 +63,13 @@ extension Connection {
             PeerBody(name: name, length: head.contentLength, signed: signed, limiter: limiter, isAnswered: isAnswered))
         expect(within: isJoinRequest ? settings.joinTimeLimit : settings.bodyTimeLimit)
     }
+
+    /// The requests that are answered even if the overlay's allowance does not pay for that. The proof of a URL costs
+    /// little more than a refusal, and without it, a member sends neither readers nor withdrawals.
+    private static let alwaysAnswered = [
+        PeerProtocol.fileBudgetName, PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName,
+        PeerProtocol.supportName, PeerRequest.proof,
+    ]
 
     private func refuseForLackOfAllowance(isStranger: Bool) {
         head.keepsAlive = false
@@ -163,7 +167,7 @@ extension Connection {
             let isStranger = isBanned || response.isForStranger || response.isRefusal && connection.isStranger(signer)
             // Statistics must not use up the allowance that keeps this node in the network.
             let isOptional =
-                isStranger
+                isStranger || body.name == PeerRequest.proof && !connection.services.allowance.canAnswerRequests
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
@@ -252,7 +256,6 @@ extension Connection {
         } catch {
             throw HTTPError(.badRequest, "The request cannot be read (\(error)); update the older of the two nodes.")
         }
-        guard body.isAnswered || decoded.hasWithdrawals else { return PeerResponse(status: .unavailable, body: []) }
         let request: Verified<PeerRequest>
         do throws(VerificationError) {
             request = try services.statementVerifier.verifyPartially(decoded)

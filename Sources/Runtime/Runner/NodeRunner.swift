@@ -250,7 +250,7 @@ struct NodeRunner {
         let driver = Driver(parked: overlay, inbox: inbox, executor: executor(network), clock: clock)
         let shutdownDeadline = ShutdownDeadline()
         let publicService = PublicServerShutdown(
-            server: server, allowance: allowance, inbox: inbox, writeQueue: writeQueue,
+            server: server, allowance: allowance, settings: limits, inbox: inbox, writeQueue: writeQueue,
             shutdownDeadline: shutdownDeadline,
             replacement: replacement, logger: logger)
         let tasks = PeriodicTasks(

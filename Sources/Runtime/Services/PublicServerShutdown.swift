@@ -1,6 +1,7 @@
 import Edge
 import Logging
 import Membership
+import Operations
 import Overlay
 import ServiceLifecycle
 import Transport
@@ -10,6 +11,7 @@ import Transport
 struct PublicServerShutdown: Service {
     let server: PublicServer
     let allowance: LockedAllowance
+    let settings: SendingLimits
     let inbox: Inbox
     let writeQueue: DurableWriteQueue
     let shutdownDeadline: ShutdownDeadline
@@ -21,7 +23,7 @@ struct PublicServerShutdown: Service {
         await announceStop()
         if replacement.isWanted {
             replacement.remaining = await server.letResponsesEnd()
-            inbox.post(.stop(allowance.handOver()))
+            inbox.post(.stop(allowance.handOver(isFetching: paysForFetches)))
         } else {
             let report = await server.shutDown(grace: shutdownDeadline.rest)
             if report.cut > 0 { logger.notice("\(report.cut) downloads were cut off.") }
@@ -31,6 +33,12 @@ struct PublicServerShutdown: Service {
         // write queue is flushed, the usage is durable.
         _ = await inbox.ask { _ in true }
         await writeQueue.flush()
+    }
+
+    /// Whether readers' files come from a website or a bucket whose traffic is billed.
+    private var paysForFetches: Bool {
+        let current = settings.current
+        return current.store?.isFree == false || current.sources.values.contains { $0.folder == nil && $0.free != true }
     }
 
     /// Tells members to redirect no more clients here, before the server closes. This takes a moment, since the message

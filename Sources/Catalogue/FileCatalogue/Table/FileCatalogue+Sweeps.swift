@@ -121,7 +121,7 @@ extension FileCatalogue {
         guard !sweeps.isEmpty else { return }
         guard !isCatchingUp else { return sweepDue.bringForward(to: now + Constants.urgentPause) }
         let backlog =
-            (outboxes.values.map { $0.failures == 0 ? $0.count : 0 } + inquiries.values.map(\.files.count)).max() ?? 0
+            (outboxes.values.map(\.backlog) + inquiries.values.map(\.files.count)).max() ?? 0
         sweepDue.bringForward(
             to: now + (backlog > 2 * limits.filesPerStep ? Constants.backlogPause : Constants.stepPause))
     }

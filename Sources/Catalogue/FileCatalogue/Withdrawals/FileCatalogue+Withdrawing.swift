@@ -251,4 +251,24 @@ extension FileCatalogue {
             send(file, to: tracker, everything: true)
         }
     }
+
+    /// Called when a member has refused a withdrawal for lack of allowance. If it is a tracker, it may not know all
+    /// holders, or be unable to tell them. So the publisher does that, after the trackers have had their turn: they may
+    /// know of another publisher, for whom the holders keep the file.
+    mutating func bypassTracker(_ member: NodeID, of file: FileID) {
+        guard let wall, let withdrawal = withdrawals[file].first(where: { $0.publisher == own })?.statement.value,
+            wall < withdrawal.at + Constants.bypassPeriod, withdrawalTrackers(of: file).contains(member)
+        else { return }
+        let holders = files[file]?.holders.map(\.holder) ?? []
+        timers.addOnce(.tellMembers(file, holders: holders), at: now + Constants.nudgeDelay)
+    }
+
+    /// Tells the known holders, and all members of a small network.
+    mutating func tellMembersOfWithdrawal(of file: FileID, holders: [NodeID]) {
+        let everybody = members.count <= limits.relays ? members.ids : []
+        let told = withdrawalTrackers(of: file) + [own]
+        for member in OrderedSet(holders + everybody) where !told.contains(member) && members.isAlive(member) {
+            if lane(of: file, for: member) == .withdrawn { send(file, to: member, everything: true) }
+        }
+    }
 }

@@ -44,6 +44,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "index": bucket_sources.index,
     "traffic": bucket_stores.traffic,
     "clock": bucket_faults.clock,
+    "restart": bucket_faults.restart,
 }
 LANES = 6
 # These run alone, and only with --long or --part.

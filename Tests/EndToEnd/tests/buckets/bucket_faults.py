@@ -1,8 +1,11 @@
 """Buckets that fail, wrong settings, and nodes that are killed."""
 
 import itertools
+import os
 import random
 import secrets
+import signal
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -228,3 +231,25 @@ def kill_when(node: BucketNode, is_due: threading.Event) -> None:
         raise Broken("the node does not write to the bucket")
     time.sleep(random.uniform(0, 0.02))
     node.kill()
+
+
+def restart(scene: Scene) -> None:
+    """`restart` lets a download end, most of which still has to come from the bucket."""
+    name = f"potluck-{secrets.token_hex(8)}"
+    for counts in "out", "in+out":
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(f"\0{name}")
+            manager.settimeout(TIMEOUT)
+            [node] = scene.network(variables=(f"NOTIFY_SOCKET=@{name}", f"NODE_COUNTS={counts}"))
+            scene.set_store(node, counts.replace("+", "-"), cache="4MB")
+            [(link, content)] = scene.post(node, 40 * MB).items()
+            reading = scene.open(link).begin(MB)
+            node.succeed("restart")
+            while not (message := manager.recv(100)).startswith(b"MAINPID="):
+                pass
+            try:
+                scene.figures.expect(f"a download across a restart, with `counts: {counts}`", reading.finish().outcome(content), "right")
+                scene.figures.expect("  the old process ends with", node.process.wait(TIMEOUT), 0)
+            finally:
+                os.kill(int(message.partition(b"=")[2]), signal.SIGKILL)
+                node.stop()
