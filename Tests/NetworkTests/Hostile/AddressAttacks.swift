@@ -13,7 +13,7 @@ import Testing
 /// Attacks with false addresses, which try to make honest nodes send traffic to an uninvolved machine, or to their own.
 enum AddressAttacks {
     static let all = [
-        callBackFlood, anothersURL, anothersEndpoint, callBackAtAnother, callBackForAnother, redirects,
+        callBackFlood, anothersURL, anothersEndpoint, callBackAtAnother, callBackForAnother, returning, redirects,
     ]
 
     /// The shortest time between two call-backs to a member.
@@ -173,6 +173,23 @@ enum AddressAttacks {
             await stage.mallory.introduce(to: stage.targets)
             return "\(Set(statuses).sorted()), \(asked) calls"
         }
+    }
+
+    /// Nodes ask for the proof of a URL only a few times a minute. The later attacks need nodes that believe Mallory.
+    static let returning = Attack(name: "card with its own addresses again, after all the false ones") { stage in
+        let (file, mallory) = (Nonsense.file(33), stage.mallory)
+        let posting = try mallory.posting(of: file, length: .mebibytes(1), replicas: 0)
+        let holder = HolderAnnouncement(file: file, holder: mallory.identity.nodeID, version: 1, state: .complete)
+        let request = PeerRequest.catalogue(.announce([mallory.identity.sign(holder).value], [posting]))
+        for target in stage.targets { _ = try await target.status(for: mallory.signed(request, for: target)) }
+        let took = try await eventually("every node sends readers to the member", within: .seconds(180)) {
+            if try await CatalogueAttacks.answers(file, stage) == [302] { return true }
+            // A real node would send pulses, and so refute that it is dead.
+            await mallory.introduce(to: stage.targets, mallory.statementVerifier.card(of: mallory.identity.nodeID))
+            try await Task.sleep(for: .seconds(1))
+            return false
+        }
+        return "believed again after \(took.components.seconds) s"
     }
 
     static let redirects = Attack(name: "answers that redirect to a service of the receiver's machine") { stage in

@@ -72,7 +72,7 @@ enum CatalogueAttacks {
     }
 
     /// The statuses with which the honest nodes answer a client that requests the file.
-    private static func answers(_ file: FileID, _ stage: Stage) async throws -> Set<Int> {
+    static func answers(_ file: FileID, _ stage: Stage) async throws -> Set<Int> {
         let near = try CountryAddresses().first(in: "US")
         let questions = stage.targets.map {
             Readers.Question(link: "\($0.node.url)/f/\(file)/m.bin", address: near, followsRedirects: false)
