@@ -295,11 +295,12 @@ public struct SettingDeclarations: Sendable {
     public let accept: Setting<HoldingPolicy> = Setting(
         "accept", example: "{largest: 2GB, types: [video/, application/pdf], publisherShare: 20 %}",
         .parts(NestedSettingReader.accepted), default: { _ in HoldingPolicy() },
-        "Which files this node takes copies of. Each part may be omitted. 'publishers': only files of these nodes, by "
-            + "their full IDs. 'types': only these media types, such as video/ or application/pdf. 'largest': only "
-            + "files up to this size. 'publisherShare': how much of 'disk' the files of one publisher may fill; a "
-            + "single file may be larger. Default: all files, and \(HoldingPolicy.publisherPercentDefault) % for one "
-            + "publisher, which may borrow the space that no other one needs.")
+        "Which files this node takes copies of. Each part may be omitted. 'publishers' allows only the files "
+            + "of these nodes, by their full IDs. 'types' allows only these media types, such as video/ or "
+            + "application/pdf, and 'largest' only files up to this size. 'publisherShare' says how much of 'disk' "
+            + "the files of one publisher may fill; a single file may be larger. Default: all files, and "
+            + "\(HoldingPolicy.publisherPercentDefault) % for one publisher, which may borrow the space that no "
+            + "other one needs.")
 
     public let deny: Setting<HoldingPolicy> = Setting(
         "deny", example: "{publishers: [\(someNode)]}", .parts(NestedSettingReader.denied),
@@ -317,19 +318,23 @@ public struct SettingDeclarations: Sendable {
     public let sources: Setting<[String: Source]> = Setting(
         "sources", example: "{downloads: {folder: /var/www/downloads}, blog: {url: 'https://blog.example/uploads/'}}",
         .parts(NestedSettingReader.sources), default: { _ in [:] }, change: .byReloading,
-        "Existing files that the network serves at /<name>/<path>; '\(program) source add' writes this. 'folder': a "
-            + "folder of this machine, without index pages if 'index' is false. Or 'url': a folder of a website, of "
-            + "which up to 'cache' (2GB) is stored here. Or 's3': a bucket, with the parts of 'store'. 'embed': the only "
-            + "other sites that may use its files. 'lifetime': how long browsers may keep them. For a url: 'cookies: "
-            + "ignore', 'follow' with the hosts that it may redirect to, and 'query: true' if a link's query names another "
-            + "file. Default: none.")
+        "Existing files that the network serves at /<name>/<path>; '\(program) source add' writes this. Each "
+            + "source has a 'folder' of this machine, the 'url' of a folder on a website, or a bucket as 's3', with "
+            + "the other parts of 'store'. Of a website or a bucket, the node keeps as much on its disk as 'cache' "
+            + "allows, or 2GB. 'index: false' turns off the pages that list a folder's files. 'embed' names the "
+            + "only other sites that may use the files, and 'lifetime' says how long browsers may keep them. Three "
+            + "parts are only for a 'url': 'cookies: ignore' shares files although they come with a cookie, "
+            + "'follow' names the hosts to which the website may redirect, and 'query: true' says that a link with "
+            + "another query is another file. Default: none.")
 
     public let store: Setting<BucketSettings?> = Setting(
         "store", example: "{s3: 's3://radio/potluck/', endpoint: 'https://s3.example', region: garage}",
         .parts(NestedSettingReader.store), change: .byReloading,
-        "An S3 bucket that keeps the files posted here, of which the disk then has up to 'cache' (2GB). 'keys': a file "
-            + "with the keys, in place of the AWS_ variables. 'free': true if traffic with it is not billed. "
-            + "'keep': how long an object stays after it was last needed (30d). Default: the disk."
+        "An S3 bucket that keeps the files posted here. The disk then has only as much of them as 'cache' "
+            + "allows, or 2GB. 'keys' names a file with the bucket's keys, which the node otherwise takes from the "
+            + "AWS_ variables. Write 'free: true' if your provider does not bill traffic with the bucket. 'keep' "
+            + "says how long an object stays in the bucket after the node last needed it, or 30d. Default: the "
+            + "files are on the disk."
     )
 
     public let log: Setting<Logger.Level> = Setting(

@@ -257,6 +257,9 @@ struct PostCommand: AsyncParsableCommand {
         var request = episode.request(naming: file.id, name)
         request.replacesTerms = replace ? true : nil
         let view: StableNameView = try await daemon.tell(AdminAPI.Path.names, request)
+        if episode.correction {
+            Terminal.remark("This file has taken the place of the earlier one; feeds show no new entry.")
+        }
         Terminal.remark("\(view.link) leads to this file until you post another one under that name.")
         if let remark = view.remark { Terminal.remark(remark) }
         if view.isNewAccount == true {
