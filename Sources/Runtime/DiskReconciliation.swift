@@ -32,13 +32,14 @@ struct DiskReconciliation {
 
     /// Reads the records of all files, and corrects them by what is on the disk.
     func restoreFiles(of own: NodeID) throws -> (files: KnownFiles, incomplete: [Holding]) {
-        var (batch, incomplete, returned) = ([Holding](), [Holding](), [Holding]())
+        var (batch, incomplete, returned, lost) = ([Holding](), [Holding](), [Holding](), [Holding]())
         let table = FileTableBuilder(own: own)
         let (lengths, orphans) = (survey?.take(), folder.orphans())
         try database.visitHoldings { stored throws(StorageError) in
             var holding = stored
             if holding.isOwn, orphans.contains(holding.file), takeBack(&holding) { returned.append(holding) }
             try check(&holding, length: lengths?[holding.file])
+            if !holding.isOwn, holding.pieces.isEmpty, !stored.pieces.isEmpty { lost.append(holding) }
             batch.append(holding)
             if batch.count == FileTableBuilder.batchSize { table.add(exchange(&batch, with: [])) }
             if !holding.isComplete { incomplete.append(holding) }
@@ -47,7 +48,11 @@ struct DiskReconciliation {
         table.add(batch)
         if !returned.isEmpty { try database.write(returned.map { .holding(.holding($0)) }) }
         let files = table.finish()
-        if (try? folder.checkMounted()) != nil { try clear(lengths?.ids ?? folder.files(), keeping: files.entries) }
+        guard (try? folder.checkMounted()) != nil else { return (files, incomplete) }
+        // A copy gets its full length before its pieces arrive, so the next start would believe the earlier record. If the
+        // disk is too full for the new record, it is too full for the copy as well.
+        if !lost.isEmpty { try? database.write(lost.map { .holding(.holding($0)) }) }
+        try clear(lengths?.ids ?? folder.files(), keeping: files.entries)
         return (files, incomplete)
     }
 

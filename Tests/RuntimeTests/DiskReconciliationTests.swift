@@ -9,13 +9,7 @@ import Testing
 @testable import Runtime
 
 @Suite struct DiskReconciliationTests {
-    @Test(arguments: [false, true])
-    func `a posted file that was set aside comes back, as far as it is sound`(isDamaged: Bool) throws {
-        let path = FileManager.default.temporaryDirectory.appending(path: "orphans-\(UUID().uuidString)").path
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        let data = try DataDirectory(creating: path)
-        let (database, folder) = (try Database(at: data.databasePath), try PieceFolder(at: data.filesPath))
-        var content = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+    private static func manifest(of content: [UInt8]) throws -> Manifest {
         var hasher = FileHasher()
         content.withUnsafeBytes { hasher.update($0) }
         let digests = hasher.finish()
@@ -24,7 +18,39 @@ import Testing
                 file: digests.fileID, publisher: NodeID(.zero), length: digests.length, name: "a", mediaType: "a/b",
                 sha256: .zero, audience: .network, replicas: 1, postedAt: WallTime(milliseconds: 1), expires: nil,
                 sequence: 1))
-        let manifest = Manifest(posting: posting, pieces: digests.pieces)
+        return Manifest(posting: posting, pieces: digests.pieces)
+    }
+
+    @Test func `a missing copy is still incomplete after a second start, although its file has been made again`() throws
+    {
+        let path = FileManager.default.temporaryDirectory.appending(path: "lost-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let data = try DataDirectory(creating: path)
+        let (database, folder) = (try Database(at: data.databasePath), try PieceFolder(at: data.filesPath))
+        let manifest = try Self.manifest(of: [UInt8](repeating: 7, count: 600_000))
+        let holding = Holding(
+            manifest: Verified(checked: manifest), pieces: Bitfield(count: manifest.pieces.count, full: true),
+            sha256: .zero, isOwn: false)
+        try database.write([.holding(.holding(holding))])
+        let reconciliation = DiskReconciliation(folder: folder, database: database, logger: Logger(label: "test"))
+        let own = NodeID(Bytes32(1, 2, 3, 4))
+        #expect(try reconciliation.restoreFiles(of: own).incomplete.map(\.file) == [manifest.file])
+
+        try folder.setAside(manifest.file, leaving: "A note.")
+        try Data(count: 600_000).write(to: URL(filePath: "\(folder.orphansPath)/\(manifest.file)"))
+        try #require(try folder.takeBack(manifest.file))
+
+        #expect(try reconciliation.restoreFiles(of: own).incomplete.map(\.pieces.isEmpty) == [true])
+    }
+
+    @Test(arguments: [false, true])
+    func `a posted file that was set aside comes back, as far as it is sound`(isDamaged: Bool) throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: "orphans-\(UUID().uuidString)").path
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let data = try DataDirectory(creating: path)
+        let (database, folder) = (try Database(at: data.databasePath), try PieceFolder(at: data.filesPath))
+        var content = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+        let manifest = try Self.manifest(of: content)
         let holding = Holding(
             manifest: Verified(checked: manifest), pieces: Bitfield(count: manifest.pieces.count), sha256: nil,
             isOwn: true)
