@@ -84,18 +84,15 @@ extension AllowanceMeter {
     /// The class that pays for sending a request; nil if the node cannot afford it.
     public mutating func trafficClass(of request: PeerRequest, size: ByteCount) -> TrafficClass? {
         if request.isAboutCopies, admitAsReplication(size) { return .replication }
-        let isUrgent: Bool
+        if request.isAnnouncement ? canAnnounce : canSendRequests { return .overlay }
         switch request {
-        case .catalogue(.announce(_, let postings, let withdrawals)):
-            isUrgent = postings.isEmpty && !withdrawals.isEmpty
-            if isUrgent ? canWithdraw : canAnnounce { return .overlay }
-        case .catalogue(.lookUp), .prove:
-            // Redirects and withdrawals wait for the proof of a URL.
-            isUrgent = true
-            if canSendRequests { return .overlay }
-        default: return canSendRequests ? .overlay : nil
+        case .catalogue(.announce(_, let postings, let withdrawals)) where postings.isEmpty && !withdrawals.isEmpty:
+            // Datagrams need the rest of the overlay's class, so that is the last resort.
+            return canAskAsAnswer ? .answers : canWithdraw ? .overlay : nil
+        // Redirects and withdrawals wait for the proof of a URL.
+        case .catalogue(.lookUp), .prove: return canAskAsAnswer ? .answers : nil
+        default: return nil
         }
-        return isUrgent && canAskAsAnswer ? .answers : nil
     }
 }
 

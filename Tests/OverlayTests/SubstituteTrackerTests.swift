@@ -111,6 +111,8 @@ import Testing
         /// The trackers have forgotten the holders, and nobody knows that the others' URLs are right.
         case restartedTrackers
         case absentHolder
+        /// The publisher has just lost the means even to send datagrams.
+        case mutePublisher
     }
 
     @Test(arguments: 1...4 as ClosedRange<UInt64>, Hardship.allCases)
@@ -133,6 +135,13 @@ import Testing
                 scene.network.start(tracker)
                 scene.exhaust([tracker])
             }
+        case .mutePublisher:
+            scene.silence([0])
+            var size = scene.network.nodes[0].share
+            while size > .zero {
+                if !scene.network.reserve(size, for: .overlay, at: scene.network.currentRun(of: 0)) { size = size / 2 }
+            }
+            scene.network.run(for: .seconds(20))
         case .absentHolder:
             absence = scene.network.begin(.partition(oneWay: false), on: holders.filter { $0 != 0 }.suffix(1))
             scene.network.run(for: .seconds(1800))
