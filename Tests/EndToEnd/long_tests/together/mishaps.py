@@ -1,5 +1,6 @@
 """Nodes are killed, updated, cut off and restored, disks fill, and crowds come."""
 
+import itertools
 import math
 import os
 import random
@@ -99,7 +100,8 @@ class Mishaps:
     def restore_by_key(self, server: Server) -> None:
         """its disk dies, and the recovery key brings it back"""
         key = server.succeed("recovery-key")
-        self.replace_disk(server, lambda: ["--from", self.world["small"].url], key)
+        others = itertools.cycle(member for member in self.world.members if member.program == self.world.program and member is not server)
+        self.replace_disk(server, lambda: ["--from", next(others).url], key)
         until(TIMEOUT, lambda: server.command("take-over").returncode == 0, "the restored node takes over its store")
 
     def restore_backup(self, server: Server) -> None:
@@ -122,7 +124,10 @@ class Mishaps:
                 if version.since > made - 5 and not any(other.holds(version.content) for other in self.world.members):
                     link.is_certain = False
                     self.record.count("files that die with their only disk")
-            outcome = server.command("restore", *options(), text=key)
+            for _ in self.world.members:
+                outcome = server.command("restore", *options(), text=key)
+                if "try another member" not in outcome.stderr:
+                    break
             if outcome.returncode != 0:
                 raise Broken(f"restoring {server.name}: {outcome.stderr.strip()}")
             server.begin()
