@@ -39,7 +39,7 @@ struct DiskReconciliation {
             var holding = stored
             if holding.isOwn, orphans.contains(holding.file), takeBack(&holding) { returned.append(holding) }
             try check(&holding, length: lengths?[holding.file])
-            if !holding.isOwn, holding.pieces.isEmpty, !stored.pieces.isEmpty { lost.append(holding) }
+            if holding.pieces.isEmpty, !stored.pieces.isEmpty { lost.append(holding) }
             batch.append(holding)
             if batch.count == FileTableBuilder.batchSize { table.add(exchange(&batch, with: [])) }
             if !holding.isComplete { incomplete.append(holding) }
@@ -49,8 +49,8 @@ struct DiskReconciliation {
         if !returned.isEmpty { try database.write(returned.map { .holding(.holding($0)) }) }
         let files = table.finish()
         guard (try? folder.checkMounted()) != nil else { return (files, incomplete) }
-        // A copy gets its full length before its pieces arrive, so the next start would believe the earlier record. If the
-        // disk is too full for the new record, it is too full for the copy as well.
+        // A file gets its full length before its pieces arrive, so the next start would believe the earlier record. If the
+        // disk is too full for the new record, it is too full for the file as well.
         if !lost.isEmpty { try? database.write(lost.map { .holding(.holding($0)) }) }
         try clear(lengths?.ids ?? folder.files(), keeping: files.entries)
         return (files, incomplete)

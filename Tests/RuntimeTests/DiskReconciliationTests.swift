@@ -21,7 +21,8 @@ import Testing
         return Manifest(posting: posting, pieces: digests.pieces)
     }
 
-    @Test func `a missing copy is still incomplete after a second start, although its file has been made again`() throws
+    @Test(arguments: [false, true])
+    func `a missing file is still incomplete after a second start, although it has been made again`(isOwn: Bool) throws
     {
         let path = FileManager.default.temporaryDirectory.appending(path: "lost-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -30,7 +31,7 @@ import Testing
         let manifest = try Self.manifest(of: [UInt8](repeating: 7, count: 600_000))
         let holding = Holding(
             manifest: Verified(checked: manifest), pieces: Bitfield(count: manifest.pieces.count, full: true),
-            sha256: .zero, isOwn: false)
+            sha256: .zero, isOwn: isOwn)
         try database.write([.holding(.holding(holding))])
         let reconciliation = DiskReconciliation(folder: folder, database: database, logger: Logger(label: "test"))
         let own = NodeID(Bytes32(1, 2, 3, 4))
