@@ -45,9 +45,9 @@ public enum LocalNode {
     }
 
     /// The reason why `run` would refuse this machine's current addresses; nil if it would accept them.
-    public static func obstacle(_ settings: Settings) -> String? {
-        // A host name is not checked here: a name that does not resolve now might resolve when the node starts.
-        guard settings.advertise.map({ $0.address != nil }) ?? true else { return nil }
+    public static func obstacle(_ settings: Settings) async -> String? {
+        // A name that does not resolve now might resolve when the node starts.
+        if let given = settings.advertise, given.address == nil, await !canLookUp(host: given.host) { return nil }
         do throws(SettingsError) {
             _ = try AdvertisedAddresses(settings)
             return nil

@@ -4,20 +4,23 @@ import Testing
 @testable import Runtime
 
 @Suite struct ObstacleTests {
-    @Test func `an address that only this house can use is told before the node is started`() throws {
-        let told = LocalNode.obstacle(try Settings(environment: [:], data: "/none"))
+    @Test func `an address that only this house can use is told before the node is started`() async throws {
+        let told = await LocalNode.obstacle(try Settings(environment: [:], data: "/none"))
         let addresses = AdvertisedAddresses.interfaceAddresses()
         let isPrivate = !addresses.isEmpty && addresses.allSatisfy(\.isPrivate)
         let advice = ": for a network at home, write “private: true” into /none/node.yaml, then start the node; "
         #expect(told?.contains(advice) == (isPrivate ? true : nil))
         var overrides = ["advertise": "192.168.1.2:8080"]
         #expect(
-            LocalNode.obstacle(try Settings(overrides: overrides, environment: [:], data: "/none"))?
+            await LocalNode.obstacle(try Settings(overrides: overrides, environment: [:], data: "/none"))?
                 .contains(advice) == true)
+        let named = try Settings(overrides: ["advertise": "localhost:8080"], environment: [:], data: "/none")
+        #expect(await LocalNode.obstacle(named)?.hasPrefix("The host localhost resolves to ") == true)
         overrides["private"] = "true"
-        #expect(LocalNode.obstacle(try Settings(overrides: overrides, environment: [:], data: "/none")) == nil)
+        #expect(await LocalNode.obstacle(try Settings(overrides: overrides, environment: [:], data: "/none")) == nil)
         #expect(
-            LocalNode.obstacle(try Settings(overrides: ["private": "true"], environment: [:], data: "/none")) == nil)
+            await LocalNode.obstacle(try Settings(overrides: ["private": "true"], environment: [:], data: "/none"))
+                == nil)
     }
 
     @Test func `private addresses are allowed by a flag before there is a node, and in its file later`() throws {

@@ -31,7 +31,7 @@ struct InitCommand: AsyncParsableCommand {
         Terminal.print("Node \(id) is in \(settings.data).")
         Terminal.remark(settings.summary)
         if let terms { Terminal.remark(terms) }
-        if let obstacle = LocalNode.obstacle(settings) { Terminal.remark(obstacle) }
+        if let obstacle = await LocalNode.obstacle(settings) { Terminal.remark(obstacle) }
         guard !PackagedService.runs(settings.data) else {
             try await PackagedService.waitUntilItRuns(try options.data.daemon())
             return Terminal.remark("It is running; `\(program) status` shows how it is doing.")
