@@ -1,5 +1,6 @@
 """Two networks merge, and networks get new founders."""
 
+import math
 import threading
 import time
 from collections import Counter
@@ -45,18 +46,52 @@ def decide_alone(node: Node) -> None:
     start(node)
 
 
+class Crash:
+    """A node is killed, and started again."""
+
+    def __init__(self, node: Node) -> None:
+        self.node, self.began, self.ended = node, math.inf, math.inf
+
+    def kill(self) -> None:
+        self.began = time.monotonic()
+        self.node.kill()
+
+    def end(self) -> None:
+        start(self.node)
+        self.ended = time.monotonic()
+
+    def has_hit(self, reading: Reading, began: float) -> bool:
+        """Whether a download that has just ended was at the node while that was down."""
+        return urlsplit(reading.url).port == self.node.port and self.began < time.monotonic() and began < self.ended
+
+
 @contextmanager
-def readers(nodes: list[Node], links: dict[str, bytes]) -> Iterator[Counter[str]]:
-    """Opens each link at each of these nodes again and again, and counts the outcomes."""
+def readers(nodes: list[Node], links: dict[str, bytes], crash: Crash | None = None) -> Iterator[Counter[str]]:
+    """Opens each link at each of these nodes again and again, and counts the outcomes.
+
+    A download that a crash has broken off is repeated when the node is back, and only that outcome counts.
+    """
     outcomes: Counter[str] = Counter()
     is_over = threading.Event()
 
+    def download(node: Node, link: str) -> str | int:
+        began, reading = time.monotonic(), None
+        try:
+            reading = Reading(node.url + urlsplit(link).path)
+            if (outcome := reading.finish().outcome(links[link])) != "broken off":
+                return outcome
+        except (OSError, Broken) as error:
+            outcome = str(error)
+        if not (crash and reading and crash.has_hit(reading, began)):
+            return outcome
+        while crash.ended == math.inf:
+            if is_over.wait(0.25):
+                return outcome
+        return download(node, link)
+
     def read(node: Node, link: str) -> None:
         while not is_over.wait(0.25):
-            try:
-                outcome = Reading(node.url + urlsplit(link).path).finish().outcome(links[link])
-            except (OSError, Broken) as error:
-                outcome = str(error)
+            outcome = download(node, link)
             outcomes["right" if outcome == "right" else f"{link.rpartition('/')[2]} at {node.name}: {outcome}"] += 1
 
     threads = [threading.Thread(target=read, args=(node, link)) for node in nodes for link in links]
@@ -100,15 +135,15 @@ def merging(scene: Scene) -> None:
     invite = yuri.succeed("invite", "--merge")
     preview = anna.ask("network", "--merge", invite, "--dry-run")
     scene.expect("the preview", ([member["outlook"] for member in preview["members"]], founder(anna)), (["follows", "away"], "anna"))
-    of_old = links[anna] | links[carl]
-    with readers([anna], of_old) as at_old, readers([anna], {f"{anna.url}/project/app.tgz": app}) as at_path, readers(new, links[xena]) as at_new:
+    of_old, crash = links[anna] | links[carl], Crash(ben)
+    with readers([anna], of_old, crash) as at_old, readers([anna], {f"{anna.url}/project/app.tgz": app}, crash) as at_path, readers(new, links[xena]) as at_new:
         command = threading.Thread(target=anna.succeed, args=("network", "--merge", invite))
         command.start()
         while "Moved with the network" not in anna.log.read_text() and command.is_alive():
             time.sleep(0.005)
-        ben.kill()
+        crash.kill()
         command.join()
-        start(ben)
+        crash.end()
         with readers([ben], of_old) as at_killed:
             await_network("xena", [anna, ben, *new])
             time.sleep(SETTLING)
