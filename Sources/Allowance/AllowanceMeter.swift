@@ -37,6 +37,8 @@ public struct AllowanceMeter: Sendable {
     private var questionsBeforeToday = ByteCount.zero
     /// The bytes of messages that `admitAsReplication` has admitted in this period and this run.
     private var messagesAsReplication = ByteCount.zero
+    /// The bytes of datagrams and messages that `admitAsAnswer` has admitted in this period and this run.
+    private var messagesAsAnswers = ByteCount.zero
     /// The budget for answers to nodes that are not members.
     private var strangers: StrangerBudget
     /// For each class, the highest value of `spent` in this period. Updated only when bytes are given back, because
@@ -188,6 +190,17 @@ public struct AllowanceMeter: Sendable {
     /// look-ups, so such requests never take more than the guarantee for answers.
     public var canAskAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
 
+    /// Whether a message that the overlay's class cannot pay for is paid like a redirect, however many redirects there
+    /// were. That is for messages without which the node would count as dead, or could not withdraw a file. They take
+    /// at most a third of the guarantee for answers, and withdrawals up to half of it.
+    public mutating func admitAsAnswer(_ size: ByteCount, isWithdrawal: Bool = false) -> Bool {
+        guard messagesAsAnswers + size <= limits.guaranteed(.answers) / (isWithdrawal ? 2 : 3),
+            limits.fits(size, for: .answers, beside: spent + reserved)
+        else { return false }
+        messagesAsAnswers += size
+        return true
+    }
+
     /// Whether a message about copies is to be paid like the copies themselves. Thousands of files need more messages than
     /// the overlay's class has, so these move once requests have taken an eighth of that class. They take at most half of
     /// the guarantee for replication.
@@ -216,18 +229,24 @@ public struct AllowanceMeter: Sendable {
         return today[.overlay] < day && questions - questionsBeforeToday < ByteCount(day.bytes / 8 * eighths)
     }
 
-    /// The same as `spend`, for a datagram of the overlay.
-    public mutating func spendOnDatagram(_ size: ByteCount) -> Bool {
-        guard spend(size, for: .overlay) else { return false }
+    /// The same as `spend`, for a datagram of the overlay. Returns the class that has paid, or nil.
+    public mutating func spendOnDatagram(_ size: ByteCount) -> TrafficClass? {
+        guard limits.fits(size, for: .overlay, beside: spent + reserved) else {
+            guard admitAsAnswer(size) else { return nil }
+            if spend(size, for: .answers) { return .answers }
+            messagesAsAnswers -= size
+            return nil
+        }
+        guard spend(size, for: .overlay) else { return nil }
         overlayBesidesQuestions += size
-        return true
+        return .overlay
     }
 
     /// Gives back the bytes spent on a datagram that was never sent.
-    public mutating func creditDatagram(_ size: ByteCount, debitedIn periodNumber: UInt32) {
+    public mutating func creditDatagram(_ size: ByteCount, to kind: TrafficClass, debitedIn periodNumber: UInt32) {
         guard periodNumber == self.periodNumber else { return }
-        credit(size, to: .overlay, debitedIn: periodNumber)
-        overlayBesidesQuestions -= size
+        credit(size, to: kind, debitedIn: periodNumber)
+        if kind == .overlay { overlayBesidesQuestions -= size } else { messagesAsAnswers -= size }
     }
 
     // MARK: Strangers

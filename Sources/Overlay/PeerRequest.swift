@@ -88,9 +88,10 @@ extension AllowanceMeter {
         switch request {
         case .catalogue(.announce(_, let postings, let withdrawals)) where postings.isEmpty && !withdrawals.isEmpty:
             // Datagrams need the rest of the overlay's class, so that is the last resort.
-            return canAskAsAnswer ? .answers : canWithdraw ? .overlay : nil
+            return canAskAsAnswer || admitAsAnswer(size, isWithdrawal: true) ? .answers : canWithdraw ? .overlay : nil
         // Redirects and withdrawals wait for the proof of a URL.
-        case .catalogue(.lookUp), .prove: return canAskAsAnswer ? .answers : nil
+        case .prove: return canAskAsAnswer || admitAsAnswer(size) ? .answers : nil
+        case .catalogue(.lookUp): return canAskAsAnswer ? .answers : nil
         default: return nil
         }
     }

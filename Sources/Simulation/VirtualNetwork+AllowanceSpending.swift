@@ -8,10 +8,11 @@ extension VirtualNetwork {
     /// Pays for a datagram. Returns false if the allowance does not cover the datagram, which is then dropped.
     mutating func spendOnDatagram(_ size: ByteCount, at run: Run) -> Bool {
         nodes[run.node].process?.publicServer.lookAtClock(now)
-        guard let isPaid = nodes[run.node].process?.publicServer.meter.spendOnDatagram(size) else { return false }
-        if isPaid { sent(size, .overlay, by: run) }
+        guard nodes[run.node].process != nil else { return false }
+        let payer = nodes[run.node].process?.publicServer.meter.spendOnDatagram(size)
+        if let payer { sent(size, payer, by: run) }
         renewIfLow(run)
-        return isPaid
+        return payer != nil
     }
 
     /// Whether the node has allowance left to answer requests of other nodes.

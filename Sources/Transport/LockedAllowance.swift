@@ -167,13 +167,13 @@ public final class LockedAllowance: Sendable {
     }
 
     /// Like `spend`, for a datagram to another node.
-    public func spendOnDatagram(_ size: ByteCount) -> Bool {
+    public func spendOnDatagram(_ size: ByteCount) -> TrafficClass? {
         renewing { $0.meter.spendOnDatagram(size) }
     }
 
     /// Refunds a datagram that was never sent.
-    public func creditDatagram(_ size: ByteCount, debitedIn periodNumber: UInt32) {
-        state.withLock { $0.meter.creditDatagram(size, debitedIn: periodNumber) }
+    public func creditDatagram(_ size: ByteCount, to traffic: TrafficClass, debitedIn periodNumber: UInt32) {
+        state.withLock { $0.meter.creditDatagram(size, to: traffic, debitedIn: periodNumber) }
     }
 
     /// Spends `size`, and waits for extensions of the lease if necessary. Returns false if the period's allowance does
@@ -287,11 +287,11 @@ public final class LockedAllowance: Sendable {
 
     /// Leaves the rest of the allowance to another process. This process continues the responses that are in progress.
     /// The bytes reserved for them count as spent in the returned usage.
-    /// - Parameter isFetching: whether these responses may still have to fetch their files, and pay for that.
-    public func handOver(isFetching: Bool = false) -> AllowanceSnapshot {
-        let rest = usage.reserved.serving.bytes
+    /// - Parameter unfetched: the bytes that these responses may still have to fetch, and to pay for.
+    public func handOver(unfetched: ByteCount = .zero) -> AllowanceSnapshot {
+        let rest = unfetched.bytes
         // Fetches have packet headers too, run ahead of their readers, and are paid in advance.
-        let fetches = isFetching && rest > 0 ? ByteCount(cost(ofFetching: rest + rest / 4 + (8 << 20))) : .zero
+        let fetches = rest > 0 ? ByteCount(cost(ofFetching: rest + rest / 4 + (8 << 20))) : .zero
         return resuming { $0.meter.handOver(fetches: fetches) }
     }
 

@@ -101,6 +101,21 @@ struct AllowanceMeterTests {
         #expect(!meter.canAnnounce && meter.spendOnDatagram(limits.guaranteed(.overlay) / 4))
     }
 
+    @Test func `when the overlay's class is spent, datagrams and then withdrawals take a limited part of the answers`()
+    {
+        let (overlay, answers) = (limits.guaranteed(.overlay), limits.guaranteed(.answers))
+        // Redirects have taken all that is guaranteed to them.
+        let spent = ClassTotals(overlay: overlay, answers: answers)
+        var meter = AllowanceMeter(limits: limits, spent: spent, durable: spent)
+        let size = answers / 600
+        let unleased = (0..<1000).compactMap { _ in meter.spendOnDatagram(size) }
+        meter.extend(to: ClassTotals(overlay: overlay, answers: answers * 3))
+        let datagrams = (0..<1000).compactMap { _ in meter.spendOnDatagram(size) }
+        let withdrawals = (0..<1000).count { _ in meter.admitAsAnswer(size, isWithdrawal: true) }
+        #expect(unleased == [] && datagrams == Array(repeating: .answers, count: 200) && withdrawals == 100)
+        #expect(meter.usage.spent == ClassTotals(overlay: overlay, answers: answers + size * 200))
+    }
+
     @Test func `a datagram that never left gives questions nothing`() {
         let meter = allowance(leased: .megabytes(3))
         #expect(meter.spend(ByteCount(1_400_000), for: .overlay))

@@ -120,7 +120,7 @@ import Testing
     func `requests between nodes leave enough for the pulses of the rest of the period`(left: Double, mayAsk: Bool) {
         var meter = AllowanceMeter(limits: limits, spent: .zero, durable: ClassTotals(overlay: .megabytes(10)))
         meter.partOfPeriodLeft = left
-        let isSpent = meter.spendOnDatagram(.megabytes(8))
+        let isSpent = meter.spendOnDatagram(.megabytes(8)) == .overlay
         #expect(isSpent && meter.canSendRequests == mayAsk && meter.canAnswerRequests == mayAsk)
     }
 }

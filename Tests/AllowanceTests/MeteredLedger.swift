@@ -24,9 +24,9 @@ final class MeteredLedger {
         meter.credit(size, to: kind, debitedIn: periodNumber)
     }
     func spend(_ size: ByteCount, for kind: TrafficClass) -> Bool { meter.spend(size, for: kind) }
-    func spendOnDatagram(_ size: ByteCount) -> Bool { meter.spendOnDatagram(size) }
+    func spendOnDatagram(_ size: ByteCount) -> Bool { meter.spendOnDatagram(size) == .overlay }
     func creditDatagram(_ size: ByteCount, debitedIn periodNumber: UInt32) {
-        meter.creditDatagram(size, debitedIn: periodNumber)
+        meter.creditDatagram(size, to: .overlay, debitedIn: periodNumber)
     }
     func admitAnswerToStranger(_ size: ByteCount) -> Bool { meter.admitAnswerToStranger(size) }
     func record(_ sent: ByteCount, likely: ByteCount = .zero, for kind: TrafficClass) -> ByteCount {

@@ -67,12 +67,18 @@ struct PeerTests {
         )
         let withdrawing = PeerRequest.catalogue(.announce([], [], [world.member.sign(draft).value]))
         let announcing = PeerRequest.catalogue(.announce([], []))
+        let before = world.allowance.usage.spent.overlay
         for request in [request, announcing, withdrawing] {
             let body = request.wireBytes
             let head = world.signed("POST", PeerProtocol.path(of: request), body: body)
             let response = try await world.client().exchange(head, body)
-            #expect(response.status == 503 && response.text.contains("used up its allowance"))
+            if request.isAnnouncement {
+                #expect(response.status == 200 && response[PeerProtocol.exhaustedField] == "1")
+            } else {
+                #expect(response.status == 503 && response.text.contains("used up its allowance"))
+            }
         }
+        #expect(world.allowance.usage.spent.overlay == before)
         #expect(world.backend.asked.withLock { $0.map(\.request) } == [announcing, withdrawing])
         await world.stop()
     }

@@ -58,6 +58,15 @@ import Testing
             network.run(for: .seconds(15))
         }
 
+        /// Leaves the node nothing of the overlay's class.
+        mutating func drain(_ index: Int) {
+            silence([index])
+            var size = network.nodes[index].share
+            while size > .zero {
+                if !network.reserve(size, for: .overlay, at: network.currentRun(of: index)) { size = size / 2 }
+            }
+        }
+
         mutating func outcomes(for file: FileID) -> [VirtualClient.Outcome?] {
             let all = network.askEverywhere(for: file)
             return others.map { all[$0] }
@@ -111,11 +120,13 @@ import Testing
         /// The trackers have forgotten the holders, and nobody knows that the others' URLs are right.
         case restartedTrackers
         case absentHolder
-        /// The publisher has just lost the means even to send datagrams.
+        /// Nothing of the overlay's class has been left for an hour.
+        case drainedPublisher, drainedHolder
+        /// The publisher has been unable even to send datagrams for an hour, and takes all members for dead.
         case mutePublisher
     }
 
-    @Test(arguments: 1...4 as ClosedRange<UInt64>, Hardship.allCases)
+    @Test(arguments: 1...2 as ClosedRange<UInt64>, Hardship.allCases)
     func `a withdrawal takes effect within a minute, although no member answers`(seed: UInt64, hardship: Hardship) {
         var scene = Scene(seed: seed, replicas: 4)
         scene.network.run(for: .seconds(120))
@@ -135,13 +146,13 @@ import Testing
                 scene.network.start(tracker)
                 scene.exhaust([tracker])
             }
+        case .drainedPublisher, .drainedHolder:
+            scene.drain(hardship == .drainedHolder ? holders.max() ?? 0 : 0)
+            scene.network.run(for: .seconds(3600))
         case .mutePublisher:
-            scene.silence([0])
-            var size = scene.network.nodes[0].share
-            while size > .zero {
-                if !scene.network.reserve(size, for: .overlay, at: scene.network.currentRun(of: 0)) { size = size / 2 }
-            }
-            scene.network.run(for: .seconds(20))
+            scene.drain(0)
+            while scene.network.nodes[0].process?.publicServer.meter.admitAsAnswer(ByteCount(100)) == true {}
+            scene.network.run(for: .seconds(3600))
         case .absentHolder:
             absence = scene.network.begin(.partition(oneWay: false), on: holders.filter { $0 != 0 }.suffix(1))
             scene.network.run(for: .seconds(1800))

@@ -163,14 +163,14 @@ import Testing
     @Test func `questions have half of the overlay whatever datagrams take`() {
         let allowance = allowance(share: .gigabytes(1))
         let whole = AllowanceLimits(share: .gigabytes(1)).guaranteed(.overlay)
-        #expect(allowance.spendOnDatagram(ByteCount(whole.bytes * 3 / 4)))
+        #expect(allowance.spendOnDatagram(ByteCount(whole.bytes * 3 / 4)) == .overlay)
         #expect(allowance.canAnswerRequests)
         #expect(allowance.spend(ByteCount(whole.bytes / 8), for: .overlay))
         #expect(allowance.canAnswerRequests)
-        #expect(allowance.spendOnDatagram(ByteCount(whole.bytes / 8)))
+        #expect(allowance.spendOnDatagram(ByteCount(whole.bytes / 8)) == .overlay)
         #expect(!allowance.canAnswerRequests)
         let periodNumber = allowance.periodNumber
-        allowance.creditDatagram(ByteCount(whole.bytes / 8), debitedIn: periodNumber)
+        allowance.creditDatagram(ByteCount(whole.bytes / 8), to: .overlay, debitedIn: periodNumber)
         #expect(allowance.canAnswerRequests)
     }
 
@@ -179,7 +179,7 @@ import Testing
         let half = ByteCount(AllowanceLimits(share: .gigabytes(1)).guaranteed(.overlay).bytes / 2)
         #expect(allowance.spend(half, for: .overlay))
         #expect(!allowance.canSendRequests && !allowance.canAnswerRequests)
-        #expect(allowance.spendOnDatagram(half))
+        #expect(allowance.spendOnDatagram(half) == .overlay)
     }
 
     private final class Box: Sendable {

@@ -98,12 +98,17 @@ extension FileCatalogue {
         let items = items.filter { !members.refuses($0.file, receiver) }
         guard !isTaken, !items.isEmpty else { return outboxes[receiver, default: Outbox()].endRest(of: lane) }
         let failures = before + 1
+        // A dead member is told again when it is back.
+        guard members.isAlive(receiver) || lane == .offered || failures < Constants.confirmationTries else {
+            return outboxes[receiver] = nil
+        }
         outboxes[receiver]?[lane].failures = failures
         // A member that is only busy refuses in the same way, but does not read the request. So it gets a few tries.
         let isRead = lane == .withdrawn && isExhausted && failures >= Constants.confirmationTries
+        let limit = limits.withdrawalsPerPublisher
         for item in items {
             if isRead, self.lane(of: item.file, for: receiver) == .withdrawn {
-                outboxes[receiver]?.park(item)
+                outboxes[receiver]?.park(item, limit: limit)
             } else {
                 enqueue(item.file, for: receiver, item.part)
             }

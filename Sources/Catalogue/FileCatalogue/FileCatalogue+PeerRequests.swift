@@ -83,7 +83,10 @@ extension FileCatalogue {
         }
         if !take(postings.filter { isVoided($0) }, in: request) { isTaken = false }
         note(announcements, in: request, from: asker)
-        for file in turn.newlyTracked { passOnAsSubstitute(file) }
+        for file in turn.newlyTracked {
+            passOnAsSubstitute(file)
+            handOff(file, concerning: nil)
+        }
         for posting in postings {
             let isNew = newPrivate.contains(posting.file) && !trackers(of: posting.file).contains(own)
             if isNew || !posting.isVisible(to: own) { passOn(posting.file, from: asker) }

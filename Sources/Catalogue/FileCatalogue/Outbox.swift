@@ -119,7 +119,11 @@ struct Outbox: Sendable {
         parked[file] = known.joined(with: part)
     }
 
-    mutating func park(_ item: Item) { parked[item.file] = item.part }
+    /// - Parameter limit: the most files that stay parked. A member that has missed more finds out when it compares its
+    ///   files.
+    mutating func park(_ item: Item, limit: Int) {
+        if parked.count < limit { parked[item.file] = item.part }
+    }
 
     /// Sends the parked withdrawals again. Returns false if there are none.
     mutating func resumeWithdrawals() -> Bool {

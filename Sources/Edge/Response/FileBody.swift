@@ -79,6 +79,9 @@ final class RemoteBody {
         )
     }
 
+    /// Whether the bytes come over the network, and not from a source's folder.
+    var isFetched: Bool { !remote.mayChange }
+
     /// How many bytes from this offset on can be sent; nil if they will never come. If none, `resume` is called later.
     /// Replaces `file` when the next part is needed.
     func available(

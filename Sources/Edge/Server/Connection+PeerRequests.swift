@@ -14,8 +14,8 @@ struct PeerBody {
     var signed: SignedRequest
     /// Limits how many bodies are received at the same time. This body has taken one of its slots.
     var limiter: ConcurrencyLimiter<NodeID>
-    /// False if there is no allowance for an answer. The body is then an announcement, which is still acted on.
-    var isAnswered = true
+    /// Whether the overlay's allowance for answers is used up. The body is then an announcement, which is still acted on.
+    var isBeyondAllowance = false
 
     func giveBack() { limiter.giveBack(for: signed.signer) }
 }
@@ -60,7 +60,9 @@ extension Connection {
             return close()
         }
         phase = .receiving(
-            PeerBody(name: name, length: head.contentLength, signed: signed, limiter: limiter, isAnswered: isAnswered))
+            PeerBody(
+                name: name, length: head.contentLength, signed: signed, limiter: limiter, isBeyondAllowance: !isAnswered
+            ))
         expect(within: isJoinRequest ? settings.joinTimeLimit : settings.bodyTimeLimit)
     }
 
@@ -159,7 +161,6 @@ extension Connection {
                 return PeerResponse(status: error.status, body: Array((error.sentence + "\n").utf8), isRefusal: true)
             }
         } then: { connection, response in
-            guard body.isAnswered else { return connection.refuseForLackOfAllowance(isStranger: false) }
             // An accepted introduction or request to join makes its sender a member. So only banned nodes and refused
             // non-members count as strangers.
             let signer = body.signed.signer
@@ -167,7 +168,8 @@ extension Connection {
             let isStranger = isBanned || response.isForStranger || response.isRefusal && connection.isStranger(signer)
             // Statistics must not use up the allowance that keeps this node in the network.
             let isOptional =
-                isStranger || body.name == PeerRequest.proof && !connection.services.allowance.canAnswerRequests
+                isStranger || body.isBeyondAllowance
+                || body.name == PeerRequest.proof && !connection.services.allowance.canAnswerRequests
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
@@ -188,6 +190,7 @@ extension Connection {
                 body: response.body
             ) {
                 if response.isRefusal { Self.markRefusal(&$0) }
+                if body.isBeyondAllowance { $0.write(field: "Potluck-Exhausted: ", "1") }
                 if body.name == PeerRequest.proof, let url = connection.services.secureURL() {
                     $0.write(field: "Potluck-Secure-URL: ", url.utf8)
                 }

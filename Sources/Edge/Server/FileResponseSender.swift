@@ -403,7 +403,10 @@ final class FileResponseSender {
     // MARK: The end
 
     /// Called when the server stops: reserves the rest of the response now, because later nothing more can be reserved.
-    func reserveRest() { budget.reserveRest(allowance) }
+    func reserveRest() {
+        budget.reserveRest(allowance)
+        if remote?.isFetched == true, budget.traffic == .serving { shared.addUnfetched(ByteCount(budget.rest.count)) }
+    }
 
     private func finish(isComplete: Bool) {
         end(isComplete: isComplete)

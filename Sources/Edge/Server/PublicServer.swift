@@ -164,6 +164,8 @@ public final class PublicServer: Sendable {
         let ended: EventLoopFuture<Void>
 
         public var count: Int { shared.openCount }
+        /// The bytes that they still have to get from buckets and websites.
+        public var unfetched: ByteCount { shared.unfetched }
 
         /// Returns when all responses have ended.
         public func end() async { try? await ended.get() }

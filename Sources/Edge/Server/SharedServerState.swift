@@ -46,6 +46,7 @@ final class SharedServerState: Sendable {
         var isStopping = false
         /// The number of responses cut off since `cut` was called; nil before that.
         var cut: Int?
+        var unfetched = ByteCount.zero
         var whenEmpty: [EventLoopPromise<Void>] = []
     }
 
@@ -203,6 +204,11 @@ final class SharedServerState: Sendable {
 
     /// The connections that are not closed yet.
     var openCount: Int { state.withLock(\.open.count) }
+
+    /// What readers still had to get from buckets and websites when the server stopped.
+    var unfetched: ByteCount { state.withLock(\.unfetched) }
+
+    func addUnfetched(_ size: ByteCount) { state.withLock { $0.unfetched += size } }
 
     var isStopping: Bool { state.withLock(\.isStopping) }
 

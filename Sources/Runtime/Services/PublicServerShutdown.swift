@@ -3,6 +3,7 @@ import Logging
 import Membership
 import Operations
 import Overlay
+import Primitives
 import ServiceLifecycle
 import Transport
 
@@ -22,8 +23,9 @@ struct PublicServerShutdown: Service {
         try? await gracefulShutdown()
         await announceStop()
         if replacement.isWanted {
-            replacement.remaining = await server.letResponsesEnd()
-            inbox.post(.stop(allowance.handOver(isFetching: paysForFetches)))
+            let remaining = await server.letResponsesEnd()
+            replacement.remaining = remaining
+            inbox.post(.stop(allowance.handOver(unfetched: paysForFetches ? remaining.unfetched : .zero)))
         } else {
             let report = await server.shutDown(grace: shutdownDeadline.rest)
             if report.cut > 0 { logger.notice("\(report.cut) downloads were cut off.") }

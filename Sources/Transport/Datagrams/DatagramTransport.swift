@@ -137,11 +137,11 @@ public final class DatagramTransport: Sendable {
         }
         let cost = Self.cost(of: datagram.count, with: route.endpoint)
         let periodNumber = allowance.periodNumber
-        guard allowance.spendOnDatagram(cost) else { return drop(.unaffordable) }
+        guard let traffic = allowance.spendOnDatagram(cost) else { return drop(.unaffordable) }
         route.socket.send(datagram, to: route.address) { [self] error in
             note(error, to: route)
             guard error == nil else {
-                allowance.creditDatagram(cost, debitedIn: periodNumber)
+                allowance.creditDatagram(cost, to: traffic, debitedIn: periodNumber)
                 self.drop(.unsendable)
                 return ended(false)
             }

@@ -77,6 +77,9 @@ public struct PeerClient: Sendable {
         case .failure(let error): return .failure(CallFailure(error))
         case .success(let answer):
             guard answer.status == 200 else { return .failure(.refused(status: answer.status)) }
+            guard answer.head.fields.value(of: PeerProtocol.exhaustedField) == nil else {
+                return .failure(.refused(status: 503))
+            }
             guard let content = try? PeerAnswer(wireBytes: answer.body), let verified = verify(content) else {
                 return .failure(.malformed)
             }

@@ -53,6 +53,10 @@ public enum PeerProtocol {
     /// The field with a node's HTTPS URL. A node sends this field with its proof that it answers at the URL on its
     /// card. The receiver still has to check the HTTPS URL (`PeerClient.answers`).
     public static let secureURLField = "potluck-secure-url"
+    /// The field with which a node marks its answer to an announcement while it refuses other requests for lack of
+    /// allowance. It counts like the status 503. That status itself would make a node of version 0.3.0 hold back its
+    /// next announcements for up to ten minutes, withdrawals included.
+    public static let exhaustedField = "potluck-exhausted"
     /// The longest refusal that is shown, in bytes.
     static let refusalLimit = 500
 

@@ -250,11 +250,12 @@ extension FileCatalogue {
         for tracker in withdrawalTrackers(of: file) where tracker != own && !told.contains(tracker) {
             send(file, to: tracker, everything: true)
         }
+        if members.count > 1, members.isOnlyOneAlive(own) { bypassTracker(own, of: file) }
     }
 
-    /// Called when a member has refused a withdrawal for lack of allowance. If it is a tracker, it may not know all
-    /// holders, or be unable to tell them. So the publisher does that, after the trackers have had their turn: they may
-    /// know of another publisher, for whom the holders keep the file.
+    /// Called when a member has no allowance to answer a withdrawal, or when this node takes all members for dead. If
+    /// that is a tracker, it may not know all holders, or be unable to tell them. So the publisher does that, after the
+    /// trackers have had their turn: they may know of another publisher, for whom the holders keep the file.
     mutating func bypassTracker(_ member: NodeID, of file: FileID) {
         guard let wall, let withdrawal = withdrawals[file].first(where: { $0.publisher == own })?.statement.value,
             wall < withdrawal.at + Constants.bypassPeriod, withdrawalTrackers(of: file).contains(member)
@@ -263,11 +264,13 @@ extension FileCatalogue {
         timers.addOnce(.tellMembers(file, holders: holders), at: now + Constants.nudgeDelay)
     }
 
-    /// Tells the known holders, and all members of a small network.
+    /// Tells the known holders, and all members of a small network. If all of them seem dead, perhaps only the datagrams
+    /// fail, so they are tried anyway.
     mutating func tellMembersOfWithdrawal(of file: FileID, holders: [NodeID]) {
         let everybody = members.count <= limits.relays ? members.ids : []
-        let told = withdrawalTrackers(of: file) + [own]
-        for member in OrderedSet(holders + everybody) where !told.contains(member) && members.isAlive(member) {
+        let (told, isAlone) = (withdrawalTrackers(of: file) + [own], members.isOnlyOneAlive(own))
+        for member in OrderedSet(holders + everybody) where !told.contains(member) {
+            guard members.isAlive(member) || isAlone && members[member] != nil else { continue }
             if lane(of: file, for: member) == .withdrawn { send(file, to: member, everything: true) }
         }
     }
