@@ -74,7 +74,12 @@ enum HolderAttacks {
                 }
             }
             if let asker = signer(of: request) { asked(asker) }
-            return lie.reply(range(request.fields["range"], file.bytes.count), of: file.bytes)
+            let wanted = range(request.fields["range"], file.bytes.count)
+            // Audits come at random times. One that failed would make all nodes shun the liar in the later attacks.
+            let isAudit = PeerClient.isLikeAudit(0..<Int64(wanted.count), userAgent: request.fields["user-agent"] ?? "")
+            guard isAudit else { return lie.reply(wanted, of: file.bytes) }
+            let span = "Content-Range: bytes \(wanted.lowerBound)-\(wanted.upperBound - 1)/\(file.bytes.count)"
+            return .whole(status: 206, fields: [span], body: Array(file.bytes[wanted]))
         }
     }
 
