@@ -126,7 +126,7 @@ import Testing
         case mutePublisher
     }
 
-    @Test(arguments: 1...2 as ClosedRange<UInt64>, Hardship.allCases)
+    @Test(arguments: 1...4 as ClosedRange<UInt64>, Hardship.allCases)
     func `a withdrawal takes effect within a minute, although no member answers`(seed: UInt64, hardship: Hardship) {
         var scene = Scene(seed: seed, replicas: 4)
         scene.network.run(for: .seconds(120))
