@@ -26,7 +26,8 @@ struct ConnectionUsage {
     private var isMeasured = false
     /// The bytes paid for this connection in this period, minus those given back.
     private var paid = ClassTotals.zero
-    /// The traffic class of the last response.
+    /// The traffic class that pays for corrections: that of the last file, or without one, that of the last response. The
+    /// packets that a file has lost become known only later, and could use up a month's allowance for messages.
     private var traffic = TrafficClass.answers
     /// The bytes that the connection had used on the wire before this period.
     private var before: Int64 = 0
@@ -78,7 +79,7 @@ struct ConnectionUsage {
 
     mutating func pay(_ size: Int64, for traffic: TrafficClass) {
         paid[traffic] += ByteCount(size)
-        self.traffic = traffic
+        if traffic.carriesFiles || !self.traffic.carriesFiles { self.traffic = traffic }
     }
 
     /// Notes bytes that were counted towards the node's sending rate.
@@ -151,4 +152,8 @@ struct ConnectionUsage {
             allowance.credit(paid[traffic], to: traffic, debitedIn: periodNumber)
         }
     }
+}
+
+extension TrafficClass {
+    fileprivate var carriesFiles: Bool { self == .serving || self == .replication }
 }
