@@ -100,6 +100,19 @@ import Testing
         #expect(Set(server.requests.map(\.connection)) == [1])
     }
 
+    @Test func `files and messages can have connections of their own`() async throws {
+        let answer = PeerAnswer.table([]).wireBytes
+        let server = TinyServer { _ in .binary(head(Int64(answer.count)), answer) }
+        defer { server.close() }
+        var client = client(allowance(), try HTTPClient())
+        client.fileClient = try HTTPClient()
+        for _ in 1...2 {
+            try await fetch(Int64(answer.count), client, from: server).get()
+            _ = try await client.call(.introduce([]), to: card(of: server)).get()
+        }
+        #expect(server.requests.map(\.connection) == [1, 2, 1, 2])
+    }
+
     @Test func `what fails costs what it sent`() async throws {
         let silent = TinyServer { _ in .thenClose("") }
         defer { silent.close() }

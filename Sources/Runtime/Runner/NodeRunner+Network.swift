@@ -45,7 +45,8 @@ extension NodeRunner {
     func openNetwork() async throws -> Network {
         let httpClient = try HTTPClient()
         let client = PeerClient(
-            httpClient: httpClient, identity: identity, statementVerifier: statementVerifier, allowance: allowance,
+            httpClient: httpClient, fileClient: try HTTPClient(), identity: identity,
+            statementVerifier: statementVerifier, allowance: allowance,
             refusesPrivate: !settings.isPrivate, authority: settings.tlsAuthority, now: { SystemClock.wallTime })
         let dialBack = DialBackService(client: client)
         let peerRequests = PeerRequestService(
@@ -133,8 +134,8 @@ extension NodeRunner {
         connections.connectionsPerHost = 2 * PieceCache.fetchLimit
         connections.connections = (Source.limit + 1) * connections.connectionsPerHost
         connections.transfers = 4 * connections.connections
-        client.httpClient = try HTTPClient(settings: connections)
-        free.httpClient = try HTTPClient(settings: connections)
+        (client.httpClient, client.fileClient) = (try HTTPClient(settings: connections), nil)
+        (free.httpClient, free.fileClient) = (try HTTPClient(settings: connections), nil)
         let context = BucketContext(
             own: identity.nodeID, folder: folder, fileStore: fileStore, inbox: inbox, routing: routing,
             writeQueue: writeQueue, allowance: allowance, settings: limits, alerts: alerts, client: client,

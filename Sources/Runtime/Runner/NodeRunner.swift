@@ -209,6 +209,7 @@ struct NodeRunner {
             operations, network, checks + network.services + adapters(operations, network, publisher), signals)
         await network.datagrams.close()
         network.httpClient.stop()
+        network.client.fileClient?.stop()
         network.buckets.close()
         let settings = network.liveSettings.current
         if let next = try await finish(with: settings) { return next }

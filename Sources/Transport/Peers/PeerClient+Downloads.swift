@@ -92,7 +92,8 @@ extension PeerClient {
         request.answerLimit = .kibibytes(16)
         let missing = Mutex(Int64(expectation.bytes.count))
         do throws(HTTPClientError) {
-            let answer = try await httpClient.download(request, accepting: expectation.isMet) { buffer in
+            let answer = try await (fileClient ?? httpClient).download(request, accepting: expectation.isMet) {
+                buffer in
                 let fits = missing.withLock { missing in
                     missing -= Int64(buffer.count)
                     return missing >= 0

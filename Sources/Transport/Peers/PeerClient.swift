@@ -20,6 +20,9 @@ public struct PeerClient: Sendable {
     private static let usualAnswerSize = ByteCount.kibibytes(64)
 
     public var httpClient: HTTPClient
+    /// If set, members' files come over its connections. A holder of version 0.3.0 or older charges the packets that a file
+    /// has lost to the next answer on the same connection, and so to its small allowance for messages.
+    public var fileClient: HTTPClient?
     /// False for a command that makes a node, and counts its requests in the node's first ledger.
     public var paysForRequests = true
     let identity: Identity
@@ -33,11 +36,12 @@ public struct PeerClient: Sendable {
 
     /// - Parameter refusesPrivate: whether to send nothing to private addresses.
     public init(
-        httpClient: HTTPClient, identity: Identity, statementVerifier: StatementVerifier, allowance: LockedAllowance,
-        refusesPrivate: Bool = false, authority: String? = nil,
+        httpClient: HTTPClient, fileClient: HTTPClient? = nil, identity: Identity, statementVerifier: StatementVerifier,
+        allowance: LockedAllowance, refusesPrivate: Bool = false, authority: String? = nil,
         now: @escaping @Sendable () -> WallTime
     ) {
         self.httpClient = httpClient
+        self.fileClient = fileClient
         self.identity = identity
         self.statementVerifier = statementVerifier
         self.allowance = allowance
