@@ -91,6 +91,11 @@ struct WebServerCommand: AsyncParsableCommand {
                 "Links below \(links.folder)/ go to the source “\(links.source)”. For another folder, add `\(links.source)=/other`."
             )
         }
+        for view in views where view.source.folder != nil && all.contains(where: { $0.source == view.name }) {
+            Terminal.remark(
+                "The source “\(view.name)” reads a folder, so passwords and bans in the web server's configuration do not protect "
+                    + "its files. If some of them are private, add the folder's URL as the source instead.")
+        }
         // The first rule that matches counts.
         return server.lines(for: all.sorted { $0.folder > $1.folder }, node: node)
     }

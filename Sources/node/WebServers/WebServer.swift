@@ -69,15 +69,16 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
 
     /// The lines for the configuration of an existing site.
     func lines(for sources: [OldLinks], node: String) -> String {
-        var (each, once) = (template.oldLinks.replacing(Self.example.node, with: node), "")
-        if self == .nginx, let start = each.firstRange(of: "# A node that hangs")?.lowerBound {
-            (each, once) = (String(each[..<start]), String(each[start...]))
+        var (first, each, once) = ("", template.oldLinks.replacing(Self.example.node, with: node), "")
+        if self == .nginx, let rule = each.firstRange(of: #/if \(\$potluck_link .*\n.*\n\}\n/#) {
+            (first, once) = (String(each[..<rule.lowerBound]), String(each[rule.upperBound...]))
+            each = String(each[rule])
         }
         if self == .caddy, let start = each.firstRange(of: "handle_errors")?.lowerBound {
             let rules = sources.map { "\tredir @potluck-\($0.source) ?direct=1\n" }
             (each, once) = (String(each[..<start]), "handle_errors {\n\(rules.joined())}\n")
         }
-        return sources.map { links in
+        let rules = sources.map { links in
             each.replacing(#//files|/downloads|@potluck\b/#) { match in
                 switch match.0 {
                 case "/files": links.folder.replacing(".", with: #"\."#)
@@ -85,7 +86,8 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
                 default: "@potluck-" + links.source
                 }
             }
-        }.joined() + once
+        }
+        return first + rules.joined() + once
     }
 }
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 from harness.existing_sites import ApacheSite, CaddySite, NginxSite, Site
-from harness.network import ROOT, Plan, until
+from harness.network import ROOT, Plan, free_ports, until
 from harness.origins import Origin, Resource
 from harness.source_scene import COUNTRIES, SMALL, TIMEOUT, Scene, write
 from harness.visitors import Visitor
@@ -43,6 +43,30 @@ def servers(scene: Scene) -> None:
             hanging(scene, site, files)
         with Origin() as node, kind(root, node.port) as site:
             with_mock_node(scene, site, node, root, files)
+    own_locations(scene)
+
+
+def own_locations(scene: Scene) -> None:
+    """An nginx site that has its files outside its root, and protects some of them."""
+    root, expect = scene.folder.folder("locations"), scene.figures.expect
+    public = {"film.mp4": write(root / "elsewhere/film.mp4", SMALL)}
+    private = {f"{name}/a.zip": write(root / f"files/{name}/a.zip", SMALL) for name in ("members", "paid")}
+    locations = f"""
+        location /files/ {{ alias {root}/elsewhere/; }}
+        location /files/members/ {{ if ($arg_key != right) {{ return 403; }} }}
+        location ^~ /files/paid/ {{ internal; }}
+    """
+    printed = scene.node.succeed("web-server", "nginx", "--old-links", "downloads=/files")
+    down = printed.replace(f":{scene.node.port}", f":{free_ports(1)[0]}")
+    for title, lines, sender in ("nginx with its own locations", printed, "node"), ("  without the node", down, "site"):
+        with NginxSite(root, scene.node.port, printed=lines + locations) as site:
+            scene.add("downloads", f"{site.url}/files/")
+            expect(f"{title}: files from", senders(scene, site, public), {sender: 1})
+            expect("    by an old redirect", senders(scene, site, {"film.mp4?direct=2020-01-01T00": public["film.mp4"]}), {sender: 1})
+            expect("    protected files", senders(scene, site, private), {403: 1, 404: 1})
+            expect("    with the key", senders(scene, site, {"members/a.zip?key=right": private["members/a.zip"]}), {"site": 1})
+            expect("    at the node", {scene.get(f"{scene.node.url}/downloads/{path}").status for path in private} - {403, 404}, set())
+            expect("    the inner location", scene.get(f"{site.url}/.potluck/downloads/film.mp4").status, 404)
 
 
 def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
