@@ -127,12 +127,12 @@ extension VaultService {
             saved.readAt == 0 ? "in its backup" : "on \(HumanReadable.time(WallTime(milliseconds: saved.readAt)))"
         let cause =
             context.allowance.usage.remaining(for: .answers) < .kibibytes(16)
-            ? "It has no allowance left to ask for newer records; raise its share, or restore it again with --used or --from."
+            ? "It has no allowance left for readers, or to ask for newer records; restore it again, and say with --used how much it has sent."
             : "Too few of the members and stores that may have its records answer."
         let sentence =
             "This node was restored or copied, and has not caught up. "
             + (failure.map { "\($0)" } ?? cause)
-            + " It serves its files, but its paths, feeds, passwords and tokens may be as they were \(time)"
+            + " Files that you have withdrawn may be back, and its paths, feeds, passwords and tokens may be as they were \(time)"
             + (isHeld ? ", so it takes no changes, and nobody can sign in" : "")
             + ". It keeps asking; to go on with these records, run `\(program) take-over`."
         context.library.gate.state = isHeld ? .closed(sentence) : .open

@@ -71,6 +71,10 @@ struct RestoreCommand: AsyncParsableCommand {
         Terminal.print("Node \(node.id) is in \(directory).")
         Terminal.remark(
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
+        if let used, used < node.used {
+            Terminal.remark(
+                "That is more than --used, because the node's own records say that it may have sent so much.")
+        }
         for sentence in remarks + node.gaps { Terminal.remark(sentence) }
         guard !PackagedService.runs(directory) else {
             try await PackagedService.waitUntilItRuns(try data.daemon())
@@ -101,7 +105,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 ? used == nil
                     ? "With its whole share spent, it cannot ask what has changed since the backup, and takes no changes. To avoid that, "
                         + "restore it with --used, or with --from and its recovery key."
-                    : "When it starts, it catches up with what has changed since the backup."
+                    : "When it starts, it catches up with what has changed since the backup. Until then, files that you have withdrawn since are back."
                 : "Tokens that were revoked after the backup may work again, and so may old passwords; `\(program) account list` shows them."
             return (node, [remark])
         }
