@@ -14,6 +14,8 @@ struct DiskReconciliation {
     let logger: Logger
     var survey: FolderSurvey?
     var remote = RemoteFiles()
+    /// After a restore: where the files of sources are. Neither a backup nor a vault has the links to them.
+    var sourcePaths: [FileID: String] = [:]
 
     /// How many bytes of each file are hashed at most, to find pieces that are on disk but not in the database. The
     /// node records new pieces once a second, so pieces that arrived in the last second before a stop may have no
@@ -37,7 +39,9 @@ struct DiskReconciliation {
         let (lengths, orphans) = (survey?.take(), folder.orphans())
         try database.visitHoldings { stored throws(StorageError) in
             var holding = stored
-            if holding.isOwn, orphans.contains(holding.file), takeBack(&holding) { returned.append(holding) }
+            if holding.isOwn, orphans.contains(holding.file) && takeBack(&holding) || linkAgain(&holding) {
+                returned.append(holding)
+            }
             try check(&holding, length: lengths?[holding.file])
             if holding.pieces.isEmpty, !stored.pieces.isEmpty { lost.append(holding) }
             batch.append(holding)
@@ -68,17 +72,21 @@ struct DiskReconciliation {
         return true
     }
 
+    /// The file keeps its posting and its copies. If it has changed, the node finds that out as after any restart.
+    private func linkAgain(_ holding: inout Holding) -> Bool {
+        guard let path = sourcePaths[holding.file], remote[holding.file] == nil, (try? folder.checkMounted()) != nil,
+            (try? folder.link(holding.file, to: path)) != nil, folder.target(of: holding.file) != nil
+        else { return false }
+        holding.assumeComplete()
+        return true
+    }
+
     /// Compares a file's record with the disk. If the file has the wrong length, its pieces are marked as missing, so
     /// that the node fetches them again. Otherwise, pieces that arrived just before the last stop are added to the
     /// record.
     private func check(_ holding: inout Holding, length: ByteCount?) throws(StorageError) {
         let manifest = holding.manifest.value
-        guard remote[holding.file] == nil else {
-            (holding.pieces, holding.sha256) = (
-                Bitfield(count: holding.pieces.count, full: true), holding.sha256 ?? manifest.posting.sha256
-            )
-            return
-        }
+        guard remote[holding.file] == nil else { return holding.assumeComplete() }
         let length = if let length { length as ByteCount? } else { try folder.length(of: holding.file) }
         guard length == manifest.geometry.length else {
             // Its source may only be missing for now, and finds out what has become of it.
@@ -110,6 +118,13 @@ struct DiskReconciliation {
             }
         }
         if !leftovers.isEmpty { try database.forgetLeftovers() }
+    }
+}
+
+extension Holding {
+    /// For a file whose bytes are outside the data directory.
+    fileprivate mutating func assumeComplete() {
+        (pieces, sha256) = (Bitfield(count: pieces.count, full: true), sha256 ?? manifest.value.posting.sha256)
     }
 }
 

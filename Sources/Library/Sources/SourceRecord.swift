@@ -1,6 +1,6 @@
 import Foundation
-import Primitives
-import Storage
+public import Primitives
+public import Storage
 
 /// What a source remembers of a posted file. Its key is its percent-encoded path, with the source's name.
 struct SourceRecord: Codable, Sendable {
@@ -50,5 +50,20 @@ struct SourceRecord: Codable, Sendable {
 
     func row(at key: String) throws -> SourceRow {
         SourceRow(key, file: file, details: String(decoding: try JSONEncoder().encode(self), as: UTF8.self))
+    }
+}
+
+extension Database {
+    /// Where the files were last seen that only the folders of sources have.
+    public func pathsInSourceFolders() throws(StorageError) -> [FileID: String] {
+        let (files, decoder) = (try filesOfSourcesAlone(), JSONDecoder())
+        var paths: [FileID: String] = [:]
+        for (_, details) in try sourceFiles() {
+            guard let record = try? decoder.decode(SourceRecord.self, from: Data(details.utf8)),
+                record.device != nil, files.contains(record.file)
+            else { continue }
+            paths[record.file] = record.origin?.key
+        }
+        return paths
     }
 }

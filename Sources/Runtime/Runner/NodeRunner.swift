@@ -102,7 +102,8 @@ struct NodeRunner {
         folder = try PieceFolder(at: data.filesPath, holding: samples, database)
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
         let reconciliation = DiskReconciliation(
-            folder: folder, database: database, logger: logger, survey: survey, remote: remote)
+            folder: folder, database: database, logger: logger, survey: survey, remote: remote,
+            sourcePaths: vaultState.isRestored ? try database.pathsInSourceFolders() : [:])
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
         let (files, incomplete) = try reconciliation.restoreFiles(of: identity.nodeID)

@@ -282,11 +282,54 @@ def without_copies(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("a second `post` makes a public link", node.succeed("post", str(folder / "secret.bin")) != link, True)
 
 
+def with_source(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, member = nodes
+    root, backup = folder / "downloads", str(folder / "sources.tar")
+    contents = {name: write(root / name, LENGTH) for name in ("kept.zip", "changed.zip", "deleted.zip")}
+    node.succeed("source", "add", "downloads", str(root))
+
+    def read(name: str) -> Reading:
+        return Reading(f"{node.url}/downloads/{name}").finish()
+
+    def copied() -> dict[str, str]:
+        return {file["name"]: file["link"] for file in node.ask("list") if file["standing"] == "offered" and file["replicas"]}
+
+    until(TIMEOUT, lambda: all(read(name).status == 200 for name in contents) and len(copied()) == 3, "all have copies")
+    key, links = node.succeed("recovery-key"), copied()
+    wait_until_saved(node, 1)
+    node.succeed("backup", backup)
+
+    erase(node)
+    restore(node, key, "--from", member.url).check_returncode()
+    start(node)
+    time.sleep(3)
+    found = {name: Reading(link).finish().outcome(contents[name]) for name, link in links.items()}
+    figures.expect("with the key: the links to the contents", set(found.values()), {"right"})
+    figures.expect("  copies at the member", sum(file["copy"]["state"] == "complete" for file in member.ask("list")), 3)
+
+    erase(node)
+    member.stop()
+    # As on a new machine, the same bytes are in another file.
+    Path(shutil.copy(root / "kept.zip", folder)).replace(root / "kept.zip")
+    changed = write(root / "changed.zip", LENGTH)
+    (root / "deleted.zip").unlink()
+    node.succeed("restore", "--used", "1GB", backup)
+    start(node)
+    figures.expect("from a backup, while the member is away", Reading(links["kept.zip"]).finish().outcome(contents["kept.zip"]), "right")
+    figures.expect("  new bytes at an old content's link", changed[:100] in Reading(links["changed.zip"]).finish().body, False)
+    figures.expect("  a changed and a deleted path", (read("changed.zip").outcome(changed), read("deleted.zip").status), ("right", 404))
+    start(member)
+    until(TIMEOUT, lambda: not node.troubles("outdated"), "it has caught up")
+    until(TIMEOUT, lambda: set(copied().values()) & set(links.values()) == {links["kept.zip"]}, "only the same bytes keep their copy")
+    figures.expect("alarms of lost files", node.log.read_text().count("lostFiles"), 0)
+
+
 PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
     "The recovery key": (with_key, 5),
     "An older backup": (from_backup, 3),
     "A backup is tried out": (beside_trial, 3),
     "Files without copies": (without_copies, 2),
+    "A folder as a source": (with_source, 2),
     "A member that was away": (from_stale_member, 4),
 }
 
