@@ -38,6 +38,7 @@ let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "
 /// threads, the compiler writes an object file for each source, as the package manager expects.
 let optimisation = [
     "-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-assert-config", "Debug",
+    "-cross-module-optimization",
 ]
 let coreSettings = settings + [.unsafeFlags(optimisation, .when(configuration: .debug))]
 
