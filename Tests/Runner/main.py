@@ -40,9 +40,13 @@ class Run:
         yield
         self.phases[name] = time.monotonic() - started
 
-    def run_jobs(self, phase: str, jobs: Sequence[Job], lanes: int, niceness: int = 0) -> None:
+    def lint(self) -> None:
+        with self.phase("lint, meanwhile"):
+            subprocess.run(["Tests/Lint/run"], check=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def run_jobs(self, phase: str, jobs: Sequence[Job], lanes: int, is_background: bool = False) -> None:
         with self.phase(phase):
-            self.lanes.run([job for job in jobs if self.only.search(job.name)], lanes, niceness)
+            self.lanes.run([job for job in jobs if self.only.search(job.name)], lanes, is_background)
 
     def package_test(self, node: str) -> Job:
         job = Job("package", ["Tests/Package/check", node])
@@ -71,16 +75,17 @@ class Run:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: self.lanes.is_cancelled.set())
         with ThreadPoolExecutor(1) as pool:
-            background = pool.submit(self.run_jobs, "tests in virtual time, meanwhile", computing, PROCESSORS, 19)
+            background = pool.submit(self.run_jobs, "tests in virtual time, meanwhile", computing, PROCESSORS, True)
             self.run_jobs("timing-sensitive tests", sensitive, 1)
             self.run_jobs("tests with sockets, disks and processes", waiting, 2 * PROCESSORS)
-            self.run_jobs("website and package", installed, 2)
+            self.run_jobs("website and package", installed, 3)
+            self.lanes.foreground_ended = time.monotonic()
             background.result()
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="deploy/test", description=__doc__, epilog=f"The logs are kept in {LOGS}.")
-    parser.add_argument("--lint", action="store_true", help="run Tests/Lint/run first")
+    parser.add_argument("--lint", action="store_true", help="run Tests/Lint/run during the build")
     parser.add_argument("--no-skips", action="store_true", help="fail if a test cannot run on this machine")
     parser.add_argument("--only", metavar="<pattern>", default="", help="run only the suites whose names match")
     options = parser.parse_args()
@@ -88,11 +93,11 @@ def main() -> int:
     LOGS.mkdir(parents=True)
     run = Run(options.only)
     with run.phase("in all"):
-        if options.lint:
-            with run.phase("lint"):
-                subprocess.run(["Tests/Lint/run"], check=True)
-        with run.phase("build"):
+        with ThreadPoolExecutor(1) as pool, run.phase("build"):
+            linting = pool.submit(run.lint) if options.lint else None
             built = Path(subprocess.check_output(["Tests/Runner/build"], text=True).strip())
+        if linting:
+            linting.result()
         run.test(built)
     if run.lanes.is_cancelled.is_set():
         sys.exit("The tests were interrupted.")
@@ -104,4 +109,4 @@ if __name__ == "__main__":
     try:
         sys.exit(main())
     except subprocess.CalledProcessError as failure:
-        sys.exit(f"This failed: {' '.join(failure.cmd)}")
+        sys.exit(f"{failure.output or ''}This failed: {' '.join(failure.cmd)}")

@@ -4,6 +4,7 @@ import json
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from jobs import Job, Suite
 from lanes import Lanes
@@ -40,6 +41,14 @@ class RunnerTests(unittest.TestCase):
         lanes.run([Job(f"{status}", ["sh", "-c", f"echo $POTLUCK_PORTS; exit {status}"]) for status in (0, 1, 77)], 3)
         self.assertEqual([result.verdict for result in lanes.results], ["passed", "failed", "skipped"])
         self.assertEqual(len({log.read_text() for log in self.folder.iterdir()}), 3)
+
+    def test_the_time_limit_of_the_background_begins_when_the_foreground_has_ended(self):
+        lanes = Lanes(self.folder)
+        with mock.patch("lanes.TIME_LIMIT", 0):
+            lanes.run([Job("starved", ["sleep", "2"])], 1, is_background=True)
+            lanes.foreground_ended = 0
+            lanes.run([Job("hung", ["sleep", "600"])], 1, is_background=True)
+        self.assertEqual([result.verdict for result in lanes.results], ["passed", "failed"])
 
     def test_a_run_fails_without_tests_and_with_skips_that_are_not_allowed(self):
         passed, failed, skipped = (Result("", verdict) for verdict in ("passed", "failed", "skipped"))

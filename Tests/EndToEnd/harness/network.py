@@ -313,9 +313,10 @@ def until(limit: float, condition: Callable[[], bool], what: str) -> float:
     """Waits until something is so; the seconds it took."""
     started = time.monotonic()
     while not condition():
-        if time.monotonic() - started > limit:
+        if (waited := time.monotonic() - started) > limit:
             raise Broken(f"not so in {limit:.0f} s: {what}")
-        time.sleep(0.1)
+        # Most conditions start a program, so frequent checks take the processor from the nodes.
+        time.sleep(min(max(waited / 10, 0.1), 0.5))
     return time.monotonic() - started
 
 

@@ -114,12 +114,12 @@ struct NeverHappened: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Checks the condition until it is true. A condition that starts a program should have a longer pause.
+/// Checks the condition until it is true. Most conditions start a program, so the default pause grows with the wait.
 ///
 /// - Returns: how long that took.
 @discardableResult
 func eventually(
-    _ what: String, within limit: Duration, every pause: Duration = .milliseconds(100),
+    _ what: String, within limit: Duration, every pause: Duration? = nil,
     _ condition: () async throws -> Bool
 ) async throws -> Duration {
     let clock = ContinuousClock()
@@ -127,6 +127,6 @@ func eventually(
     while true {
         if try await condition() { return clock.now - start }
         guard clock.now - start < limit else { throw NeverHappened(description: "not within \(limit): \(what)") }
-        try await Task.sleep(for: pause)
+        try await Task.sleep(for: pause ?? min(max((clock.now - start) / 10, .milliseconds(100)), .milliseconds(500)))
     }
 }
