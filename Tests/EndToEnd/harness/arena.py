@@ -140,6 +140,8 @@ class Arena(AbstractContextManager):
         self.contents: dict[str, tuple[int, str]] = {}
         # The names of files that are there for good, by their identifiers: their links were told, or they turned up.
         self.files: dict[str, str] = {}
+        # Files that a kill has left without a claim, before their links were told. The next start has to withdraw them.
+        self.unclaimed: list[str] = []
         self.numbers = itertools.count(1)
 
     def __exit__(self, *_) -> None:
@@ -181,10 +183,15 @@ class Arena(AbstractContextManager):
         copies = node.copies()
         return all(copies.get(file) == "complete" for file in self.files)
 
+    def is_gone(self, file: str) -> bool:
+        return not any(node.copies().get(file, "none") != "none" or any(node.data.glob(f"files/*/{file}")) for node in self.nodes)
+
     def restart(self, node: RoadNode) -> Iterator[str]:
         """Starts a node that was killed, and says what is wrong with it."""
         node.start("run")
         until(20, node.is_up, f"{node.name} answers after a restart")
+        while self.unclaimed:
+            until(PATIENCE, functools.partial(self.is_gone, self.unclaimed.pop()), "a post without a claim is undone")
         yield from self.judge(node)
 
     def judge(self, node: RoadNode) -> Iterator[str]:

@@ -27,6 +27,7 @@ class Remains:
     network: str | None = None
     has_certificate: bool = False
     records: dict[str, Record] = field(default_factory=dict)
+    claimed: frozenset[str] = frozenset()
     files: dict[str, Path] = field(default_factory=dict)
     incoming: list[Path] = field(default_factory=list)
     orphans: list[Path] = field(default_factory=list)
@@ -51,6 +52,7 @@ class Remains:
             try:
                 network = database.execute("SELECT founder, certificate IS NOT NULL FROM network").fetchone()
                 rows = database.execute("SELECT file, pieces, sha256 FROM progress").fetchall()
+                self.claimed = frozenset(identifier(file) for [file] in database.execute("SELECT file FROM claims"))
             except sqlite3.OperationalError:
                 return  # The tables are not made yet.
         database.close()

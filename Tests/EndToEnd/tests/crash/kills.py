@@ -19,7 +19,7 @@ PHASES = [
     "join: nothing made yet", "join: identity only", "join: still in a network of its own", "join: a member",
     "start: before the doors are open", "start: open",
     "post: nothing given yet", "post: being given", "post: all given, without a name", "post: named, not recorded",
-    "post: recorded, link not told", "post: link told",
+    "post: recorded, not claimed", "post: recorded, link not told", "post: link told",
     "pull: not recorded yet", "pull: recorded, no room made", "pull: no piece recorded", "pull: some pieces recorded",
     "pull: all pieces, no digest", "pull: complete",
     "source: while replicas pull", "source: after they were done",
@@ -86,6 +86,9 @@ def post(arena: Arena) -> Kill:
     kill = Kill(phase_of_post(posting, given, left, bool(unknown), arena))
     if posting.file:
         arena.files[posting.file] = name
+    elif unknown and unknown[0] not in left.claimed:
+        kill.phase = "post: recorded, not claimed"
+        arena.unclaimed += unknown
     elif unknown:
         arena.files[unknown[0]] = name
     end(arena, arena.poster, kill)
