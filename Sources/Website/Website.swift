@@ -42,8 +42,6 @@ public final class Website: Sendable {
     let delivery = Delivery()
     /// The latest import of each account.
     let imports = Mutex<[String: (job: ShowImport, task: Task<Void, Never>)]>([:])
-    /// Changes of `node.yaml` run one after the other.
-    let settingsLock = KeyedLocks<String>()
     let nameLocks = KeyedLocks<StableName>()
     /// Nil unless the node runs.
     let oldHosts = Mutex<(any OldHostAccess)?>(nil)

@@ -28,7 +28,7 @@ extension Library {
         return all.sorted { $0 < $1 }
     }
 
-    /// Adds, replaces or removes a source. The caller must let only one change of the settings run at a time.
+    /// Adds, replaces or removes a source.
     /// - Returns: the source as it is now, or was.
     public func change(_ request: SourceRequest) async throws -> Source {
         let name = request.name

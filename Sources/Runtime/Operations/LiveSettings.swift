@@ -21,6 +21,9 @@ final class LiveSettings: LimitOperations {
     /// The flags and environment variables from the node's start, except those that a command has since overridden.
     private let launchOptions: Mutex<Settings.LaunchOptions>
     private let unsaved = Mutex(UnsavedSettings())
+    /// Held from reading `node.yaml` until the result is written or in force. Otherwise an older reading could replace a
+    /// newer one, and undo a lower limit.
+    private let turn = Mutex(())
 
     init(
         _ settings: Settings, limits: SendingLimits, bill: BillService, inbox: Inbox, allowance: LockedAllowance,
@@ -54,6 +57,21 @@ final class LiveSettings: LimitOperations {
 
     /// Reads `node.yaml` again, and applies the settings that can change while the node runs.
     func reload() async {
+        guard let old = turn.withLock({ _ in readAgain() }) else { return }
+        for note in await enforce(since: old) { logger.warning("\(note)") }
+    }
+
+    /// Lets `write` change the `node.yaml` of a data directory, and applies the result.
+    func edit(_ write: (String) throws(SettingsError) -> Void) async throws(AdminError) {
+        try check()
+        do { try turn.withLock { _ throws(SettingsError) in try write(data) } } catch {
+            throw AdminError(.unusable, "\(error)")
+        }
+        await reload()
+    }
+
+    /// Returns the settings that were in force; nil if they stay so.
+    private func readAgain() -> Settings? {
         var options = launchOptions.withLock(\.self)
         for (key, value) in unsavedValues { options.overrides[key.rawValue] = value }
         let new: Settings
@@ -61,20 +79,22 @@ final class LiveSettings: LimitOperations {
             new = try Settings(overrides: options.overrides, environment: options.environment, data: data)
             try new.refuseEmptyFile()
         } catch {
-            return alerts.warn(["The settings were not read again, and stay as they were: \(error)"])
+            alerts.warn(["The settings were not read again, and stay as they were: \(error)"])
+            return nil
         }
         let changed = current.changes(to: new)
         let changes = (reloadable: changed.filter { !$0.needsRestart }, others: changed.filter(\.needsRestart))
-        for note in await apply(new) { logger.warning("\(note)") }
+        let old = adopt(new)
         logger.notice("The settings were read again.", metadata: ["changed": "\(changes.reloadable.map(\.rawValue))"])
         let waiting = changes.others.map { "“\($0.rawValue)”" }
         alerts.update(
             .restartNeeded,
             waiting.isEmpty ? nil : "The change of \(waiting.inSentence) needs a restart; use `\(program) restart`.")
-        guard !changes.others.isEmpty else { return }
+        guard !changes.others.isEmpty else { return old }
         logger.warning(
             "Some settings apply only after a restart.",
             metadata: ["settings": "\(changes.others.map(\.rawValue))"])
+        return old
     }
 
     var fields: [(key: String, label: String, hint: String, value: String)] {
@@ -96,6 +116,17 @@ final class LiveSettings: LimitOperations {
 
     func change(_ values: [String: String]) async throws(AdminError) -> [String] {
         let figures = try OwnersFigures(values)
+        var (old, notes) = try turn.withLock { _ throws(AdminError) in try write(values) }
+        // A figure belongs to the new settings.
+        notes += await enforce(since: old)
+        guard let figures else { return notes }
+        if (try? await bill.enter(figures)) == nil { notes.append("The figure cannot be saved yet; check the disk.") }
+        await tellRemaining()
+        return notes
+    }
+
+    /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator.
+    private func write(_ values: [String: String]) throws(AdminError) -> (Settings, [String]) {
         var given = unsavedValues
         for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] ?? given[key] }
         let before = launchOptions.withLock(\.self)
@@ -115,24 +146,15 @@ final class LiveSettings: LimitOperations {
             notes.append("The change lasts only until the node stops: \(error)")
         }
         launchOptions.withLock { $0.forget(given.keys) }
-        // A figure belongs to the new settings.
-        notes += await apply(edit.settings)
-        guard let figures else { return notes }
-        if (try? await bill.enter(figures)) == nil { notes.append("The figure cannot be saved yet; check the disk.") }
-        await tellRemaining()
-        return notes
+        return (adopt(edit.settings), notes)
     }
 
     func save(_ change: ListChange) async throws(AdminError) {
-        try check()
-        do {
+        try await edit { data throws(SettingsError) in
             try SettingsFile.edit(Settings.Key.lists, in: data) { text throws(SettingsError) in
                 try SettingsFile.text(text, after: change)
             }
-        } catch {
-            throw AdminError(.unusable, "\(error)")
         }
-        await reload()
     }
 
     /// Returns false if the node is stopping.
@@ -149,19 +171,24 @@ final class LiveSettings: LimitOperations {
         return unsaved.withLock { $0.values(beside: file) }
     }
 
-    /// Applies new limits, and returns when they are in force.
-    /// - Returns: a sentence for each new limit that is exceeded already.
-    private func apply(_ new: Settings) async -> [String] {
+    /// Makes new settings the current ones, and returns the old ones.
+    private func adopt(_ new: Settings) -> Settings {
         let old = current
         limits.takeOver(new)
         alerts.warn(new.warnings)
 
         server.setRate(new.rate)
         inbox.post(.line(.bound(new.speedBound)))
+        return old
+    }
+
+    /// Returns when the current limits are in force.
+    /// - Returns: a sentence for each new limit that is exceeded already.
+    private func enforce(since old: Settings) async -> [String] {
         await bill.update(isForced: true)
         guard await tellRemaining() else { return [] }
         if !old.isAlike(current) { _ = await cardUpdater.renew() }
-        return new.exceeded(by: allowance.usage, since: old)
+        return current.exceeded(by: allowance.usage, since: old)
     }
 }
 

@@ -43,11 +43,7 @@ final class SourceService: SourceHost, Service {
     }
 
     func save(_ request: SourceRequest) async throws {
-        try settings.check()
-        do { try SettingsFile.save(request, in: settings.current.data) } catch {
-            throw AdminError(.unusable, "\(error)")
-        }
-        await settings.reload()
+        try await settings.edit { data throws(SettingsError) in try SettingsFile.save(request, in: data) }
     }
 
     func report(_ problem: String?) { publisher.alerts.update(.sources, problem) }

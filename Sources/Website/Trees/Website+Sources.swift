@@ -14,7 +14,7 @@ extension Website: SourceAdministration {
     }
 
     public func perform(_ request: SourceRequest) async throws -> SourceView {
-        let source = try await settingsLock.perform(for: ["sources"]) { [library] in try await library.change(request) }
+        let source = try await library.change(request)
         return try await view(of: source, as: request.name, isNew: request.source != nil)
     }
 

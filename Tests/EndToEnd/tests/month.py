@@ -5,13 +5,14 @@ import json
 import secrets
 import threading
 import time
+from contextlib import suppress
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from signal import SIGHUP
 from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
-from harness.figures import Figures
+from harness.figures import Broken, Figures
 from harness.geography import CountryTable
 from harness.mail import mailbox
 from harness.network import Asker, Folder, Network, Node, Plan, until
@@ -33,6 +34,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         notifications(network, folder, figures)
         providers_figure(node, owner, figures)
         test_mail(node, owner, figures)
+        overlapping_reloads(node, figures)
         empty_settings(node, figures)
 
 
@@ -225,6 +227,33 @@ def test_mail(node: Node, owner: Visitor, figures: Figures) -> None:
         figures.expect("mails of the command and the button", found, [("anna@example.org", "Potluck on attic:")] * 2)
         notify("nobody")
         until(30, lambda: "550" in node.command("notify").stderr, "the command says that the mail is refused")
+
+
+def overlapping_reloads(node: Node, figures: Figures) -> None:
+    settings = node.data / "node.yaml"
+    others = [line for line in settings.read_text().splitlines() if not line.startswith(("share:", "notify:"))]
+
+    def reload(share: str, comments: int = 0) -> None:
+        settings.with_suffix(".new").write_text("\n".join([*["#"] * comments, *others, f"share: {share}", ""]))
+        settings.with_suffix(".new").replace(settings)
+        node.process.send_signal(SIGHUP)
+
+    def share() -> int:
+        return node.ask("status")["share"] // 1_000_000
+
+    # A long file takes long to read, so that a short one could overtake it.
+    reload("700MB", comments=100_000)
+    taken = until(60, lambda: share() == 700, "a long file is read")
+    shares = set()
+    for part in 0.3, 0.45, 0.6, 0.75:
+        reload("800MB", comments=100_000)
+        time.sleep(part * taken)
+        reload("500MB")
+        time.sleep(taken)
+        with suppress(Broken):
+            until(10 + 2 * taken, lambda: share() == 500, "the later share applies")
+        shares.add(share())
+    figures.expect("shares after two reloads at once, in MB", shares, {500})
 
 
 def empty_settings(node: Node, figures: Figures) -> None:
