@@ -84,6 +84,18 @@ public final class Library: Sendable {
         return value
     }
 
+    /// Like `transact`, for a change that only ends claims, and names them in `Transaction.heldWithdrawals`. While the gate is
+    /// closed, it ends them for this node's readers. The postings and the bytes stay, since newer records may have other
+    /// claims on them.
+    func withdrawing<Value: Sendable>(
+        changingPaths: Bool = false, _ body: @escaping @Sendable (inout Transaction) throws -> Value
+    ) async throws -> Value {
+        do { try await gate.pass() } catch  where gate.isClosed {
+            return try await store.transact(changingPaths: changingPaths, isHeld: true, body).value
+        }
+        return try await transact(changingPaths: changingPaths, body)
+    }
+
     // MARK: Work in the background
 
     /// Does what has become due, and what a crash or a failure has left undone. Call it every few seconds.

@@ -208,6 +208,8 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return [ClaimView(.link, account: nil, name: posting.name, link: snapshot.link(to: posting))]
     }
 
+    var holdsWithdrawals: Bool { false }
+
     func withdraw(_ file: FileID, as request: WithdrawalRequest) -> [ClaimView] {
         state.withLock { $0.withdrawn.append(file) }
         return []

@@ -26,7 +26,7 @@ extension Library: PublishingOperations {
 
     public func withdraw(_ file: FileID, as request: WithdrawalRequest) async throws -> [ClaimView] {
         let snapshot = try await node.current()
-        return try await transact { change in
+        return try await withdrawing { change in
             let (before, now) = (change.records, change.now)
             let meant = try change.liveClaims(on: file).filter { request.ends(ClaimView($0, before, snapshot)) }
             guard !meant.isEmpty || request.endsEverything else {
@@ -34,6 +34,9 @@ extension Library: PublishingOperations {
                     .gone, "This name has ended already; `\(program) show \(file)` lists the file's other names.")
             }
             for claim in meant { try change.withdraw(claim) }
+            change.heldWithdrawals? +=
+                request.endsEverything
+                ? [HeldWithdrawal(ofAllClaimsOn: file, at: now)] : meant.map { HeldWithdrawal(of: $0, at: now) }
             change.markedFiles = [file]
             // An episode takes its image and its replaced files with it.
             let others = change.records.publications.changes.compactMap { $0.old?.claim }.filter {
@@ -42,6 +45,8 @@ extension Library: PublishingOperations {
             return (meant.sorted { $0.since < $1.since } + others).map { ClaimView($0, before, snapshot) }
         }
     }
+
+    public var holdsWithdrawals: Bool { gate.isClosed }
 
     /// The earliest first.
     func liveClaims(on file: FileID) async throws -> [Claim] {

@@ -11,6 +11,8 @@ struct Transaction {
     private(set) var changedFiles: Set<FileID> = []
     /// Further files that the reconciler has to look at, even after a crash.
     var markedFiles: Set<FileID> = []
+    /// Nil unless the node is waiting for newer records.
+    var heldWithdrawals: [HeldWithdrawal]?
 
     init(_ records: Records, in database: Database, at now: WallTime) {
         (self.records, self.database, self.now) = (records, database, now)

@@ -1,8 +1,8 @@
 import Operations
 import Synchronization
 
-/// Keeps a restored node from changing anything, and from trusting its passwords and tokens, until it knows that its records
-/// are the newest.
+/// Keeps a restored node from changing its postings, and from trusting its passwords and tokens, until it knows that its
+/// records are the newest.
 public final class CatchUpGate: Sendable {
     public enum State: Equatable, Sendable {
         case open
@@ -24,6 +24,7 @@ public final class CatchUpGate: Sendable {
     }
 
     public var isOpen: Bool { state == .open }
+    var isClosed: Bool { if case .closed = state { true } else { false } }
 
     public func pass() async throws {
         let end = ContinuousClock.now + Self.patience

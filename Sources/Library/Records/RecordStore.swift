@@ -27,6 +27,7 @@ final class RecordStore: Sendable {
     private let records: Mutex<Records>
     private let index: Mutex<ClaimIndex>
     private let marks: Mutex<Marks>
+    private let hasHeldWithdrawals: Mutex<Bool>
 
     init(
         reading stored: Database, through database: any DatabaseAccess, trees: Trees,
@@ -40,6 +41,7 @@ final class RecordStore: Sendable {
         self.records = Mutex(records)
         self.index = Mutex(index)
         marks = Mutex(Marks(open: Dictionary(uniqueKeysWithValues: unreconciled.map { ($0, 0) })))
+        hasHeldWithdrawals = Mutex(try stored.setting(Database.heldWithdrawalsKey) != nil)
     }
 
     var current: Records { records.withLock { $0 } }
@@ -64,25 +66,34 @@ final class RecordStore: Sendable {
         }
     }
 
+    /// - Parameter isHeld: whether this is a withdrawal that is made although the gate is closed.
     @discardableResult
     func transact<Value: Sendable>(
-        changingPaths: Bool = false, _ body: @escaping @Sendable (inout Transaction) throws -> Value
+        changingPaths: Bool = false, isHeld: Bool = false,
+        _ body: @escaping @Sendable (inout Transaction) throws -> Value
     ) async throws -> (value: Value, files: Set<FileID>) {
-        try await gate.pass()
+        if !isHeld { try await gate.pass() }
         return try await database.perform { database in
             try changingPaths
-                ? self.trees.change { try self.commit(in: database, body) } : self.commit(in: database, body)
+                ? self.trees.change { try self.commit(in: database, isHeld: isHeld, body) }
+                : self.commit(in: database, isHeld: isHeld, body)
         }
     }
 
-    private func commit<Value>(in database: Database, _ body: (inout Transaction) throws -> Value) throws -> (
-        value: Value, files: Set<FileID>
-    ) {
+    private func commit<Value>(in database: Database, isHeld: Bool = false, _ body: (inout Transaction) throws -> Value)
+        throws -> (value: Value, files: Set<FileID>)
+    {
         var transaction = Transaction(current, in: database, at: now())
+        transaction.heldWithdrawals = isHeld ? [] : nil
         let done = marks.withLock { $0.done }
         let (value, entries) = try database.atomically {
             let value = try body(&transaction)
             try transaction.writeRecords()
+            if let held = transaction.heldWithdrawals {
+                try database.add(held)
+            } else if hasHeldWithdrawals.withLock(\.self) {
+                try database.set(nil, for: Database.heldWithdrawalsKey)
+            }
             try database.mark(done, asReconciled: true)
             try database.mark(transaction.files, asReconciled: false)
             return (
@@ -92,6 +103,7 @@ final class RecordStore: Sendable {
                 }
             )
         }
+        hasHeldWithdrawals.withLock { $0 = isHeld }
         let files = transaction.files
         marks.withLock { marks in
             marks.changeCount += 1

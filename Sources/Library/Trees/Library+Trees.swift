@@ -61,7 +61,11 @@ extension Library {
     public func apply(_ tree: TreeChange) async throws -> TreeView {
         let snapshot = try await node.current()
         let lost = Set(tree.files.values.filter { !snapshot.isWhole(here: $0) })
-        return try await transact(changingPaths: true) { try self.write(tree, lost: lost, snapshot, in: &$0) }
+        let body: @Sendable (inout Transaction) throws -> TreeView = {
+            try self.write(tree, lost: lost, snapshot, in: &$0)
+        }
+        let onlyWithdraws = tree.files.isEmpty && (!tree.deletes || tree.keeps == .zero)
+        return try await onlyWithdraws ? withdrawing(changingPaths: true, body) : transact(changingPaths: true, body)
     }
 
     /// Lets a path take the place of a link.
@@ -130,6 +134,10 @@ extension Library {
             try change.measureTree(of: name)
         }
         if tree.deletes, tree.keeps == .zero {
+            for old in change.heldWithdrawals == nil ? [] : unlisted {
+                guard let claim = try change.liveClaim(on: old.file, at: old.path, of: name) else { continue }
+                change.heldWithdrawals?.append(HeldWithdrawal(of: claim, at: now))
+            }
             view.deleted += Set(try database.endKeptFiles(of: name, in: tree.folder.path, at: now)).count {
                 tree.files[$0] == nil
             }

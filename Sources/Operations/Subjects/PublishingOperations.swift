@@ -14,6 +14,9 @@ public protocol PublishingOperations: Sendable {
 
     /// Ends claims, and withdraws the file if none is left. Returns them once that is on disk.
     func withdraw(_ file: FileID, as request: WithdrawalRequest) async throws -> [ClaimView]
+
+    /// Whether a withdrawal reaches other nodes only after this one has caught up with its newer records.
+    var holdsWithdrawals: Bool { get }
 }
 
 /// What a post has made.
@@ -85,6 +88,7 @@ extension NodeOperations {
         let remaining = question.endsEverything ? [] : try await publishing.claims(on: view.id)
         if !remaining.isEmpty { view = WithdrawnView(id: view.id, name: view.name, holders: 0, remaining: remaining) }
         view.ended = ended.isEmpty ? nil : ended
+        view.isHeld = publishing.holdsWithdrawals ? true : nil
         return view
     }
 }

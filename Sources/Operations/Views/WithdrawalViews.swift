@@ -41,4 +41,6 @@ public struct WithdrawnView: Codable, Equatable, Sendable {
     public var ended: [ClaimView]?
     /// The claims for which the file stays posted; nil if there are none.
     public var remaining: [ClaimView]?
+    /// True if this node was restored, and tells the other nodes only when it has caught up; nil otherwise.
+    public var isHeld: Bool?
 }

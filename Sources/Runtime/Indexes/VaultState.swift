@@ -2,6 +2,7 @@ import CoreFoundation
 import Foundation
 import Glibc
 import Indexes
+import Library
 import Logging
 import Operations
 import Primitives
@@ -77,7 +78,10 @@ struct VaultState: Codable, Equatable, Sendable {
             }
             (state.readAt, state.isKeptElsewhere) = (note.readAt.milliseconds, true)
             try LocalNode.raiseSpent(to: note.bound, in: database, settings)
-            try database.catchUp(with: newer) { try state.save(in: database) }
+            try database.catchUp(with: newer) {
+                try database.repeatHeldWithdrawals()
+                try state.save(in: database)
+            }
         }
         logger.notice("Caught up with newer records.", metadata: ["of": "\(note.readAt.iso8601)"])
         return state

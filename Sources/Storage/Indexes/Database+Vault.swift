@@ -59,8 +59,10 @@ private struct VaultTable {
         // The others are about one disk, or one copy of the node.
         VaultTable(
             name: "settings", order: "key",
-            rows: "key NOT IN ('files.mark', 'diskScan', 'storeKeeper', 'notified', '\(Database.vaultKey)')",
-            merging: .overwritten),
+            rows: """
+                key NOT IN ('files.mark', 'diskScan', 'storeKeeper', 'notified', '\(Database.vaultKey)',
+                    '\(Database.heldWithdrawalsKey)')
+                """, merging: .overwritten),
     ]
 }
 
@@ -111,6 +113,8 @@ public struct VaultRecords: Sendable {
 extension Database {
     /// The setting that says what this copy of the node knows of its vault.
     public static let vaultKey = "vault"
+    /// The setting that says what this copy has withdrawn while it was waiting for a newer vault.
+    public static let heldWithdrawalsKey = "heldWithdrawals"
 
     /// Makes a new database of a vault's records.
     /// - Returns: the vault's files, by their paths in the data directory.

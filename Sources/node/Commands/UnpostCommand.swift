@@ -176,6 +176,11 @@ struct UnpostCommand: AsyncParsableCommand {
             ", with its other \($0.count == 1 ? "link" : "links") \(HumanReadable.names($0))"
         }
         let withdrawn = "“\(view.name)” is withdrawn\(links ?? "")"
+        guard view.isHeld != true else {
+            return
+                "\(withdrawn). This node no longer serves it. Other nodes delete their copies when this one has caught "
+                + "up; `\(program) status\(option)` says what it waits for."
+        }
         let drop =
             HumanReadable.count(view.holders, "other node deletes its copy", "other nodes delete their copies")
             + absence(view)

@@ -213,6 +213,73 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
         figures.expect(f"the backup counts after {''.join(options) or '`take-over`'}", found, (404, 0, 0))
 
 
+def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures) -> None:
+    node, *members = nodes
+    publisher, backup = Publisher(node, folder, "--wait"), str(folder / "old.tar")
+    links = publisher.links
+    publisher.begin()
+    publisher.post("shared.bin")
+    publisher.post("also-later.bin")
+    write(folder / "manual" / "draft.pdf", LENGTH)
+    node.succeed("post", "--wait", "--as", "docs/drafts/", str(folder / "manual"))
+    links["draft.pdf"] = f"{node.url}/docs/drafts/draft.pdf"
+    publisher.post("wrong.mp3", "--as", "show/episode.mp3", "--title", "Corrected")
+    wait_until_saved(node, 2)
+    node.succeed("backup", backup)
+    publisher.go_on()
+    publisher.post("right.mp3", "--as", "show/episode.mp3", "--correction")
+    for name in "shared.bin", "also-later.bin":
+        node.succeed("post", "--wait", "--as", f"show/second-{name}", str(folder / name))
+        links[f"second-{name}"] = f"{node.url}/show/second-{name}"
+    wait_until_saved(node, 2)
+
+    def served(*names: str) -> list[str]:
+        return [name for name in names if Reading(links[name]).finish().status == 200]
+
+    def feed() -> str:
+        # The node starts again when it catches up.
+        with suppress(OSError):
+            return Visitor(node).request("GET", "/show/feed.xml").text
+        return ""
+
+    erase(node)
+    for member in members:
+        member.stop()
+    node.succeed("restore", "--used", "1GB", backup)
+    start(node)
+    ended = ["plain.bin", "withdrawn.bin", "also-later.bin", "wrong.mp3", "draft.pdf"]
+    figures.expect("without members, it serves the backup's files", (served(*ended) == ended, "Corrected" in feed()), (True, True))
+    said = node.succeed("unpost", *(links[name] for name in ended[:3]), "show/episode.mp3")
+    figures.expect("  `unpost` says that the others learn of it later", said.count("when this one has caught up"), 4)
+    node.succeed("unpost", "docs/drafts/")
+    node.succeed("unpost", "--only", links["shared.bin"])
+    figures.expect("  served after `unpost`", (served(*ended, "shared.bin"), "Corrected" in feed()), ([], False))
+    node.kill()
+    start(node)
+    figures.expect("  and after a crash", served(*ended, "one.mp3"), ["one.mp3"])
+
+    for member in members:
+        start(member)
+    until(TIMEOUT, lambda: "Second" in feed() and not node.troubles("outdated"), "it has caught up")
+    kept = ["one.mp3", "two.mp3", "2.0/app.tgz", "later-secret.bin", "right.mp3"]
+    until(TIMEOUT, lambda: served(*kept) == kept, "the later files are back")
+    figures.expect("served after it has caught up", served(*ended, "second-also-later.bin"), [])
+    figures.expect("  the corrected episode is in the feed", "Corrected" in feed(), True)
+    shared = Reading(links["second-shared.bin"]).finish().outcome((folder / "shared.bin").read_bytes())
+    figures.expect("  a later name of bytes that lost only one name", shared, "right")
+
+    def copied() -> set[str]:
+        files = [file for member in members for file in member.ask("list") if file["standing"] == "offered"]
+        return {file["id"] for file in files} & {links[name].split("/")[4] for name in ended[:4]}
+
+    until(TIMEOUT, lambda: not copied(), "the members have withdrawn their copies")
+    node.succeed("post", "--wait", str(folder / "plain.bin"))
+    wait_until_saved(node, 2)
+    node.stop()
+    start(node)
+    figures.expect("  a file that is posted again stays", served("plain.bin"), ["plain.bin"])
+
+
 def beside_trial(nodes: list[Node], folder: Path, figures: Figures) -> None:
     node, *_ = nodes
     publisher, backup = Publisher(node, folder, "--wait"), str(folder / "trial.tar")
@@ -327,6 +394,7 @@ def with_source(nodes: list[Node], folder: Path, figures: Figures) -> None:
 PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
     "The recovery key": (with_key, 5),
     "An older backup": (from_backup, 3),
+    "Withdrawals while the node waits for its vault": (withdrawals_while_waiting, 3),
     "A backup is tried out": (beside_trial, 3),
     "Files without copies": (without_copies, 2),
     "A folder as a source": (with_source, 2),
