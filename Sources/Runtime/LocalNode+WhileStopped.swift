@@ -71,14 +71,14 @@ extension LocalNode {
     /// - Throws: a sentence for the operator. In that case, nothing has changed.
     @discardableResult
     public static func setLimits(
-        _ wishes: [String: String], in data: String, environment: [String: String]
+        _ given: [String: String], in data: String, environment: [String: String]
     ) throws -> [String] {
-        let figures = try OwnersFigures(wishes)
-        let wishes = wishes.compactMap { name, value in Settings.Key(rawValue: name).map { ($0, value) } }
+        let figures = try OwnersFigures(given)
+        let wishes = given.compactMap { name, value in Settings.Key(rawValue: name).map { ($0, value) } }
         let launchOptions = Settings.LaunchOptions(environment: environment)
         let edit = try SettingsEdit(Dictionary(uniqueKeysWithValues: wishes), in: data, launchOptions)
         if let figures { try enter(figures, edit.settings) }
-        try edit.write()
+        guard try edit.write() else { return try setLimits(given, in: data, environment: environment) }
         return wishes.map(\.0).compactMap(launchOptions.advice).sorted()
     }
 

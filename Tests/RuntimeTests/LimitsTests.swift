@@ -183,4 +183,23 @@ struct LimitsTests {
         }
         #expect(error?.description.contains("cannot be read") == true)
     }
+
+    @Test func `a command keeps an edit by hand that comes while it changes the file`() throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "potluck-edit-\(UUID())")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let (data, file) = (folder.path(percentEncoded: false), folder.appending(path: "node.yaml"))
+        try Data("allowance: 10GB/month\n".utf8).write(to: file)
+
+        let edit = try SettingsEdit([Settings.Key.share: "5GB"], in: data, Settings.LaunchOptions(environment: [:]))
+        try Data("allowance: 8GB/month\n".utf8).write(to: file)
+        #expect(try !edit.write())
+
+        try SettingsFile.edit(Settings.Key.daily, in: data) { text in
+            try? Data("allowance: 6GB/month\n".utf8).write(to: file)
+            return text + "daily: 1GB\n"
+        }
+        #expect(try String(contentsOf: file, encoding: .utf8) == "allowance: 6GB/month\ndaily: 1GB\n")
+        #expect(try FileManager.default.contentsOfDirectory(atPath: data) == ["node.yaml"])
+    }
 }

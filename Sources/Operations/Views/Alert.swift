@@ -147,7 +147,7 @@ extension Alert.Kind {
         case .proxySilent: "The proxy sends the addresses of its readers now."
         case .proxyPaths: "The proxy no longer changes paths."
         case .proxyBuffering: "The proxy no longer buffers whole files."
-        case .settings: "No setting is too small any more."
+        case .settings: "The settings are in order again."
         case .locations: "The location data for IP addresses can be read again."
         case .certificate: "There is a valid certificate for https."
         case .networkNameCertificate: "There is a valid certificate for the network's name."

@@ -4,6 +4,7 @@ struct SettingsEdit {
     let text: String
     /// The resulting settings. Unchanged ones may have values from the command line or the environment.
     let settings: Settings
+    private let before: String
 
     /// - Parameter launchOptions: the settings that the node was started with, from the command line and the
     ///   environment.
@@ -28,10 +29,11 @@ struct SettingsEdit {
             file: try SettingsFile(yaml: text, path: path))
         layers.changed = Set(wishes.keys)
         settings = try Settings(layers, data: data)
-        self.text = text
+        (self.text, self.before) = (text, before)
     }
 
-    func write() throws(SettingsError) { try SettingsFile.replace(in: settings.data, with: text) }
+    /// Returns false, without a change, if somebody has edited the file since it was read.
+    func write() throws(SettingsError) -> Bool { try SettingsFile.replace(before, in: settings.data, with: text) }
 }
 
 extension Settings.LaunchOptions {

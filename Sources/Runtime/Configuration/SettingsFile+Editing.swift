@@ -7,11 +7,13 @@ extension SettingsFile {
         throws(SettingsError)
     {
         let path = data + "/" + name
-        guard let before = text(atPath: path), let after = try change(before) else {
-            throw SettingsError(
-                path, "the file's layout keeps commands from changing “\(key.rawValue)”; edit the file by hand")
+        while true {
+            guard let before = text(atPath: path), let after = try change(before) else {
+                throw SettingsError(
+                    path, "the file's layout keeps commands from changing “\(key.rawValue)”; edit the file by hand")
+            }
+            if try replace(before, in: data, with: after) { return }
         }
-        try replace(in: data, with: after)
     }
 
     /// Writes the setting anew, with a line for each part. Comments on lines of their own stay. Nil if the result

@@ -13,20 +13,26 @@ extension Settings {
             overrides[Key.allowance.rawValue] != nil || !hasEmptyFile(in: data),
             let changed = SettingsFile.text(text, saying: inFile(overrides))
         else { return false }
-        return changed == text || (try? SettingsFile.replace(in: data, with: changed)) != nil
+        return changed == text || (try? SettingsFile.replace(text, in: data, with: changed)) == true
     }
 }
 
 extension SettingsFile {
     /// Replaces the file as a whole, so that a full disk cannot leave half of it, and keeps its permissions. If its path
     /// is a symbolic link, the file that the link leads to is replaced.
-    static func replace(in data: String, with text: String) throws(SettingsError) {
-        let url = URL(filePath: data + "/" + name).resolvingSymlinksInPath()
-        let path = url.path(percentEncoded: false)
+    /// - Returns: false, without a change, if the file no longer has the text `old`, because somebody has edited it.
+    static func replace(_ old: String, in data: String, with new: String) throws(SettingsError) -> Bool {
+        let path = URL(filePath: data + "/" + name).resolvingSymlinksInPath().path(percentEncoded: false)
         let mode = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] ?? 0o644
+        let draft = "\(path).\(getpid())"
+        defer { unlink(draft) }
         do {
-            try Data(text.utf8).write(to: url, options: .atomic)
-            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
+            // The wait for the disk comes before the comparison, so that hardly any time is left for an edit after it.
+            try Data(new.utf8).write(to: URL(filePath: draft), options: .atomic)
+            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: draft)
+            guard text(atPath: path) == old else { return false }
+            guard rename(draft, path) == 0 else { throw POSIXError(.EIO) }
+            return true
         } catch {
             throw SettingsError(path, "the file cannot be written; check its owner and permissions")
         }

@@ -46,12 +46,12 @@ final class LiveSettings: LimitOperations {
     private var data: String { current.data }
 
     /// Throws a sentence for the operator if the node could not start again with the present settings.
-    func check() throws(AdminError) {
+    func check(orSay outcome: String = "The node goes on running, since it could not start again") throws(AdminError) {
         let options = launchOptions.withLock(\.self)
         do {
             try Settings(overrides: options.overrides, environment: options.environment, data: data).refuseEmptyFile()
         } catch {
-            throw AdminError(.conflict, "The node goes on running, since it could not start again: \(error)")
+            throw AdminError(.conflict, "\(outcome): \(error)")
         }
     }
 
@@ -63,7 +63,7 @@ final class LiveSettings: LimitOperations {
 
     /// Lets `write` change the `node.yaml` of a data directory, and applies the result.
     func edit(_ write: (String) throws(SettingsError) -> Void) async throws(AdminError) {
-        try check()
+        try check(orSay: "Nothing was changed, since the settings have a mistake")
         do { try turn.withLock { _ throws(SettingsError) in try write(data) } } catch {
             throw AdminError(.unusable, "\(error)")
         }
@@ -116,7 +116,9 @@ final class LiveSettings: LimitOperations {
 
     func change(_ values: [String: String]) async throws(AdminError) -> [String] {
         let figures = try OwnersFigures(values)
-        var (old, notes) = try turn.withLock { _ throws(AdminError) in try write(values) }
+        var (old, notes) = try turn.withLock { _ throws(AdminError) in
+            while true { if let outcome = try write(values) { return outcome } }
+        }
         // A figure belongs to the new settings.
         notes += await enforce(since: old)
         guard let figures else { return notes }
@@ -125,8 +127,9 @@ final class LiveSettings: LimitOperations {
         return notes
     }
 
-    /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator.
-    private func write(_ values: [String: String]) throws(AdminError) -> (Settings, [String]) {
+    /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator; nil if
+    /// somebody has edited the file meanwhile.
+    private func write(_ values: [String: String]) throws(AdminError) -> (Settings, [String])? {
         var given = unsavedValues
         for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] ?? given[key] }
         let before = launchOptions.withLock(\.self)
@@ -138,7 +141,7 @@ final class LiveSettings: LimitOperations {
         }
         var notes = given.keys.compactMap(before.advice).sorted()
         do {
-            try edit.write()
+            guard try edit.write() else { return nil }
             unsaved.withLock { $0 = UnsavedSettings() }
         } catch {
             let file = try? SettingsFile(directory: data)
