@@ -112,6 +112,9 @@ public final class Library: Sendable {
         await background.attempt("read the durations of episodes") { try await examineRemaining() }
     }
 
+    /// Withdraws the files whose claims have ended while the gate was closed. If that fails, `maintain` tries again.
+    public func completeHeldWithdrawals() async { try? await reconciler.catchUp() }
+
     /// Removes what has ended. Readers notice nothing of it, so it may run rarely.
     public func tidy() async throws {
         let now = now()

@@ -50,7 +50,8 @@ extension Library {
 
     func saveDeniedContents() async throws {
         let unsaved = contents.known.filter { known in read { $0.deniedContents[known.key] != known } }
-        guard !unsaved.isEmpty else { return }
+        // The denial itself is in force. `maintain` saves the rest once the gate is open.
+        guard !unsaved.isEmpty, !gate.isClosed else { return }
         try await change { records in for known in unsaved { records.deniedContents.save(known) } }
     }
 }

@@ -102,6 +102,7 @@ extension Library {
         let wanted = tree.files.filter { !same.contains($0.key) }
         var view = TreeView(link: "\(snapshot.siteURL(of: name))/\(TreePath.encoded("\(tree.folder)"))/")
         view.remark = snapshot.remark(onName: name)
+        view.isHeld = change.heldWithdrawals == nil ? nil : true
         var sent: [FileID: Claim] = [:]
         for file in Set(wanted.values).subtracting(lost) {
             sent[file] = try change.liveClaims(on: file).first { $0.kind == .path && $0.owner.account == name }

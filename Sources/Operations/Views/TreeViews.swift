@@ -95,6 +95,8 @@ public struct TreeView: Codable, Equatable, Sendable {
     public var others = 0
     /// Says why the link does not have the network's name.
     public var remark: String?
+    /// See `WithdrawnView.isHeld`.
+    public var isHeld: Bool?
 
     public init(link: String) { self.link = link }
 }

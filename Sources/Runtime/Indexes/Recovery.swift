@@ -67,6 +67,7 @@ final class Recovery: RecoveryOperations {
         guard ![.asking, .outdated].contains(vault.context.library.gate.state) else { throw AdminError.catchingUp }
         let wasHeld = !vault.context.library.gate.isOpen || vault.shared.withLock(\.saved.isRestored)
         await vault.becomeCurrent()
+        if vault.context.library.gate.isOpen { await vault.context.library.completeHeldWithdrawals() }
         let urls = try await buckets.takeOver()
         guard wasHeld || !urls.isEmpty else {
             throw AdminError(

@@ -133,7 +133,7 @@ extension VaultService {
             "This node was restored or copied, and has not caught up. "
             + (failure.map { "\($0)" } ?? cause)
             + " Files that you have withdrawn may be back, and its paths, feeds, passwords and tokens may be as they were \(time)"
-            + (isHeld ? ", so nobody can sign in, and it takes no changes except `\(program) unpost`" : "")
+            + (isHeld ? ", so nobody can sign in, and files can be withdrawn, but not posted" : "")
             + ". It keeps asking; to go on with these records, run `\(program) take-over`."
         context.library.gate.state = isHeld ? .closed(sentence) : .open
         context.alerts.raise(.outdated, sentence)

@@ -14,7 +14,8 @@ struct UnpostCommand: AsyncParsableCommand {
 
             With a link, an ID or a file's name, this ends everything that has the same content, also the episodes and \
             paths of accounts. With account/name, it ends that content in this account, and in no other. With --only, it \
-            ends just the name that you give. On a terminal, it asks before it ends more than you have named.
+            ends just the name that you give. On a terminal, it asks before it ends more than you have named. An episode \
+            always takes its image and the files that corrections have replaced with it.
 
             If this node has left a network, the members there are not told; they delete their copies when this node \
             joins that network again.
@@ -35,6 +36,10 @@ struct UnpostCommand: AsyncParsableCommand {
     var only = false
 
     @OptionGroup var commonOptions: CommonOptions
+
+    private static let heldRemark =
+        "This node was restored, and has not caught up yet. Until it has, other nodes keep their copies, and `\(program) list` "
+        + "still shows what you have withdrawn. Files that you have posted since the backup, also corrections, come back then."
 
     func run() async throws {
         let daemon = try commonOptions.data.daemon()
@@ -57,6 +62,7 @@ struct UnpostCommand: AsyncParsableCommand {
             if commonOptions.json, !withdrawn.isEmpty { try Terminal.printJSON(withdrawn) }
             throw error
         }
+        if withdrawn.contains(where: { $0.isHeld == true }) { Terminal.remark(Self.heldRemark) }
         guard commonOptions.json else { return }
         // One file is printed as an object, for compatibility with versions that accepted only one.
         if meant.count == 1 {
@@ -130,6 +136,7 @@ struct UnpostCommand: AsyncParsableCommand {
                     + "unless the same content has another name here."
             )
         }
+        if view.isHeld == true { Terminal.remark(Self.heldRemark) }
         return true
     }
 
@@ -176,11 +183,7 @@ struct UnpostCommand: AsyncParsableCommand {
             ", with its other \($0.count == 1 ? "link" : "links") \(HumanReadable.names($0))"
         }
         let withdrawn = "“\(view.name)” is withdrawn\(links ?? "")"
-        guard view.isHeld != true else {
-            return
-                "\(withdrawn). This node no longer serves it. Other nodes delete their copies when this one has caught "
-                + "up; `\(program) status\(option)` says what it waits for."
-        }
+        guard view.isHeld != true else { return "\(withdrawn) here." }
         let drop =
             HumanReadable.count(view.holders, "other node deletes its copy", "other nodes delete their copies")
             + absence(view)

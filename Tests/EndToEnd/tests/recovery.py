@@ -207,7 +207,10 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
         node.succeed("restore", "--used", "1GB", *options, backup)
         start(node)
         if not members_run:
+            node.succeed("unpost", publisher.links["plain.bin"])
             node.succeed("take-over")
+            offered = [file["name"] for file in node.ask("list") if file["standing"] == "offered"]
+            figures.expect("`take-over` completes a withdrawal", "plain.bin" in offered, False)
         time.sleep(3)
         found = publisher.token_status("revoked"), node.command("post", backup).returncode, len(node.troubles("outdated"))
         figures.expect(f"the backup counts after {''.join(options) or '`take-over`'}", found, (404, 0, 0))
@@ -249,9 +252,11 @@ def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures)
     start(node)
     ended = ["plain.bin", "withdrawn.bin", "also-later.bin", "wrong.mp3", "draft.pdf"]
     figures.expect("without members, it serves the backup's files", (served(*ended) == ended, "Corrected" in feed()), (True, True))
-    said = node.succeed("unpost", *(links[name] for name in ended[:3]), "show/episode.mp3")
-    figures.expect("  `unpost` says that the others learn of it later", said.count("when this one has caught up"), 4)
-    node.succeed("unpost", "docs/drafts/")
+    outcomes = [node.command("unpost", *words) for words in ([links[name] for name in ended[:3]], ["show/episode.mp3"], ["docs/drafts/"])]
+    found = {(outcome.returncode, "has not caught up" in outcome.stderr) for outcome in outcomes}
+    figures.expect("  `unpost` works, and says that the others wait", found, {(0, True)})
+    found = node.command("deny", "--legal", links["secret-name.bin"]).returncode, Reading(links["secret-name.bin"]).finish().status
+    figures.expect("  a legal denial", found, (0, 451))
     node.succeed("unpost", "--only", links["shared.bin"])
     figures.expect("  served after `unpost`", (served(*ended, "shared.bin"), "Corrected" in feed()), ([], False))
     node.kill()
