@@ -22,7 +22,6 @@ from harness.network import (
     Plan,
     allow_descriptors,
     sha256,
-    until,
 )
 from harness.nginx import Nginx
 from harness.service import PUBLISHER, Service, plans, publisher_kind, show_process
@@ -87,9 +86,7 @@ def redirects(network: Network, nginx: dict[str, Nginx], authority: Authority, f
     readers = load.redirected_readers(network, list(files))
     figures.figure("files; readers' addresses", f"{len(files):,}; {len({address for _, address in readers}):,}")
     links = Load(folder.path / "links", readers)
-    # wrk follows no redirect. Until the holders' reports have shown that, the node takes their lines for full.
-    settled = until(30, lambda: links.run(node).not_redirected == 0, "the node redirects all requests")
-    figures.figure("all requests are redirected after", seconds(settled))
+    figures.figure("all requests are redirected after", seconds(links.settle(node)))
     for scheme, other in nginx.items():
         if scheme in PARTS:
             figures.heading(f"Redirects over {scheme}, on kept connections")

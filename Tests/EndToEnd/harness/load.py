@@ -87,6 +87,10 @@ class Load:
         self.file = file
         file.write_text("".join(f"{urlsplit(link).path} {address}\n" for link, address in readers))
 
+    def settle(self, node: Node) -> float:
+        """wrk follows no redirect. Until the holders' reports have shown that, the node takes their lines for full."""
+        return until(30, lambda: self.run(node).not_redirected == 0, "the node redirects all requests")
+
     def run(
         self, server: Node | Nginx, scheme: str = "http", connection: str = "keep-alive",
         during: Callable[[], object] = lambda: time.sleep(SECONDS),

@@ -265,6 +265,7 @@ def busy(program: str, folder: Path, figures: Figures) -> None:
             links = list(load.publish(network, folder, 50))
             requests = load.Load(folder / "links", load.redirected_readers(network, links))
             os.sync()
+            requests.settle(node)
             before = report_load("before", [requests.run(node) for _ in range(load.ROUNDS)], figures)
             started = time.monotonic()
             result = requests.run(node, during=lambda: list(post_all(node, files, REPLICAS)))

@@ -46,6 +46,7 @@ def table(program: str, folder: Path, figures: Figures) -> None:
             requests = load.Load(path / "links", load.redirected_readers(network, list(files)))
             members = bring_news(node, size - HOLDERS, port, figures)
             report_idle(node, figures)
+            requests.settle(node)
             results = [requests.run(node, during=lambda: time.sleep(load.SECONDS / 2)) for _ in range(load.ROUNDS)]
             load.report("redirects", results, figures)
             times = [timed(program, "status", "--data", node.data) for _ in range(load.ROUNDS)]
