@@ -156,8 +156,7 @@ extension NetworkTests {
                     "memory of \(node.name), before, after, at its height:",
                     "\(ByteCount(memoryBefore[index].resident)), \(ByteCount(after[index].resident)), "
                         + "\(ByteCount(after[index].peak))")
-                // The kernel may drop the program's pages at any time, so only a peak can be compared with a peak.
-                #expect(after[index].peak <= memoryBefore[index].peak + memoryLimit)
+                #expect(after[index].peak <= memoryBefore[index].resident + memoryLimit)
             }
             for node in stage.network.nodes {
                 let status = await node.stop()
