@@ -71,6 +71,18 @@ struct SpeedTests {
         #expect(sentFar(in: 5, reporting: 1) > 0)
     }
 
+    @Test func `a small transfer at the holder does not make a flood of requests count again`() {
+        var router = router(near: line(100), far: line(100))
+        let far = (1...12).map { second in
+            let now = Table.now + .seconds(second)
+            let copy = second < 6 ? LineLoad.idle : LineLoad(downloads: 1, backlog: .kibibytes(100))
+            let report = LineReport(speed: .measured(.megabits(100)), load: copy)
+            router.apply(.node(Table.node(2, Table.berlin, line: KnownLine(report, at: now))))
+            return (0..<20).count { router.decide(reader, at: now + .milliseconds(50 * $0)).chosen == Table.id(3) }
+        }
+        #expect(far[0] > 0 && far[4...].allSatisfy { $0 == 0 }, "\(far)")
+    }
+
     @Test(arguments: [(10, 6), (500, 3)])
     func `readers behind one address count, and a flood of requests does not`(gap: Int, far: Int) {
         var (router, reader) = (router(near: line(1), far: line(1)), reader)

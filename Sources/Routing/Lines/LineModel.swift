@@ -37,6 +37,8 @@ struct LineModel: Sendable {
     private var updatedAt: Instant
     /// The last readers that were sent to the holder, whom a report may not include yet.
     private var underWay = (load: Load(), since: Instant.zero)
+    /// What all readers who were sent to the holder since its report have asked for, whether or not they arrive.
+    private var requested: (bytes: Double, since: Instant)
     private var turnout = Turnout()
 
     /// How long a redirected reader takes to appear in a report.
@@ -60,9 +62,11 @@ struct LineModel: Sendable {
         own = Load(
             downloads: Double(report.ownLoad.downloads), backlog: Double(report.ownLoad.backlog.bytes), rate: rate)
         updatedAt = line.reportedAt
+        requested = (0, line.reportedAt)
         guard let older, Double(updatedAt.nanoseconds - older.updatedAt.nanoseconds) / 1e9 < Self.memory else { return }
         turnout = older.turnout
-        turnout.compare(all, with: older.load(isOwn: false, at: updatedAt))
+        let seconds = max(1, Double(updatedAt.nanoseconds - older.requested.since.nanoseconds) / 1e9)
+        turnout.compare(all, with: older.load(isOwn: false, at: updatedAt), requested: older.requested.bytes / seconds)
         if updatedAt.nanoseconds - older.underWay.since.nanoseconds < Self.wayNanoseconds {
             all += older.underWay.load.scaled(by: min(1, turnout.weight / older.turnout.weight))
         }
@@ -87,6 +91,7 @@ struct LineModel: Sendable {
         all += more
         if isOwn { own += more }
         guard isRedirected else { return }
+        requested.bytes += download.size
         if now.nanoseconds - underWay.since.nanoseconds >= Self.wayNanoseconds { underWay = (Load(), now) }
         underWay.load += more
     }

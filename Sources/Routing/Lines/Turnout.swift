@@ -11,13 +11,17 @@ struct Turnout: Sendable {
     private static let lowestWeight = 1.0 / 512
     /// Fewer downloads can all have ended by chance.
     private static let fewestDownloads = 4.0
+    /// The part of a second's requests that a report has to show before they count fully again.
+    private static let leastShown = 1.0 / 64
 
     /// Learns from a new report. A single one proves nothing, since a crowd may still be on its way.
-    mutating func compare(_ reported: LineModel.Load, with expected: LineModel.Load) {
+    /// - Parameter requested: the bytes a second that the readers who were sent since the last report have asked for.
+    mutating func compare(_ reported: LineModel.Load, with expected: LineModel.Load, requested: Double) {
         let isMissed =
             expected.downloads >= Self.fewestDownloads * weight && reported.backlog < expected.backlog / Self.step
         if isMissed, wasMissed { weight = max(Self.lowestWeight, weight / Self.step) }
-        if reported.backlog > expected.backlog / 2 { weight = 1 }
+        // Hardly anything is expected at a low weight, so any small transfer, such as a copy, would exceed that.
+        if reported.backlog > max(expected.backlog / 2, requested * Self.leastShown) { weight = 1 }
         wasMissed = isMissed
     }
 }
