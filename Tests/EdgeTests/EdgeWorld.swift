@@ -38,7 +38,7 @@ final class EdgeWorld: Sendable {
         name: String = "a film.mp4", mediaType: String = "video/mp4", meter: Lender.Policy = .generous,
         settings change: (inout EdgeSettings) -> Void = { _ in }, verification: (any OutgoingPieceVerifier)? = nil,
         isVerifying: Bool = false, networkName: String? = nil, run: RunID? = nil,
-        details: OperatorDetails = OperatorDetails()
+        details: OperatorDetails = OperatorDetails(), moves: (any MoveBackend)? = nil
     ) async throws {
         let (own, member) = (Identity.generate(), Identity.generate())
         (self.own, self.member, statementVerifier) = (own, member, StatementVerifier(founder: member.nodeID))
@@ -77,6 +77,7 @@ final class EdgeWorld: Sendable {
             verification: isVerifying ? try Self.verifier(of: file, content) : verification)
         services.networkNameAnswers = networkName.map { NetworkNameAnswers(name: $0, own: own.nodeID) }
         services.operatorDetails = details
+        services.moves = moves
         services.accessLog = { [records] line in
             records.accessLog.withLock { $0.append(String(decoding: line, as: UTF8.self)) }
         }

@@ -12,6 +12,7 @@ struct CurrentRequest {
     var ranges: RangeParts?
     /// How often a request for a web seed has been made to wait.
     var heldTimes = 0
+    var hasWaitedForMove = false
     /// Whether the response costs nothing.
     var isUnpaid = false
 

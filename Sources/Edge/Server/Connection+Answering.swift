@@ -290,12 +290,12 @@ extension Connection {
         let id = isMember ? link.id : link.file
         if let reason = services.routing.absence(of: id) { return refuse(HTTPError(reason)) }
         guard !isMember else { return refuse(HTTPError(.notFound, "This node does not know this file.")) }
+        guard !mayWaitForMove else { return waitForMove(link) }
         switch outcome {
         case .settled: shared.negativeCache.insert(id, at: services.now())
         case .postponed(let pause):
             return askToRetry(
                 after: .seconds(pause.secondsRoundedUp), "This node does not know yet whether this file exists.")
-        case nil where services.moves?.isSettling == true: return wait(for: link)
         case nil: guard shared.negativeCache.contains(id, at: services.now()) else { return lookUp(link) }
         }
         refuse(HTTPError(.notFound, "No node of this network knows this file."))

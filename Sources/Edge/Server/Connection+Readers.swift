@@ -121,10 +121,10 @@ extension Connection {
                 request, to: node, after: query.tried, by: linkAccount,
                 since: current.path?.modified ?? head.namedSince, back: back)
         case .wait: wait(for: request.link)
+        case .notFound where mayWaitForMove, .retry where mayWaitForMove: waitForMove(request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
         case .serve, .exhausted: refuseExhausted(request, query)
-        case .retry where !request.isResolved && services.moves?.isSettling == true: wait(for: request.link)
         case .retry(let pause, let reason): askToRetry(after: pause, "\(reason.sentence).")
         }
     }
@@ -247,6 +247,14 @@ extension Connection {
         } then: { connection, outcome in
             connection.answerFile(link, outcome: outcome)
         }
+    }
+
+    /// An earlier wait does not count, since the move may have begun just as that one ended.
+    var mayWaitForMove: Bool { !current.hasWaitedForMove && services.moves?.isSettling == true }
+
+    func waitForMove(_ link: RequestedLink) {
+        current.hasWaitedForMove = true
+        wait(for: link)
     }
 }
 
