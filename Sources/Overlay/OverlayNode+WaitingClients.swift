@@ -94,7 +94,7 @@ extension OverlayNode {
     private func isWorthWaiting(_ held: inout AwaitedFile, at now: Instant) -> Bool {
         guard let route = catalogue.route(of: held.file) else { return false }
         var isServed = held.isHere
-        var (isAwaited, isSilent) = (false, false)
+        var (isAwaited, isSilent) = (false, !holders(of: route, that: \.isSuspected).isEmpty)
         for id in candidates(of: route) {
             switch holderState(of: id, at: now) {
             case .answers: isServed = true
@@ -128,11 +128,13 @@ extension OverlayNode {
         return proofs.isAwaited(id) && !proofs.isTrusted(id, at: now) ? .awaited : .answers
     }
 
+    func candidates(of route: FileRoute) -> [NodeID] { holders(of: route, that: \.isAlive) }
+
     /// The holders that have the whole file, and enough allowance to send it. The publisher may keep some for it.
-    func candidates(of route: FileRoute) -> [NodeID] {
-        route.holders.lazy.filter(\.isComplete).map(\.id).filter { id in
+    private func holders(of route: FileRoute, that isIncluded: (RoutingNode) -> Bool) -> [NodeID] {
+        route.holders.filter(\.isComplete).map(\.id).filter { id in
             routingNode(id).map {
-                $0.isAlive
+                isIncluded($0)
                     && ($0.remaining >= route.posting.length || id == route.posting.publisher && $0.remaining > .zero)
             } ?? false
         }

@@ -22,7 +22,7 @@ extension RoutingNode {
             id: card.nodeID, url: card.url, place: card.place, coordinate: status?.coordinate,
             remaining: hasStopped ? ceiling : status?.remaining.byteCount ?? ceiling, share: ceiling,
             load: status?.load ?? 0, line: line, isAlive: member.condition == .alive,
-            isPassedOver: isPassedOver || hasStopped,
+            isSuspected: member.condition == .suspect, isPassedOver: isPassedOver || hasStopped,
             isProven: isProven, isUnreached: isUnreached, isSilent: isSilent, trustedUntil: trustedUntil,
             families: card.endpoints.reduce(into: []) { $0.formUnion(AddressFamilies($1.address)) },
             statusVersion: status?.version ?? 0)

@@ -44,9 +44,12 @@ extension Decision {
     private static let checkLimit = 3
 
     /// The response to the client. If the chosen holder has not answered lately, the client first has to wait while
-    /// holders are checked, unless it has already waited.
+    /// holders are checked, unless it has already waited. It also waits before it is refused for lack of a suspected holder.
     public func response(to query: RoutingQuery, at now: Instant) -> ClientAction {
-        mustCheckHolders(for: query, at: now) ? .wait : ClientAction(choice, hasWaited: query.hasWaited)
+        if case .nobody = choice, !query.hasWaited, exclusions.contains(where: { $0.reason == .suspected }) {
+            return .wait
+        }
+        return mustCheckHolders(for: query, at: now) ? .wait : ClientAction(choice, hasWaited: query.hasWaited)
     }
 
     /// The holders that the caller should now check over HTTP, even if the client need not wait for the result. These

@@ -190,6 +190,8 @@ public struct Exclusion: Equatable, Sendable {
         /// The holder is not in this node's table of members.
         case notMember
         case dead
+        /// The holder has missed some pulses. It may answer again in a moment, or be declared dead in some minutes.
+        case suspected
         /// The holder has reported that it is stopping, or does not answer this node's probes. In the second case, it
         /// is probed until it answers.
         case passedOver
@@ -212,7 +214,7 @@ public struct Exclusion: Equatable, Sendable {
         /// The client has been redirected as often as is allowed.
         case redirectedEnough
 
-        /// The reason to give the client if no node can serve the file; nil if waiting for this holder does not help.
+        /// The reason to give the client if no node can serve the file; nil if the client cannot count on this holder.
         var shortage: Unavailability? {
             switch self {
             case .unproven: .unproven
@@ -221,7 +223,7 @@ public struct Exclusion: Equatable, Sendable {
             case .cannotAfford: .exhausted
             case .redirectedEnough: .redirectedEnough
             case .withoutHTTPS: .withoutHTTPS
-            case .notMember, .dead, .notPermitted, .unreached, .alreadyTried, .wrongFamily: nil
+            case .notMember, .dead, .suspected, .notPermitted, .unreached, .alreadyTried, .wrongFamily: nil
             }
         }
     }

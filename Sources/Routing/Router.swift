@@ -319,7 +319,7 @@ public struct Router: Sendable {
         size: ByteCount,
         remaining: ByteCount
     ) -> Exclusion.Reason? {
-        if !node.isAlive { return .dead }
+        if !node.isAlive { return node.isSuspected ? .suspected : .dead }
         if !file.isPermitted(holder.id) { return .notPermitted }
         if node.families.isDisjoint(with: query.family) { return .wrongFamily }
         if query.tried.contains(holder.id.short) { return .alreadyTried }

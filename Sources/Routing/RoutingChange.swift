@@ -38,6 +38,8 @@ public struct RoutingNode: Equatable, Sendable {
     public let load: UInt8
     public let line: KnownLine
     public let isAlive: Bool
+    /// The node has missed some pulses and so does not count as alive, but it is not declared dead. It may only have stalled.
+    public let isSuspected: Bool
     /// Whether the node fails to answer the probes from the router's own node, or has reported that it is stopping.
     /// Until this changes, clients are sent to other nodes.
     public let isPassedOver: Bool
@@ -59,8 +61,8 @@ public struct RoutingNode: Equatable, Sendable {
     public init(
         id: NodeID, url: String, place: Place?, coordinate: NetworkCoordinate? = nil, remaining: ByteCount,
         share: ByteCount,
-        load: UInt8, line: KnownLine = .unknown, isAlive: Bool, isPassedOver: Bool = false, isProven: Bool = true,
-        isUnreached: Bool = false,
+        load: UInt8, line: KnownLine = .unknown, isAlive: Bool, isSuspected: Bool = false,
+        isPassedOver: Bool = false, isProven: Bool = true, isUnreached: Bool = false,
         isSilent: Bool = false, trustedUntil: Instant? = nil, families: AddressFamilies, statusVersion: UInt64
     ) {
         self.id = id
@@ -72,6 +74,7 @@ public struct RoutingNode: Equatable, Sendable {
         self.load = load
         self.line = line
         self.isAlive = isAlive
+        self.isSuspected = isSuspected
         self.isPassedOver = isPassedOver
         self.isProven = isProven
         self.isUnreached = isUnreached

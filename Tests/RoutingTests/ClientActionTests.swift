@@ -29,6 +29,25 @@ struct ClientActionTests {
         #expect(decision.holdersToCheck(for: query, at: Table.now) == (1...4).map { Table.id($0) })
     }
 
+    @Test(arguments: [true, false])
+    func `a client waits once for a suspected holder if no other can serve it, and never for a dead one`(
+        isSuspected: Bool
+    ) {
+        let away = Table.node(2, Table.berlin, isAlive: false, isSuspected: isSuspected)
+        let exhausted = Table.node(3, Table.berlin, remaining: .zero)
+        func response(_ nodes: [RoutingNode], hasWaited: Bool) -> ClientAction {
+            var query = Table.query(from: Table.berlin)
+            query.hasWaited = hasWaited
+            return Table.router(nodes).explain(query, at: Table.now).response(to: query, at: Table.now)
+        }
+        let unreachable = ClientAction.retry(after: .seconds(30), .unreachable)
+        for (holders, refusal) in [([away], unreachable), ([away, exhausted], .exhausted)] {
+            #expect(response(holders, hasWaited: false) == (isSuspected ? .wait : refusal))
+            #expect(response(holders, hasWaited: true) == refusal)
+        }
+        #expect(response([away, nodes[4]], hasWaited: false) == .redirect(nodes[4]))
+    }
+
     @Test func `without a holder, a client waits for a check, and then is told when to retry`() {
         for reason in [Unavailability.unproven, .passedOver, .filling] {
             #expect(ClientAction(.nobody(reason), hasWaited: false) == .wait)

@@ -24,14 +24,15 @@ enum Table {
     static func node(
         _ number: UInt64, _ place: Place?, _ coordinate: NetworkCoordinate? = nil, remaining: ByteCount = .gigabytes(1),
         share: ByteCount = .gigabytes(1), load: UInt8 = 0, line: KnownLine = .unknown, isAlive: Bool = true,
-        isPassedOver: Bool = false,
+        isSuspected: Bool = false, isPassedOver: Bool = false,
         isProven: Bool = true, isUnreached: Bool = false, trustedUntil: Instant? = nil,
         families: AddressFamilies = [.v4, .v6], version: UInt64 = 1
     ) -> RoutingNode {
         RoutingNode(
             id: id(number), url: "http://192.0.2.\(number):8080", place: place, coordinate: coordinate,
-            remaining: remaining, share: share, load: load, line: line, isAlive: isAlive, isPassedOver: isPassedOver,
-            isProven: isProven, isUnreached: isUnreached, trustedUntil: trustedUntil, families: families,
+            remaining: remaining, share: share, load: load, line: line, isAlive: isAlive, isSuspected: isSuspected,
+            isPassedOver: isPassedOver, isProven: isProven, isUnreached: isUnreached, trustedUntil: trustedUntil,
+            families: families,
             statusVersion: version)
     }
 

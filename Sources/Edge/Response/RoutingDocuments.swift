@@ -143,7 +143,7 @@ extension Exclusion.Reason {
     fileprivate var summary: String {
         switch self {
         case .notMember: "not a member"
-        case .dead: "does not answer"
+        case .dead, .suspected: "does not answer"
         case .passedOver: "does not answer just now, and is asked again until it does"
         case .silent: "does not answer over HTTP, and is asked again until it does"
         case .notPermitted: "not vouched for by the publisher"

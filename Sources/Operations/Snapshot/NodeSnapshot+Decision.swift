@@ -106,7 +106,7 @@ extension Exclusion.Reason {
     var sentence: String {
         switch self {
         case .notMember: "is not a member that this node knows"
-        case .dead: "does not answer"
+        case .dead, .suspected: "does not answer"
         case .passedOver: "does not answer now, and is asked again until it does"
         case .silent: "does not answer over HTTP, and is asked again until it does"
         case .notPermitted: "is not among the nodes that the publisher allows to serve it"
