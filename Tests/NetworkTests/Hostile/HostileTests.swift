@@ -80,7 +80,7 @@ extension NetworkTests {
                     stage.trudy.stop()
                     stage.readers.leave()
                 }
-                let before = network.nodes.compactMap(\.identifier).map { Witness.memory(of: $0) }
+                var memory = try network.nodes.map { try MemoryWatch($0) }
                 var rows: [Row] = []
                 var sight = try await stage.witness.look()
                 let only = ProcessInfo.processInfo.environment["POTLUCK_ATTACK"]
@@ -101,8 +101,9 @@ extension NetworkTests {
                     rows.append(Row(attack: attack.name, outcome: outcome, operatorSees: seen))
                     figure("\(attack.name) |", "\(outcome) | \(seen)")
                     sight = after
+                    for index in memory.indices { try memory[index].update() }
                 }
-                try await Self.review(stage, memoryBefore: before)
+                try await Self.review(stage, memory: memory)
                 Self.print(rows)
             }
         }
@@ -142,21 +143,17 @@ extension NetworkTests {
 
         /// The final checks: all nodes are alive and agree, the file is intact, memory has not grown, and they stop
         /// cleanly.
-        private static func review(
-            _ stage: Stage, memoryBefore: [(resident: Int, peak: Int)]
-        ) async throws {
+        private static func review(_ stage: Stage, memory: [MemoryWatch]) async throws {
             try await eventually("the honest nodes take each other for alive", within: .seconds(60)) {
                 try await stage.isComplete()
             }
             #expect(try await stage.isServed(stage.link, stage.file))
-            let after = stage.network.nodes.compactMap(\.identifier).map { Witness.memory(of: $0) }
-            #expect(after.count == stage.network.nodes.count)
-            for (index, node) in stage.network.nodes.enumerated() where index < after.count {
+            for (node, var watch) in zip(stage.network.nodes, memory) {
+                try watch.update()
                 figure(
-                    "memory of \(node.name), before, after, at its height:",
-                    "\(ByteCount(memoryBefore[index].resident)), \(ByteCount(after[index].resident)), "
-                        + "\(ByteCount(after[index].peak))")
-                #expect(after[index].peak <= memoryBefore[index].resident + memoryLimit)
+                    "memory of \(node.name), before and at its height:",
+                    "\(ByteCount(watch.before)), \(ByteCount(watch.peak))")
+                #expect(watch.peak <= watch.before + memoryLimit)
             }
             for node in stage.network.nodes {
                 let status = await node.stop()

@@ -217,7 +217,7 @@ enum RequestAttacks {
 
     /// Signed requests for files that do not exist. They are refused only after the node has stored their nonces.
     static let nonceFlood = Attack(name: "3,000 nonces of one member, as fast as they are taken") { stage in
-        let before = stage.victim.node.identifier.map { Witness.memory(of: $0).resident } ?? 0
+        let before = stage.victim.node.identifier.map { Witness.memory(of: $0) } ?? 0
         let (signer, receiver) = (RequestSigner(identity: stage.mallory.identity), stage.victim.card.nodeID)
         let (run, port) = (stage.victim.run.name, stage.victim.node.port)
         let streams = 6
@@ -246,7 +246,7 @@ enum RequestAttacks {
         }
         let taken = try await flooding.value
         let time = ContinuousClock.now - start
-        let after = stage.victim.node.identifier.map { Witness.memory(of: $0).resident } ?? 0
+        let after = stage.victim.node.identifier.map { Witness.memory(of: $0) } ?? 0
         #expect(others.allSatisfy { $0 == 200 })
         reportTiming("an answer during a flood of nonces", slowest)
         // A nonce with its signer takes a few hundred bytes. The rest allows for connections and memory pages.

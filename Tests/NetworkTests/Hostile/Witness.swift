@@ -93,13 +93,10 @@ struct Witness: Sendable {
 
     // MARK: The processes
 
-    /// The resident memory of a process, and its peak, in bytes.
-    static func memory(of process: Int32) -> (resident: Int, peak: Int) {
+    /// The resident memory of a process, in bytes.
+    static func memory(of process: Int32) -> Int {
         let text = (try? String(contentsOfFile: "/proc/\(process)/status", encoding: .utf8)) ?? ""
-        func value(_ name: String) -> Int {
-            let line = text.split(separator: "\n").first { $0.hasPrefix(name) }
-            return (line?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0) << 10
-        }
-        return (value("VmRSS:"), value("VmHWM:"))
+        let line = text.split(separator: "\n").first { $0.hasPrefix("VmRSS:") }
+        return (line?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0) << 10
     }
 }
