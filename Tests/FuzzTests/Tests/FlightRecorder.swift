@@ -9,8 +9,9 @@ final class FlightRecorder {
 
     /// The text that the signal handler writes. A handler may do hardly anything else.
     private nonisolated(unsafe) static var errorReserve: UnsafeMutablePointer<CChar>?
-    /// The longest run of one parser, in seconds. A longer one means that something hangs.
-    private static let longestRun: UInt32 = 300
+    /// The longest run of one parser, in seconds of processor time. A longer one means that something hangs. The clock
+    /// would not do, since a busy machine lets the tests in the background wait for minutes.
+    private static let longestRun = 300
 
     /// - Parameter times: how many times the usual number of inputs the run has.
     init(_ subject: Subject, times: Int = 1) throws {
@@ -20,14 +21,20 @@ final class FlightRecorder {
         try claim(descriptor >= 0, "\(path) cannot be written")
         free(Self.errorReserve)
         Self.errorReserve = strdup("\n\(advice)\n")
-        for number in [SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT, SIGALRM] {
+        for number in [SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT, SIGPROF] {
             signal(number) { number in
                 if let words = FlightRecorder.errorReserve { _ = write(STDERR_FILENO, words, strlen(words)) }
                 signal(number, SIG_DFL)
                 raise(number)
             }
         }
-        alarm(UInt32(clamping: Int(Self.longestRun) * times))
+        Self.abort(after: Self.longestRun * times)
+    }
+
+    /// Zero seconds cancel the limit.
+    private static func abort(after seconds: Int) {
+        var timer = itimerval(it_interval: timeval(), it_value: timeval(tv_sec: seconds, tv_usec: 0))
+        setitimer(.init(ITIMER_PROF.rawValue), &timer, nil)
     }
 
     /// Tells how to try a finding again.
@@ -44,7 +51,7 @@ final class FlightRecorder {
     func discard() { unlink(path) }
 
     deinit {
-        alarm(0)
+        Self.abort(after: 0)
         close(descriptor)
     }
 }
