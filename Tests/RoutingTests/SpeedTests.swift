@@ -77,7 +77,8 @@ struct SpeedTests {
             let now = Table.now + .seconds(second)
             let copy = second < 6 ? LineLoad.idle : LineLoad(downloads: 1, backlog: .kibibytes(100))
             let report = LineReport(speed: .measured(.megabits(100)), load: copy)
-            router.apply(.node(Table.node(2, Table.berlin, line: KnownLine(report, at: now))))
+            // Each new status shows that the holder still has its allowance.
+            router.apply(.node(Table.node(2, Table.berlin, line: KnownLine(report, at: now), version: UInt64(second))))
             return (0..<20).count { router.decide(reader, at: now + .milliseconds(50 * $0)).chosen == Table.id(3) }
         }
         #expect(far[0] > 0 && far[4...].allSatisfy { $0 == 0 }, "\(far)")
