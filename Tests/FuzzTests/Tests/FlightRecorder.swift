@@ -6,6 +6,7 @@ final class FlightRecorder {
     private let subject: Subject
     private let path: String
     private let descriptor: Int32
+    private let watchdog: any DispatchSourceTimer
 
     /// The text that the signal handler writes. A handler may do hardly anything else.
     private nonisolated(unsafe) static var errorReserve: UnsafeMutablePointer<CChar>?
@@ -18,23 +19,26 @@ final class FlightRecorder {
         self.subject = subject
         path = FileManager.default.temporaryDirectory.path(percentEncoded: false) + "potluck-fuzz-\(subject.name)"
         descriptor = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        watchdog = Self.watchdog(allowing: Self.longestRun * times)
         try claim(descriptor >= 0, "\(path) cannot be written")
         free(Self.errorReserve)
         Self.errorReserve = strdup("\n\(advice)\n")
-        for number in [SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT, SIGPROF] {
+        for number in [SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT] {
             signal(number) { number in
                 if let words = FlightRecorder.errorReserve { _ = write(STDERR_FILENO, words, strlen(words)) }
                 signal(number, SIG_DFL)
                 raise(number)
             }
         }
-        Self.abort(after: Self.longestRun * times)
     }
 
-    /// Zero seconds cancel the limit.
-    private static func abort(after seconds: Int) {
-        var timer = itimerval(it_interval: timeval(), it_value: timeval(tv_sec: seconds, tv_usec: 0))
-        setitimer(.init(ITIMER_PROF.rawValue), &timer, nil)
+    /// Aborts the process when it has used `seconds` more of processor time, unless the timer is cancelled before.
+    private static func watchdog(allowing seconds: Int) -> any DispatchSourceTimer {
+        let (timer, limit) = (DispatchSource.makeTimerSource(), clock() + seconds * CLOCKS_PER_SEC)
+        timer.setEventHandler { if clock() >= limit { abort() } }
+        timer.schedule(deadline: .now() + .seconds(seconds), repeating: .seconds(1))
+        timer.activate()
+        return timer
     }
 
     /// Tells how to try a finding again.
@@ -51,7 +55,7 @@ final class FlightRecorder {
     func discard() { unlink(path) }
 
     deinit {
-        Self.abort(after: 0)
+        watchdog.cancel()
         close(descriptor)
     }
 }
