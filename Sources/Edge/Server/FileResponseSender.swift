@@ -20,20 +20,11 @@ final class FileResponseSender {
     /// can change and are verified again before the next slice is sent. The number is the sum of the largest send and
     /// receive buffers that Linux chooses by itself, 4 and 32 MiB.
     private static let mostInFlight: Int64 = 36 << 20
-    /// The most bytes that are encrypted at once. Together with the response head and the overhead of TLS, they fit
-    /// into the 128 KiB of memory that each slow connection may use.
-    private static let mostEncrypted: Int64 = 124 << 10
     /// Bytes sent to a reader are added to the file's demand (`FileDemandCounter`) in steps of at least this size.
     /// Smaller steps would cost more, since each step may have to look up the place of a reader that is behind a proxy.
     private static let leastCounted: Int64 = 4 << 20
     /// The shortest and the longest pause before checking again whether the withheld end of a response can be sent.
     private static let checkPauses = TimeAmount.microseconds(100)...TimeAmount.milliseconds(100)
-
-    /// A permission to send some bytes, which is needed while the node's sending rate is limited.
-    private enum Turn {
-        case none, awaited
-        case granted(SharedLine.Turn)
-    }
 
     private let connection: Connection
     private let request: FileRequest
@@ -51,8 +42,7 @@ final class FileResponseSender {
     /// Called once at the end, with the number of the file's bytes that were sent, and their speed if it is known.
     private let countSent: (Int64, BitRate?) -> Void
     private var timer: DownloadTimer?
-    private var turn = Turn.none
-    private var transfer: LineTransfers.Transfer
+    private var turns: ResponseTurns
     private var progress = TransferProgress()
     /// The channel is writing a slice.
     private var isWriting = false
@@ -86,11 +76,11 @@ final class FileResponseSender {
         bodyEnd = end
         self.timer = timer
         self.countSent = countSent
-        transfer = LineTransfers.Transfer(
+        let transfer = LineTransfers.Transfer(
             of: request.file.id, size: ByteCount(request.bytes.count),
             for: request.isSample ? .sample : request.signer == nil ? .reader : .copy,
             isOwn: request.file.publisher == connection.services.own)
-        connection.shared.line.begin(transfer)
+        turns = ResponseTurns(beginning: transfer, on: connection)
     }
 
     private var loop: any EventLoop { connection.loop }
@@ -128,9 +118,9 @@ final class FileResponseSender {
             guard let available = availableBytes(), budget.isOver || takeTurn() else { return }
             let bound = NIOLoopBound(self, eventLoop: loop)
             let (loop, paid) = (loop, budget.paid)
-            let most = connection.isEncrypted ? min(payloadOfTurn, encryptedSlice) : payloadOfTurn
-            let step = budget.step(allowance, atMost: min(most, available)) { loop.execute { bound.value.pump() } }
-            endTurn(sent: costOnWire(of: step))
+            let most = min(turns.largestSlice(at: budget.cost), available)
+            let step = budget.step(allowance, atMost: most) { loop.execute { bound.value.pump() } }
+            turns.end(sent: costOnWire(of: step))
             switch step {
             case .send(let slice, let withHead):
                 connection.usage?.pay(budget.paid - paid, for: budget.traffic)
@@ -152,6 +142,22 @@ final class FileResponseSender {
         if !isWriting { loop.execute { bound.value.pump() } }
     }
 
+    /// True when the response has a turn to send. Otherwise `pump` is called when its turn comes.
+    private func takeTurn() -> Bool {
+        let (loop, bound) = (loop, NIOLoopBound(self, eventLoop: loop))
+        return turns.take(leaving: ByteCount(budget.rest.count)) { turn in loop.execute { bound.value.begin(turn) } }
+    }
+
+    private func begin(_ turn: SharedLine.Turn) {
+        turns.begin(turn)
+        if isCurrent, !isWriting { pump() } else { turns.end(sent: 0) }
+    }
+
+    private func costOnWire(of step: ResponseBudget.Step) -> Int64 {
+        guard case .send(let slice, let withHead) = step else { return 0 }
+        return budget.cost.of(Int64(slice.count)) + (withHead ? budget.cost.of(Int64(head.readableBytes)) : 0)
+    }
+
     /// How many bytes can be sent now. Nil if the response waits for its source, or has ended because that has failed.
     private func availableBytes() -> Int64? {
         guard let remote, !budget.rest.isEmpty else { return .max }
@@ -159,7 +165,7 @@ final class FileResponseSender {
         let resume: @Sendable () -> Void = { loop.execute { bound.value.pump() } }
         let count = remote.available(from: budget.rest.lowerBound, in: &file, on: loop, orResume: resume)
         guard count ?? 0 == 0 else { return count }
-        endTurn(sent: 0)
+        turns.end(sent: 0)
         if count == nil { breakOff(TruncatedFile(), isUnsent: budget.sent == 0) }
         return nil
     }
@@ -298,12 +304,11 @@ final class FileResponseSender {
         let left = isHolding ? untaken : connection.socket.unacknowledged
         // A client does not count as slow if the node's rate limit slows it down.
         let leastPace = min(settings.leastPace, (shared.line.part ?? .max) / 2)
-        let isQueued = if case .awaited = turn { true } else { false }
         // Allowance for the rest of the response is reserved for this reader. While the allowance is scarce, the reader
         // keeps the reservation only by taking bytes at a normal pace.
         let isScarce = !isHolding && allowance.remaining < request.file.length
         let (pace, silence) = progress.update(
-            taken: written - left, leastPace: leastPace, isQueued: isQueued, mustBeBrisk: isScarce)
+            taken: written - left, leastPace: leastPace, isQueued: turns.isWaiting, mustBeBrisk: isScarce)
         connection.expect(within: settings.paceCheckInterval)
         // Nothing is in flight: the client waits for the allowance or the disk.
         guard left > 0 else {
@@ -330,57 +335,6 @@ final class FileResponseSender {
         guard !isWithin, reservation.prefix == nil else { return isWithin }
         connection.noteUnnamedClient()
         return true
-    }
-
-    /// True when the response has a turn to send. Otherwise `pump` is called when its turn comes.
-    private func takeTurn() -> Bool {
-        switch turn {
-        case .granted: return true
-        case .awaited: return false
-        case .none: break
-        }
-        let bound = NIOLoopBound(self, eventLoop: loop)
-        let loop = loop
-        let granted = shared.line.turn(for: &transfer, leaving: ByteCount(budget.rest.count), on: loop) { granted in
-            loop.execute { bound.value.begin(granted) }
-        }
-        turn = granted.map { .granted($0) } ?? .awaited
-        connection.socket.limitBuffer(granted?.size != .max)
-        return granted != nil
-    }
-
-    private func begin(_ granted: SharedLine.Turn) {
-        turn = .granted(granted)
-        if isCurrent, !isWriting { pump() } else { endTurn(sent: 0) }
-    }
-
-    private func costOnWire(of step: ResponseBudget.Step) -> Int64 {
-        guard case .send(let slice, let withHead) = step else { return 0 }
-        return budget.cost.of(Int64(slice.count)) + (withHead ? budget.cost.of(Int64(head.readableBytes)) : 0)
-    }
-
-    /// Ends the turn, and counts the bytes on the wire that were sent in it.
-    private func endTurn(sent: Int64) {
-        guard case .granted(let granted) = turn else { return }
-        turn = .none
-        connection.usage?.charge(sent)
-        shared.line.end(granted, sent: sent)
-    }
-
-    /// How many bytes are encrypted at once. The bytes fill whole packets, so that all slices together need no more
-    /// packets than the reservation covers.
-    private var encryptedSlice: Int64 {
-        let cost = budget.cost
-        return cost.frame > 0 ? max(1, Self.mostEncrypted / cost.segment) * cost.segment : Self.mostEncrypted
-    }
-
-    /// How many bytes of the file fit into the turn. They fill whole packets, so that several turns need no more
-    /// packets than one large slice.
-    private var payloadOfTurn: Int64 {
-        guard case .granted(let granted) = turn, granted.size != .max else { return ResponseBudget.slice }
-        let (size, cost) = (granted.size, budget.cost)
-        guard cost.frame > 0 else { return min(size, ResponseBudget.slice) }
-        return min(max(1, size / (cost.segment + cost.frame)) * cost.segment, ResponseBudget.slice)
     }
 
     /// Counts the bytes that have left this machine for a reader since the last count. Only these bytes decide how many
@@ -425,7 +379,7 @@ final class FileResponseSender {
 
     /// Ends a response of which nothing was sent. The client gets a different response instead.
     private func giveUp(because failure: SendFailure) {
-        shared.line.end(transfer)
+        turns.endTransfer()
         budget.settle(allowance)
         // The first slice may already have been charged to the allowance. If the node counts packet overhead,
         // `settleUsage` sees from the kernel's TCP statistics that the slice was not sent, and refunds it. Otherwise
@@ -446,7 +400,7 @@ final class FileResponseSender {
     /// reserved bytes are given back.
     func end(isComplete: Bool) {
         isOver.set()
-        shared.line.end(transfer)
+        turns.endTransfer()
         remote?.close()
         budget.settle(allowance)
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
