@@ -84,9 +84,12 @@ extension OverlayNode {
         for part in traffic {
             guard let posting = catalogue.route(of: part.file)?.posting else { continue }
             if posting.publisher != catalogue.own {
-                guard part.size > .zero else { continue }
                 let branch = branch(of: posting.publisher)
-                lending.debts.borrowers.lend(part.size, ofFileWith: posting.length, to: branch)
+                if part.size > .zero {
+                    lending.debts.borrowers.lend(part.size, ofFileWith: posting.length, to: branch)
+                } else if lending.withheld.heldBack[branch] != nil {
+                    lending.debts.borrowers.turnAway(fromFileWith: posting.length, of: branch)
+                }
             } else if part.size > .zero {
                 lending.demand.add(served: part.size, in: ledger.state.period)
             } else if lending.refusals.count < Lending.refusalLimit || lending.refusals[part.file] != nil {

@@ -77,6 +77,8 @@ public struct Decision: Equatable, Sendable {
     public internal(set) var exclusions: [Exclusion]
     /// Whether no holder's status shows enough allowance, so that the chosen one may refuse the client.
     public internal(set) var isLastResort = false
+    /// Whether the client counts as turned away here, even if it is redirected. See `Router.isShortageHidden`.
+    public internal(set) var isShortageHidden = false
     /// The chosen holder was drawn from this many, which are the first in `candidates`.
     public internal(set) var equals = 1
     /// Nil unless this node could serve a large response itself.

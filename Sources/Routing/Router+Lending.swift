@@ -40,6 +40,16 @@ extension Router {
         return node.remaining == LendingSignal.someBorrowers && query.tried.isEmpty
     }
 
+    /// Whether a redirect would hide from this node that allowance is short. A publisher does not learn whether a holder
+    /// of last resort refuses its reader. And a holder's status goes on promising the bytes that it holds back from a
+    /// branch, until it learns that this branch has readers again.
+    func isShortageHidden(of file: RoutingFile, for query: RoutingQuery, isLastResort: Bool) -> Bool {
+        if file.publisher == own { return isLastResort }
+        guard !withheld.heldBack.isEmpty, !query.tried.isEmpty, file.own != .none else { return false }
+        let size = Self.size(of: query, in: file)
+        return query.ownRemaining - withheld.kept >= size && query.ownRemaining - withheld(from: file) < size
+    }
+
     mutating func noteBorrowed(_ size: ByteCount, from lender: NodeID) {
         borrowed[lender] = min(borrowed[lender, default: .zero] + size, .max / 2)
     }

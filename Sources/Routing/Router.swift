@@ -251,6 +251,7 @@ public struct Router: Sendable {
         }
         var decision = selection.decision(drawing: &generator)
         decision.isLastResort = isLastResort
+        decision.isShortageHidden = isShortageHidden(of: file, for: query, isLastResort: isLastResort)
         return decision
     }
 

@@ -94,7 +94,7 @@ extension VirtualNetwork {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
             deliver(.redirecting(to: unchecked, length), to: run)
         }
-        if decision.isLastResort, run.node == measures.copying.files[client.file]?.publisher {
+        if decision.isShortageHidden {
             note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
         }
         if response == .serve {

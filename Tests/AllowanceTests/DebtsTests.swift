@@ -44,6 +44,21 @@ import Testing
         #expect(heldBack(from: star) == 0)
     }
 
+    @Test mutating func `is not offered to all once a debtor's readers have come back`() {
+        func offered() -> Int64 {
+            debts.divide(
+                .gigabytes(5), AllowanceLimits(share: .gigabytes(10)), share: .gigabytes(10), in: .gigabytes(50),
+                partOfPeriodLeft: 0.9
+            ).forAll.bytes / 100_000_000
+        }
+        offer(3_000)
+        lend(4_000, to: star)
+        debts.borrowers.age(by: .month * 12)
+        #expect(offered() == 50)
+        debts.borrowers.turnAway(fromFileWith: .megabytes(10), of: star)
+        #expect((16...17).contains(offered()))
+    }
+
     @Test mutating func `is not for a member that has only offered`() {
         debts.borrowers.lend(.gigabytes(4), ofFileWith: .megabytes(10), to: star)
         lend(100, to: lender)

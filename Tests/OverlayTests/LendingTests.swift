@@ -35,6 +35,23 @@ import Testing
         #expect(world.network.nodes[3].process?.overlay.refusedFiles.count == 1)
     }
 
+    @Test func `a crowd that returns is served, although near holders hold back their rest for a lender`() throws {
+        var world = try world(
+            """
+            nodes:
+              - {name: studio, location: Berlin, share: 500MB}
+              - {name: near, count: 3, location: Berlin, share: 1GB}
+              - {name: far, location: Sydney, share: 8GB}
+            clients: [Berlin]
+            files:
+              - {name: film, length: 20MB, publisher: studio, posted: 10min, replicas: 4}
+              - {name: post, length: 1MB, publisher: far, posted: 10min, replicas: 4}
+            demand:
+              crowds: [{file: film, at: 1h, for: 2h, requests: 250}, {file: film, at: 44h, for: 2h, requests: 30}]
+            """, hours: 48)
+        #expect(world.report().service.publishers.map(\.served) == [280])
+    }
+
     @Test func `a node lends its last gigabytes, however large its share is`() throws {
         let network = try world(
             """

@@ -31,6 +31,18 @@ import Testing
         #expect(choice(other: .megabytes(300)) == .redirect(Table.node(2, Table.berlin, remaining: .megabytes(300))))
     }
 
+    @Test func `notice a reader who was sent to them for bytes that they hold back from its branch`() {
+        func isNoticed(left: ByteCount, tried: [UInt64] = [1]) -> Bool {
+            var router = Table.router([Table.node(1, Table.berlin), Table.node(2, Table.tokyo)], ownCopy: .complete)
+            let heldBack: [NodeID?: ByteCount] = [nil: .megabytes(200), Table.id(1): .megabytes(200)]
+            router.apply(.withheld(WithheldAllowance(kept: .megabytes(100), heldBack: heldBack)))
+            return router.explain(Table.query(from: Table.berlin, tried: tried, ownRemaining: left), at: Table.now)
+                .isShortageHidden
+        }
+        #expect([105, 305, 400].map { isNoticed(left: .megabytes($0)) } == [false, true, false])
+        #expect(!isNoticed(left: .megabytes(305), tried: []))
+    }
+
     @Test func `will lend more before the period ends, and a refused reader is told about when`() {
         func hours(_ remaining: ByteCount) -> Int64? {
             Table.router([Table.node(2, Table.berlin, remaining: remaining)]).untilLent(query).map {

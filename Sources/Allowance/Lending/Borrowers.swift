@@ -53,6 +53,16 @@ public struct Borrowers: Equatable, Sendable {
         borrowers[index].length = length
     }
 
+    /// Notes a reader of a branch's file whom this node could not serve. The branch then has readers again, so that
+    /// `Division.forAll` leaves out what is held back from it.
+    public mutating func turnAway(fromFileWith length: ByteCount, of branch: NodeID?) {
+        guard let index = borrowers.firstIndex(where: { $0.branch == branch }), !borrowers[index].isActive else {
+            return
+        }
+        borrowers[index].wanted = Double(length.bytes) * Self.growth
+        borrowers[index].length = length
+    }
+
     /// Counts bytes that a branch sent to readers of this node's files.
     public mutating func borrow(_ size: ByteCount, from branch: NodeID?) {
         let index = index(of: branch)

@@ -49,8 +49,7 @@ extension Connection {
         if case .redirect(let node) = response, let reader, head.method == .get {
             shared.recentRedirects.redirected(reader, to: node.id.short, at: now)
         }
-        // The publisher would not learn of it if the holder refuses the reader.
-        if decision.isLastResort, request.file.publisher == services.own, head.method == .get {
+        if decision.isShortageHidden, head.method == .get {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
         return (response, query, decision.wayBack)
