@@ -114,10 +114,10 @@ struct HolderSelection {
         candidates.removeAll { !isPreferred($0.node) }
     }
 
-    /// Passes over the publishers that are running low while another holder has plenty. A small one would otherwise spend
-    /// everything on readers nearby, and could not send even one copy of its next file.
+    /// Passes over the holders that are running low while another has plenty. A small one would otherwise spend
+    /// everything on readers nearby, and have nothing left for its next file, or for its first.
     /// - Parameter ownRemaining: what this node may send of the file, which can be more than it lends.
-    mutating func spareLowHolders(ownRemaining: ByteCount, isPublisher: (NodeID) -> Bool) {
+    mutating func spareLowHolders(ownRemaining: ByteCount) {
         guard !isRedirected, size >= Router.smallResponse, candidates.count > 1 else { return }
         let own = own
         func remaining(_ node: RoutingNode) -> ByteCount { node.id == own ? ownRemaining : node.remaining }
@@ -126,7 +126,7 @@ struct HolderSelection {
             remaining(node) / Self.fewDownloads < size && remaining(node) < min(node.share / 2, most / 4)
         }
         guard candidates.contains(where: { isLow($0.node) }) else { return }
-        prefer { !isLow($0) || !isPublisher($0.id) }
+        prefer { !isLow($0) }
     }
 
     /// With half of this, the smallest publishers in `topology/bloggers.yaml` still run out.

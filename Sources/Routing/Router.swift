@@ -246,9 +246,7 @@ public struct Router: Sendable {
         }
         if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
         if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
-        if !isLastResort {
-            selection.spareLowHolders(ownRemaining: query.ownRemaining - withheld(from: file)) { postings[$0] != nil }
-        }
+        if !isLastResort { selection.spareLowHolders(ownRemaining: query.ownRemaining - withheld(from: file)) }
         var decision = selection.decision(drawing: &generator)
         decision.isLastResort = isLastResort
         decision.isShortageHidden = isShortageHidden(of: file, for: query, isLastResort: isLastResort)

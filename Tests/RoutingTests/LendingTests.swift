@@ -52,9 +52,9 @@ import Testing
         #expect([hours(LendingSignal.ownFilesOnly), hours(.zero)] == [28, nil])
     }
 
-    @Test func `are not spared if they have no files of their own`() {
+    @Test func `are spared before they have posted their first file`() {
         let nodes = [Table.node(2, Table.berlin, remaining: .megabytes(70)), Table.node(1, Table.tokyo)]
-        #expect(Table.router(nodes).choice(query) == Table.id(2))
+        #expect(Table.router(nodes).choice(query) == Table.id(1))
     }
 
     @Test func `are spared when they run low, but only while another holder has much more`() {
