@@ -38,6 +38,7 @@ import Testing
     @Test func `a crowd that returns is served, although near holders hold back their rest for a lender`() throws {
         var world = try world(
             """
+            days: 2
             nodes:
               - {name: studio, location: Berlin, share: 500MB}
               - {name: near, count: 3, location: Berlin, share: 1GB}
