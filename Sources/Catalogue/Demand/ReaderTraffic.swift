@@ -5,7 +5,8 @@ public struct ReaderTraffic: Hashable, Sendable {
     public let file: FileID
     /// `nil` if the readers' location is unknown.
     public let region: ReaderRegion?
-    /// The bytes sent. Zero means that no holder could afford the file, so readers were told to come back later.
+    /// The bytes sent. Zero means that allowance was short: readers were told to come back later, or were redirected
+    /// for lack of it (`Decision.isShortageHidden`).
     public let size: ByteCount
 
     public init(file: FileID, region: ReaderRegion?, size: ByteCount) {
