@@ -63,5 +63,24 @@ extension NetworkTests {
                 try await eventually("clients get files", within: .seconds(20)) { try await isServed() }
             }
         }
+
+        @Test(.enabled(if: ClockShift.obstacle == nil, "\(ClockShift.obstacle ?? "")"))
+        func `of a node without members is believed, so its first reader in a new period is served`() async throws {
+            try await TestNetwork.with(Array(TestNetwork.world.prefix(1))) { network in
+                let node = network.nodes[0]
+                let file = try network.makeFile("served.bin", .megabytes(1))
+                let link = try await node.post(file, replicas: 0)
+                let before = try await node.allowance().periodStarts
+                #expect(await node.stop() == 0)
+                let clock = try await ClockShift(in: network.directory.url)
+                try clock.set(days: 40)
+                try node.start(["run"] + node.settings, environment: clock.environment)
+                try await node.isUp()
+                let answer = try await Outcome.of("/usr/bin/curl", ["-so", "/dev/null", "-w", "%{http_code}", link])
+                #expect(answer.output == "200")
+                #expect(try await node.allowance().periodStarts > before)
+                #expect(try !String(contentsOf: node.log, encoding: .utf8).contains("trouble=clock"))
+            }
+        }
     }
 }

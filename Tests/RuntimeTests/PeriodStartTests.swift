@@ -59,7 +59,7 @@ import Testing
         }
         var (now, granted) = (periods[0].starts, [Period: ByteCount]())
         var uptime: Instant { .zero + (now - periods[0].starts) }
-        var (ledger, clock) = (Ledger(settings, nil, at: now, isCertain: true), TrustedClock(wall: now, at: uptime))
+        var (ledger, clock) = (Ledger(settings, nil, at: now, lead: .zero), TrustedClock(wall: now, at: uptime))
         while let period = periods.first(where: { now < $0.ends }) {
             let error = generator.next() % 10 == 0 ? days(-60...60) : .zero
             let reading = clock.read(now + error, .none, at: uptime, isSynchronised: error == .zero)
@@ -79,7 +79,7 @@ import Testing
             let wall = isOff && generator.next() % 2 == 0 ? now + days(-90 ... -50) : now
             ledger =
                 isOff
-                ? Ledger(settings, state, at: wall, isCertain: wall == now)
+                ? Ledger(settings, state, at: wall, lead: wall == now ? .zero : nil)
                 : Ledger(limits: ledger.limits, period: state.period, restored: state)
             if isOff { clock = TrustedClock(wall: wall, at: uptime) }
         }
@@ -89,9 +89,28 @@ import Testing
     func `keep what was spent when the day is changed`(today: String, ends: String) throws {
         let december = try Period(starts: time("2026-12-01"), ends: time("2027-01-01"))
         let stored = LedgerState(period: december, leased: ClassTotals(serving: .megabytes(5)))
-        let moved = try Ledger(settings("17"), stored, at: time(today), isCertain: true).state
+        let moved = try Ledger(settings("17"), stored, at: time(today), lead: .zero).state
         #expect(try moved.leased == stored.leased && moved.period.ends == time(ends))
         #expect(try settings("17").movedEnd(of: moved.period, at: time("2026-12-02")) == nil)
+    }
+
+    @Test func `begin at a start only if even a clock that is ahead has reached them`() throws {
+        let (settings, newYear) = (try settings(nil), try time("2027-01-01"))
+        let lastDay = try LedgerDay(settings.day(containing: time("2026-12-31")), before: .zero)
+        let stored = try LedgerState(
+            period: Period(starts: time("2026-12-01"), ends: newYear), leased: ClassTotals(serving: .megabytes(5)),
+            day: lastDay)
+        func state(_ stored: LedgerState?, after seconds: Int, lead: Duration?) -> LedgerState {
+            Ledger(settings, stored, at: newYear + .seconds(seconds), lead: lead).state
+        }
+        let january = try LedgerState(
+            period: Period(starts: newYear, ends: time("2027-02-01")), leased: .zero,
+            day: LedgerDay(settings.day(containing: newYear), before: .zero))
+        #expect(state(stored, after: 149, lead: .seconds(150)) == stored)
+        #expect(state(stored, after: 150, lead: .seconds(150)) == january)
+        #expect(state(stored, after: 0, lead: .zero) == january)
+        #expect(state(stored, after: 86_400, lead: nil) == stored)
+        #expect(state(nil, after: 0, lead: .seconds(150)).period == january.period)
     }
 
     @Test func `stay in UTC if only the time zone is set`() throws {

@@ -210,7 +210,7 @@ extension LocalNode {
         let most = min(
             bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit), limits.share)
         let stored = try database.load(withHoldings: false).ledger
-        guard Ledger(limits, stored, at: now, isCertain: true).state.leased.sum < most else { return }
+        guard Ledger(limits, stored, at: now, lead: .zero).state.leased.sum < most else { return }
         _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits)
     }
 
@@ -220,7 +220,7 @@ extension LocalNode {
     ) throws -> LedgerState {
         let now = SystemClock.wallTime
         let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
-        let last = Ledger(limits, stored, at: now, isCertain: true).state
+        let last = Ledger(limits, stored, at: now, lead: .zero).state
         let (period, recorded) = last.period.ends == current.ends ? (last.period, last.leased) : (current, .zero)
         let most = limits.share == BillingTerms.unlimited ? limits.daily ?? .zero : limits.share
         var leased = recorded

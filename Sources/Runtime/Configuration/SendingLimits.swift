@@ -92,17 +92,19 @@ extension Settings {
 }
 
 extension Ledger {
-    /// The allowance record that a node starts with. If the system's clock is not synchronised, the stored period
-    /// continues, and a new period or day begins only once `TrustedClock` is certain of the time.
-    init(_ limits: Settings, _ stored: LedgerState?, at now: WallTime, isCertain: Bool = SystemClock.isSynchronised) {
+    /// The allowance record that a node starts with. A new period or day begins only if it has certainly begun.
+    /// - Parameter lead: how far `now` can be ahead of the true time. If that is not known, the stored period and day
+    ///   continue until `TrustedClock` is certain of the time.
+    init(_ limits: Settings, _ stored: LedgerState?, at now: WallTime, lead: Duration? = SystemClock.lead()) {
         var stored = stored
         if let period = stored?.period, let ends = limits.movedEnd(of: period, at: now) {
             stored?.period = Period(starts: period.starts, ends: ends)
         }
+        let certain = lead.map { now + (.zero - $0) }
+        let period = stored.map { certain.map(limits.period(containing:)) ?? $0.period }
         self.init(
-            limits: limits.limits,
-            period: (isCertain ? nil : stored?.period) ?? limits.period(containing: now), restored: stored,
-            day: isCertain ? limits.day(containing: now) : nil)
+            limits: limits.limits, period: period ?? limits.period(containing: now), restored: stored,
+            day: certain.map(limits.day(containing:)))
     }
 }
 

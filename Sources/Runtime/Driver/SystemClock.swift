@@ -3,6 +3,7 @@ import CLinux
 import CoreFoundation
 import Foundation
 import Glibc
+import Overlay
 import Primitives
 
 /// This machine's clocks, in the types of `Primitives`.
@@ -24,6 +25,12 @@ struct SystemClock: Sendable {
 
     /// Whether the system says that its clock is synchronised (NTP).
     static var isSynchronised: Bool { clinux_clock_is_synchronised() != 0 }
+
+    /// How far `wallTime` can be ahead of the true time before any neighbour was heard; nil if that is not known.
+    /// - Parameter isAlone: whether the node knows no other member. It then has nobody to ask, and believes its clock.
+    static func lead(isAlone: Bool = false) -> Duration? {
+        isSynchronised ? .zero : isAlone ? StartupClockCheck.tolerance : nil
+    }
 
     func sleep(until instant: Instant) async throws {
         try await Task.sleep(for: instant - now)

@@ -50,12 +50,14 @@ struct PeriodicTasks: Service {
         Self.check(folder, alerts)
         measure(held: overlay.catalogue.heldForOthers)
         // This time is unconfirmed. The first reading of `TrustedClock` will show whether it is right.
-        let reading = TrustedClock.Reading(time: SystemClock.wallTime, isConfirmed: false)
+        let hasNeighbours = overlay.membership.peerClocks(at: clock.now).possible > 0
+        let reading = TrustedClock.Reading(
+            time: SystemClock.wallTime, doubt: hasNeighbours ? .unheard : nil, isConfirmed: false)
         inbox.post(.start(reading.time, isConfirmed: reading.isConfirmed))
         inbox.post(.line(.bound(settings.speedBound)))
         let status = status(of: overlay.ledger.state, at: reading)
         allowance.suspend(.clock, status == .uncertain)
-        if status == .uncertain { alerts.raise(.clock, reading.sentenceOfWaiting) }
+        if status == .uncertain { warn(of: reading, overlay.ledger.state, status) }
         allowance.end(by: status)
         allowance.renew()
     }
