@@ -18,6 +18,8 @@ extension OverlayNode {
         /// The current period of the allowance, according to this node's calendar. The runtime must report it at start,
         /// and when a period ends.
         case period(Period)
+        /// See `MembershipProtocol.Event.timeWanted`.
+        case timeWanted
         /// See `Ledger.Event.periodMoved`.
         case periodMoved(ends: WallTime)
         /// The current day, which may have its own limit, and the usage when the day began. Reported after `.period`.

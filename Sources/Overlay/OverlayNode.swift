@@ -121,6 +121,8 @@ public struct OverlayNode: Sendable {
             membership.handle(.wallClock(time), at: now, into: &membershipActions)
             paceGossip(at: time, now)
             catalogue.handle(.wallClock(time, isConfirmed: isConfirmed, lead: lead), at: now, into: &catalogueActions)
+        case .timeWanted:
+            membership.handle(.timeWanted, at: now, into: &membershipActions)
         case .period(let period):
             ledger.handle(.period(period), at: now, into: &ledgerActions)
         case .periodMoved(let ends):

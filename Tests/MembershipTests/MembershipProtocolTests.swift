@@ -347,6 +347,22 @@ import Testing
         #expect(member.condition == .alive && world.now - (member.heard ?? .zero) < .milliseconds(1100))
     }
 
+    @Test(arguments: [1, 7200])
+    func `a node that wants the time after a start has it in seconds, and then asks no more`(secondsDown: Int) {
+        var world = World.settled(4, seed: 3, settings: MembershipProtocol.Settings(pulse: .seconds(600)))
+        let own = world.ids[0]
+        world.run(for: .seconds(1200))
+        world.crash(own)
+        world.run(for: .seconds(secondsDown))
+        #expect(world.condition(of: own, seenBy: world.ids[1]) == (secondsDown > 1 ? .dead : .alive))
+        world.start(own)
+        #expect(world[own].membership.peerClocks(at: world.now).count == 0)
+        world.deliver(.timeWanted, to: own)
+        world.run(for: .seconds(2))
+        #expect(world[own].membership.peerClocks(at: world.now).count == 3)
+        #expect(world.actions(of: own, on: .timeWanted).isEmpty)
+    }
+
     @Test func `neighbours tell what their calendars say, and one that is wrong by a month moves nobody's median`()
         throws
     {

@@ -43,10 +43,12 @@ extension NetworkTests {
                     try await readers.ask([.init(link: briefLink, address: client)])[0].isRight(brief)
                 }
 
-                // Restart all nodes, so that they accept the new clock, by which a month has passed.
+                // Restart all nodes, so that they accept the new clock, by which a month has passed. They must not wait
+                // for their regular pulses, which are as rare here as with a small allowance.
                 for node in network.nodes { #expect(await node.stop() == 0) }
                 for node in network.nodes {
-                    try node.start(["run"] + node.settings, environment: clock.environment)
+                    let settings = node.settings.map { $0 == "1s" ? "600s" : $0 }
+                    try node.start(["run"] + settings, environment: clock.environment)
                 }
                 for node in network.nodes { try await node.isUp() }
                 let turning = try await eventually("the new period has begun", within: .seconds(40)) {

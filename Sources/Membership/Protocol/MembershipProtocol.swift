@@ -23,6 +23,8 @@ public struct MembershipProtocol: Sendable {
         case wake
         /// The present calendar time.
         case wallClock(WallTime)
+        /// This node waits for `peerClocks`. The neighbours that have not reported their time get a pulse at once.
+        case timeWanted
         /// A datagram from a member. News that could not be verified was removed from it.
         case received(Verified<Envelope>, from: NodeID)
         /// News that did not arrive in a datagram, and must be passed on: for example the card of a node that was
@@ -159,6 +161,7 @@ public struct MembershipProtocol: Sendable {
         case .start(let wallTime): start(wallTime, at: now, &effects)
         case .wake: break
         case .wallClock(let wallTime): calendar = (wallTime, now)
+        case .timeWanted: askForTime(at: now)
         case .received(let envelope, let sender): receive(envelope, from: sender, at: now, &effects)
         case .told(let news): take(news, Forwarding(), at: now, &effects)
         case .table(let news):

@@ -31,6 +31,13 @@ extension MembershipProtocol {
             count: times.count, possible: table.members.presentCount,
             time: times.isEmpty ? nil : times[(times.count - 1) / 2])
     }
+
+    /// Brings forward the pulses whose replies have the missing times. With a small allowance, they are minutes away.
+    mutating func askForTime(at now: Instant) {
+        for id in view.members {
+            if let index = table.index(of: id), table[link: index].told == nil { hasten(index, at: now) }
+        }
+    }
 }
 
 /// The time in a member's last pulse.

@@ -56,7 +56,7 @@ struct PeriodicTasks: Service {
         inbox.post(.start(reading.time, isConfirmed: reading.isConfirmed))
         inbox.post(.line(.bound(settings.speedBound)))
         let status = status(of: overlay.ledger.state, at: reading)
-        allowance.suspend(.clock, status == .uncertain)
+        suspendIfUncertain(status, reading)
         if status == .uncertain { warn(of: reading, overlay.ledger.state, status) }
         allowance.end(by: status)
         allowance.renew()
@@ -138,7 +138,7 @@ struct PeriodicTasks: Service {
         let status = status(of: state, at: reading)
         bill.trust(reading.time)
         warn(of: reading, state, status)
-        allowance.suspend(.clock, status == .uncertain)
+        suspendIfUncertain(status, reading)
         inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead))
         allowance.end(by: status)
         allowance.settle(&bytesInBoth, status)
@@ -147,6 +147,13 @@ struct PeriodicTasks: Service {
         let limits = limits.current
         inbox.post(.period(limits.period(containing: certain)))
         inbox.post(.day(limits.day(containing: certain), limits.daily == nil ? earlier : allowance.usage))
+    }
+
+    /// Serves no files while it is unknown which period they would count towards. If the neighbours' clocks can end this
+    /// wait, they are asked at once.
+    private func suspendIfUncertain(_ status: PeriodState, _ reading: TrustedClock.Reading) {
+        allowance.suspend(.clock, status == .uncertain)
+        if status == .uncertain, reading.doubt == .unheard { inbox.post(.timeWanted) }
     }
 
     private func warn(of reading: TrustedClock.Reading, _ state: LedgerState, _ status: PeriodState) {

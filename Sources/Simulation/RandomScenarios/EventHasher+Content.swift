@@ -222,8 +222,8 @@ extension WireWriter {
         case .wallClock(let time, let isConfirmed, let lead):
             tag(3, isConfirmed ? (lead == .zero ? 1 : 2) : 0) { $0.write(time) }
         case .period(let period): tag(4) { $0.write(period) }
-        // These two events do not happen in a simulation.
-        case .day, .limitsChanged, .periodMoved: break
+        // These events do not happen in a simulation.
+        case .day, .limitsChanged, .periodMoved, .timeWanted: break
         case .leaseLow(let usage): tag(5) { $0.write(usage) }
         case .remaining(let size): tag(6) { $0.write(size) }
         case .canAnswer(let canAnswer): tag(40, canAnswer ? 1 : 0)
