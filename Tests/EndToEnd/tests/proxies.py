@@ -63,6 +63,8 @@ HELD = 14_000_000
 # All the while, another reader has a slow line: bytes a second.
 SLOW = 20_000
 SLOW_LENGTH = 1_000_000
+# So many lines of each log are shown if one of these readers fails.
+LOG_LINES = 8
 
 PRINTABLE = "".join(map(chr, range(0x20, 0x7F))).replace("/", "")
 NAMES = (
@@ -242,6 +244,15 @@ class PatientReaders:
             figures.promise(
                 name, reader.complaint or f"complete after {reader.seconds:.0f} s", "complete", reader.is_right
             )  # fmt: skip
+        if not all(reader.is_right for reader, _ in self.readers.values()):
+            self.report_logs(figures)
+
+    def report_logs(self, figures: Figures) -> None:
+        """They tell whether the node or the web server has ended a download."""
+        server = self.site.server
+        for path in self.site.log, server.log, *sorted(server.folder.glob("logs/**/*.log")):
+            for line in path.read_text(errors="replace").splitlines()[-LOG_LINES:]:
+                figures.note(f"{path.name}: {line}")
 
 
 def measure_readers(site: Website, folder: Folder, original: bytes, figures: Figures) -> None:
