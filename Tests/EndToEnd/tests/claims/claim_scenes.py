@@ -77,8 +77,9 @@ def budget(scene: ClaimScene, figures: Figures) -> None:
     free = scene.accounts["bob"].publish("free.mp3", audio)["link"]
     wait_for_copy(scene, free)
     # A member that had the file before Bob published it learns a second later that the budget is not the whole file's.
-    at_member = scene.members[0].url + target(free)
-    until(TIMEOUT, lambda: all(scene.get(at_member).status == 200 for _ in range(8)), "the member serves the account's link")
+    # It knows once it sends more than the budget itself; a redirect to the publisher would not show that.
+    reader, direct = Visitor(scene.members[0]), target(free) + "&direct"
+    until(TIMEOUT, lambda: all(reader.request("GET", direct).status == 200 for _ in range(8)), "the member serves the account's link")
     statuses = {scene.get(link).status for link in [free] * 5 + [limited]}
     figures.expect("an account's readers leave the operator's budget", statuses, {200})
     until(TIMEOUT, lambda: scene.get(limited).status == 503, "the budget stops the operator's link")
