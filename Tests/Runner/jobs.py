@@ -11,6 +11,10 @@ from results import Result
 
 # The exit status of a script that cannot run on this machine, as in Automake. Its last line says why.
 SKIPPED = 77
+# How the tests in Tests/EndToEnd mark their checks.
+FAILED_CHECK, PASSED_CHECK = re.compile(r"DOES NOT HOLD$|^ *ENDED EARLY:"), re.compile(r" holds$")
+# The summary has so many lines of a script's failed checks, and of the end of its log.
+CHECK_LINES, END_LINES = 50, 20
 
 
 @dataclass
@@ -29,7 +33,19 @@ class Job:
         lines = log.read_text(errors="replace").splitlines()
         if status == SKIPPED:
             return [Result(self.name, "skipped", seconds, "".join(lines[-1:]))]
-        return [Result(self.name, "failed", seconds, "\n".join([*lines[-20:], f"Exit status {status}"]))]
+        return [Result(self.name, "failed", seconds, "\n".join([*excerpt(lines), f"Exit status {status}"]))]
+
+
+def excerpt(lines: list[str]) -> list[str]:
+    """The failed checks with the remarks below them, and the end of the log. Scripts go on after a check has failed."""
+    failed: list[int] = []
+    is_failed = False
+    for number, line in enumerate(lines):
+        is_failed = bool(FAILED_CHECK.search(line) or is_failed and line and not PASSED_CHECK.search(line))
+        if is_failed:
+            failed.append(number)
+    chosen = sorted({*failed[:CHECK_LINES], *range(len(lines))[-END_LINES:]})
+    return [lines[number] for number in chosen if lines[number] and not PASSED_CHECK.search(lines[number])]
 
 
 @dataclass

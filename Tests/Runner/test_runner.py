@@ -42,6 +42,13 @@ class RunnerTests(unittest.TestCase):
         self.assertEqual([result.verdict for result in lanes.results], ["passed", "failed", "skipped"])
         self.assertEqual(len({log.read_text() for log in self.folder.iterdir()}), 3)
 
+    def test_the_reason_has_the_failed_checks_however_much_follows(self):
+        log, passed = self.folder / "script.log", ["  a check  1  1  holds"] * 30
+        first, second = ["  a check  1  2  DOES NOT HOLD", "    a remark"], ["  ENDED EARLY: no answer"]
+        log.write_text("\n".join(["A title", *first, *passed, *second, "", "A heading", *passed, "KeyError"]))
+        [result] = Job("script", []).results(1, 0, log)
+        self.assertEqual(result.reason.splitlines(), [*first, *second, "KeyError", "Exit status 1"])
+
     def test_the_time_limit_of_the_background_begins_when_the_foreground_has_ended(self):
         lanes = Lanes(self.folder)
         with mock.patch("lanes.TIME_LIMIT", 0):
