@@ -41,6 +41,15 @@ import Transport
         #expect(jump == .init(time: truth + .seconds(20), doubt: .jump(month - .seconds(20))) && jump.certain != nil)
     }
 
+    @Test(arguments: [false, true], [0, 3])
+    func `a start is as certain of the time as the first reading`(isSynchronised: Bool, neighbours: Int) {
+        var clock = TrustedClock(wall: truth, at: .zero)
+        let silent = PeerClockReadings(count: 0, possible: neighbours, time: nil)
+        let reading = clock.read(truth, silent, at: .zero, isSynchronised: isSynchronised)
+        let lead = TrustedClock.leadAtStart(isSynchronised: isSynchronised, hasNeighbours: neighbours > 0)
+        #expect(lead == reading.certain.map { truth - $0 })
+    }
+
     @Test func `a jump before neighbours were heard is told as one, and not believed because they stay silent`() {
         var clock = TrustedClock(wall: truth, at: .zero)
         let silent = PeerClockReadings(count: 0, possible: 3, time: nil)

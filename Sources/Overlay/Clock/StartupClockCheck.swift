@@ -32,10 +32,14 @@ public struct StartupClockCheck: Sendable {
         began = now
     }
 
+    static func believesAtOnce(isSynchronised: Bool, hasNeighbours: Bool) -> Bool { isSynchronised || !hasNeighbours }
+
     public func read(_ wall: WallTime, _ peerClocks: PeerClockReadings, at now: Instant, isSynchronised: Bool)
         -> Finding
     {
-        guard !isSynchronised, peerClocks.possible > 0 else { return .believed }
+        if Self.believesAtOnce(isSynchronised: isSynchronised, hasNeighbours: peerClocks.possible > 0) {
+            return .believed
+        }
         let isOver = now - began >= Self.patience
         guard let time = peerClocks.time, isOver || peerClocks.count >= min(Self.quorum, peerClocks.possible) else {
             return isOver ? .believed : .open

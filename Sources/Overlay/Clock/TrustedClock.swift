@@ -73,9 +73,17 @@ public struct TrustedClock: Sendable {
         _ wall: WallTime, _ peerClocks: PeerClockReadings, at now: Instant, isSynchronised: Bool
     ) -> Reading {
         var reading = judge(wall, peerClocks, at: now, isSynchronised: isSynchronised)
-        if isSynchronised { reading.lead = .zero }
+        reading.lead = Self.lead(isSynchronised: isSynchronised)
         return reading
     }
+
+    /// How far the wall clock can be ahead of the true time before any neighbour was heard; nil if that is not known.
+    public static func leadAtStart(isSynchronised: Bool, hasNeighbours: Bool) -> Duration? {
+        StartupClockCheck.believesAtOnce(isSynchronised: isSynchronised, hasNeighbours: hasNeighbours)
+            ? lead(isSynchronised: isSynchronised) : nil
+    }
+
+    private static func lead(isSynchronised: Bool) -> Duration { isSynchronised ? .zero : StartupClockCheck.tolerance }
 
     private mutating func judge(
         _ wall: WallTime, _ peerClocks: PeerClockReadings, at now: Instant, isSynchronised: Bool

@@ -27,9 +27,8 @@ struct SystemClock: Sendable {
     static var isSynchronised: Bool { clinux_clock_is_synchronised() != 0 }
 
     /// How far `wallTime` can be ahead of the true time before any neighbour was heard; nil if that is not known.
-    /// - Parameter isAlone: whether the node knows no other member. It then has nobody to ask, and believes its clock.
-    static func lead(isAlone: Bool = false) -> Duration? {
-        isSynchronised ? .zero : isAlone ? StartupClockCheck.tolerance : nil
+    static func lead(hasNeighbours: Bool = true) -> Duration? {
+        TrustedClock.leadAtStart(isSynchronised: isSynchronised, hasNeighbours: hasNeighbours)
     }
 
     func sleep(until instant: Instant) async throws {

@@ -143,7 +143,7 @@ struct NodeRunner {
         let knowsOthers = news.contains {
             if case .card(let card) = $0.value { card.nodeID != own.value.nodeID } else { false }
         }
-        let lead = SystemClock.lead(isAlone: !knowsOthers && goal == nil)
+        let lead = SystemClock.lead(hasNeighbours: knowsOthers || goal != nil)
         var ledger = Ledger(settings, restored.ledger, at: now, lead: lead)
         bill = try Bill(in: database, limiting: &ledger, settings, at: now) { [alerts] in alerts.raise(.database, $0) }
         if let sentence = ledger.state.period.warning(at: now) { alerts.raise(.clock, sentence) }
