@@ -20,6 +20,8 @@ public struct AdminServer: Service {
 
     /// The most concurrent connections. Further ones wait in the socket's queue.
     static let connectionLimit = 64
+    /// The socket's name until it has its permissions. It is as long as its later name, so it fits wherever that does.
+    private static let earlyName = "node.part"
 
     /// - Parameter onReady: called once the socket accepts requests.
     /// - Throws: `AdminError` if the directory's path is too long for a socket.
@@ -38,7 +40,9 @@ public struct AdminServer: Service {
 
     /// Serves until the service group shuts down or the task is cancelled, then removes the socket.
     public func run() async throws {
-        let (path, onReady) = (path, onReady)
+        // The umask shuts the group out at first. Under the final name, its commands would take that for a refusal.
+        let early = String(path.dropLast(AdminAPI.socketName.count)) + Self.earlyName
+        guard unlink(path) == 0 || errno == ENOENT else { throw failure() }
         var logger = logger
         // Hides the framework's messages, since they are of no use to an operator. Examples are "listening on", and
         // errors of connections that close when the server stops.
@@ -46,16 +50,21 @@ public struct AdminServer: Service {
         let application = Application(
             router: AdminRoutes(node: node, accounts: accounts, statistics: statistics, logger: self.logger).router(),
             configuration: ApplicationConfiguration(
-                address: .unixDomainSocket(path: path),
+                address: .unixDomainSocket(path: early),
                 availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionLimit)),
             onServerRunning: { _ in
-                // Only users who may write to the socket can connect. Because of the umask, only the daemon's user may
-                // do so at first. This call permits the group too.
-                try? FileManager.default.setAttributes([.posixPermissions: 0o660], ofItemAtPath: path)
+                // Only users who may write to the socket can connect.
+                chmod(early, 0o660)
+                guard rename(early, path) == 0 else { return self.logger.error("\(failure().sentence)") }
                 onReady()
             },
             logger: logger)
         defer { try? FileManager.default.removeItem(atPath: path) }
         try await application.run()
+    }
+
+    private func failure() -> AdminError {
+        let reason = String(cString: strerror(errno))
+        return AdminError(.unusable, "The socket \(path) cannot be made (\(reason)); remove it, and start again.")
     }
 }

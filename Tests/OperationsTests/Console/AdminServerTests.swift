@@ -13,7 +13,8 @@ import Testing
 @Suite struct ConsoleServerTests {
     /// Runs the console server for a sample node in a temporary directory, and removes both.
     private func withServer(
-        _ overlay: OverlayNode? = nil, _ body: @Sendable (SocketClient, SampleOperator) async throws -> Void
+        _ overlay: OverlayNode? = nil, _ body: @Sendable (SocketClient, SampleOperator) async throws -> Void,
+        whileStarting: (_ socket: String) async -> Void = { _ in }
     ) async throws {
         let directory = FileManager.default.temporaryDirectory.appending(path: "potluck-\(UUID().uuidString.prefix(8))")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -28,6 +29,7 @@ import Testing
         let path = try AdminAPI.socketPath(dataDirectory: directory.path)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await server.run() }
+            await whileStarting(path)
             for await _ in ready {}
             try await body(SocketClient(path: path), node)
             group.cancelAll()
@@ -75,10 +77,15 @@ import Testing
         }
     }
 
-    @Test func `only the node's user and group may talk to it`() async throws {
+    @Test func `only the node's user and group may talk to it, from the moment that it appears`() async throws {
         try await withServer { client, _ in
             let attributes = try FileManager.default.attributesOfItem(atPath: client.path)
             #expect((attributes[.posixPermissions] as? NSNumber)?.intValue == 0o660)
+        } whileStarting: { socket in
+            var facts = stat()
+            let end = ContinuousClock.now + .seconds(60)
+            while stat(socket, &facts) != 0, .now < end { await Task.yield() }
+            #expect(facts.st_mode & 0o777 == 0o660)
         }
     }
 
