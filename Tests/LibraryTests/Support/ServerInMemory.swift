@@ -17,6 +17,8 @@ final class ServerInMemory: Sendable {
 
     struct State {
         var files: [String: File] = [:]
+        /// What `HEAD` finds instead. With the status 0, it gets no answer.
+        var heads: [String: File] = [:]
         var isDown = false
         var isHanging = false
         var hasRanges = true
@@ -45,7 +47,9 @@ final class ServerInMemory: Sendable {
         }
         while state.withLock(\.isHanging) { try? await Task.sleep(for: .milliseconds(1)) }
         guard !known.isDown else { throw .unreachable }
-        let file = known.files[path] ?? File(bytes: [], modified: 0, status: 404)
+        let other = request.method == "HEAD" ? known.heads[path] : nil
+        let file = other ?? known.files[path] ?? File(bytes: [], modified: 0, status: 404)
+        guard file.status != 0 else { throw .truncated }
         let tag = "\"\(file.modified)-\(file.bytes.count)-\(known.requests.count % known.backends)\""
         var (status, body) = (file.status, file.bytes[...])
         var fields: [String: String?] = [

@@ -18,11 +18,21 @@ struct Witness: Sendable {
 
 /// Passes on the wanted part of one response's body.
 final class RangeTransfer: Sendable {
+    private struct State {
+        /// The offset of the next byte that arrives; nil until the response is accepted.
+        var offset: Int64?
+        var isDeclined = false
+        var hasher = Hasher()
+        /// Whether only the end of the body will show that the file ends where it is expected to.
+        var awaitsEnd = false
+        /// The last bytes, which wait for that.
+        var heldBack: [UInt8] = []
+    }
+
     let wanted: Range<Int64>
     private let sink: ByteSink
     private let witnessed: Range<Int64>
-    /// The offset of the next byte that arrives; nil until the response is accepted.
-    private let state = Mutex<(offset: Int64?, isDeclined: Bool, hasher: Hasher)>((nil, false, Hasher()))
+    private let state = Mutex(State())
 
     init(_ wanted: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) {
         (self.wanted, self.sink) = (wanted, sink)
@@ -39,7 +49,10 @@ final class RangeTransfer: Sendable {
     }
 
     func begin(_ answer: WebClient.Answer, of reading: OriginReading) -> Bool {
-        state.withLock { $0.offset = answer.fields.extent?.start }
+        state.withLock {
+            $0.offset = answer.fields.extent?.start
+            $0.awaitsEnd = answer.fields.extent?.length == nil && wanted.upperBound == reading.file.length.bytes
+        }
         return reading.state.withLock { known in
             // Several ranges may begin together, and only those like the first count.
             if !reading.isVerified, !known.isUnsteady, let bound = known.validator, bound != answer.fields.validator {
@@ -59,9 +72,25 @@ final class RangeTransfer: Sendable {
             let slice = bytes[Int(part.lowerBound - start)..<Int(part.upperBound - start)]
             let first = slice.prefix(witnessed.clamped(to: part).count)
             state.hasher.combine(bytes: UnsafeRawBufferPointer(rebasing: first))
-            state.isDeclined = !part.isEmpty && !sink(UnsafeRawBufferPointer(rebasing: slice))
+            if state.awaitsEnd, part.upperBound == wanted.upperBound {
+                state.heldBack += slice
+            } else {
+                state.isDeclined = !part.isEmpty && !sink(UnsafeRawBufferPointer(rebasing: slice))
+            }
             state.offset = start + Int64(bytes.count)
             return !state.isDeclined && start + Int64(bytes.count) <= wanted.upperBound
+        }
+    }
+
+    /// Call this when the response is over.
+    /// - Parameter failure: why its body has not arrived to its end.
+    /// - Throws: an `OriginFailure` if the file is longer than expected, or may be.
+    func end(with failure: OriginFailure?) throws {
+        try state.withLock { state in
+            guard !state.heldBack.isEmpty else { return }
+            guard state.offset == wanted.upperBound else { throw OriginFailure.changed }
+            if let failure { throw failure }
+            state.isDeclined = !state.heldBack.withUnsafeBytes(sink)
         }
     }
 }

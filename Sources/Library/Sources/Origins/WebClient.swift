@@ -26,6 +26,7 @@ struct WebClient: Sendable {
 
     /// Web servers know the node's own requests by this value of `CDN-Loop` (RFC 8586).
     static let loopMark = "potluck"
+    private static let headTimeout = Duration.seconds(15)
     private static let redirectLimit = 5
     private static let redirects = [301, 302, 303, 307, 308]
     private static let slowest = HTTPClientRequest.Pace(bytesPerSecond: ByteCount(100), over: .seconds(30))
@@ -34,15 +35,29 @@ struct WebClient: Sendable {
     let clock: SourceClock
     let download: Download
 
-    /// Begins a download if the server does not answer `HEAD` properly.
-    /// - Parameter confirmsAbsence: whether that includes “not found”.
-    func head(of url: String, confirmsAbsence: Bool) async throws -> Answer {
-        let answer = try await send("HEAD", url, within: .seconds(15))
-        guard [400, 403, 405, 501].contains(answer.status) || confirmsAbsence && answer.status == 404 else {
-            return answer
+    /// What `GET` would answer. Many servers answer `HEAD` with other code, so that is believed only if it describes an
+    /// ordinary file, whose download will confirm it, or if it asks for a pause.
+    /// - Parameter knownLength: the length that the file had before.
+    func head(of url: String, knownLength: ByteCount?) async throws -> Answer {
+        let deadline = clock.now() + Self.headTimeout
+        do {
+            let answer = try await send("HEAD", url, within: Self.headTimeout)
+            let hasLikelyLength = answer.fields.extent?.length.map { $0 > 0 && $0 == knownLength?.bytes ?? $0 } ?? true
+            if let failure = failure(in: answer) {
+                if answer.status == 429 || failure.pause != nil { return answer }
+            } else if hasLikelyLength, !answer.fields.isPage {
+                return answer
+            }
+        } catch {
+            guard clock.now() + .seconds(1) < deadline else { throw error }
         }
-        let first = try await send("GET", url, range: 0..<1, within: .seconds(15))
-        return first.status == 416 ? try await send("GET", url, within: .seconds(15)) : first
+        return try await headOfDownload(of: url)
+    }
+
+    /// Asks for the first byte, and reads no body.
+    func headOfDownload(of url: String) async throws -> Answer {
+        let first = try await send("GET", url, range: 0..<1, within: Self.headTimeout)
+        return first.status == 416 ? try await send("GET", url, within: Self.headTimeout) : first
     }
 
     /// - Parameter accepting: whether the body of the last response goes to the sink. Otherwise it is not read.

@@ -8,7 +8,7 @@ import Storage
 import Synchronization
 import Transport
 
-/// A folder of a website. A look-up is a `HEAD`; bytes come in ranges if the server has a strong validator.
+/// A folder of a website. A look-up begins with a `HEAD`; bytes come in ranges if the server has a strong validator.
 final class WebOrigin: Origin {
     /// How often a request is repeated for another validator. Servers behind one name may each have their own.
     private static let validatorAttempts = 12
@@ -16,12 +16,14 @@ final class WebOrigin: Origin {
     static let bindingTime = Duration.seconds(5)
     /// Responses within this time are taken to be of one version if their validators are the same.
     static let trustedTime = Duration.seconds(1)
-    /// Beyond this many URLs with unsteady validators, all are forgotten.
-    private static let unsteadyLimit = 2000
+    /// Beyond this many URLs with one kind of fault, all are forgotten.
+    private static let urlLimit = 2000
 
     private struct State {
         /// URLs whose validators differ in each response.
         var unsteady: Set<String> = []
+        /// URLs whose download has contradicted a look-up. They are looked up with `GET`.
+        var contradicted: Set<String> = []
         /// Until then, the server is taken to date all responses with the current second.
         var stampsUntil = Instant.zero
     }
@@ -47,7 +49,7 @@ final class WebOrigin: Origin {
 
     func lookUp(_ question: OriginQuestion) async throws -> Finding {
         let url = source.place + question.encoded
-        var answer = try await settledHead(of: url, confirmsAbsence: question.known != nil)
+        var answer = try await settledHead(of: url, knownLength: question.known?.length)
         if let status = try absence(in: answer, to: question) { return .missing(status) }
         if question.isContinued, let known = question.known, answer.fields.validator != known.tag,
             answer.fields.extent?.length == known.length.bytes
@@ -55,7 +57,7 @@ final class WebOrigin: Origin {
             answer = try await head(of: url, with: known.tag) ?? answer
         }
         var (length, spool) = (answer.fields.extent?.length, Spool?.none)
-        if length == nil, let known = question.known, known.tag == answer.fields.validator {
+        if length == nil, let known = question.known, known.length > .zero, known.tag == answer.fields.validator {
             length = known.length.bytes
         }
         if length == nil {
@@ -84,13 +86,18 @@ final class WebOrigin: Origin {
     }
 
     /// Waits for the end of the second in which the file has changed.
-    private func settledHead(of url: String, confirmsAbsence: Bool) async throws -> WebClient.Answer {
-        let first = try await client.head(of: url, confirmsAbsence: confirmsAbsence)
+    private func settledHead(of url: String, knownLength: ByteCount?) async throws -> WebClient.Answer {
+        let first = try await head(of: url, knownLength: knownLength)
         guard first.fields.isFromThisSecond, state.withLock({ $0.stampsUntil <= clock.now() }) else { return first }
         try await clock.sleep(for: .seconds(1))
-        let second = try await client.head(of: url, confirmsAbsence: confirmsAbsence)
+        let second = try await head(of: url, knownLength: knownLength)
         if second.fields.isFromThisSecond { state.withLock { $0.stampsUntil = clock.now() + .seconds(600) } }
         return second
+    }
+
+    private func head(of url: String, knownLength: ByteCount?) async throws -> WebClient.Answer {
+        try await state.withLock { $0.contradicted.contains(url) }
+            ? client.headOfDownload(of: url) : client.head(of: url, knownLength: knownLength)
     }
 
     /// Nil if the answer is the file; throws if it is neither that nor its absence.
@@ -131,7 +138,15 @@ final class WebOrigin: Origin {
 
     func read(_ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) async throws {
         if let spool = reading.spool { return try await spool.read(bytes, into: sink) }
-        try await fetch(bytes, of: reading, into: sink, reading.keep)
+        do {
+            try await fetch(bytes, of: reading, into: sink, reading.keep)
+        } catch let failure as OriginFailure where ![.unreachable, .allowance].contains(failure.cause) {
+            state.withLock {
+                if $0.contradicted.count >= Self.urlLimit { $0.contradicted = [] }
+                $0.contradicted.insert(reading.file.key)
+            }
+            throw failure
+        }
     }
 
     private func fetch(
@@ -148,6 +163,7 @@ final class WebOrigin: Origin {
                 transfer.take($0)
             }
             keep(transfer.witness(at: began))
+            try transfer.end(with: answer.failure)
             guard !transfer.isDeclined else { throw CancellationError() }
             attempts = transfer.rest == rest ? attempts + 1 : 0
             rest = transfer.rest
@@ -194,15 +210,17 @@ final class WebOrigin: Origin {
     /// Tells a server that makes up a validator for each response from one that has a new version.
     private func noteIfUnsteady(_ url: String, with validators: Set<String?>) -> Bool {
         guard validators.count >= Self.validatorAttempts else { return false }
-        state.withLock { $0.unsteady = ($0.unsteady.count < Self.unsteadyLimit ? $0.unsteady : []).union([url]) }
+        state.withLock { $0.unsteady = ($0.unsteady.count < Self.urlLimit ? $0.unsteady : []).union([url]) }
         return true
     }
 
     /// Nil if no server behind this name has the file with this validator.
     private func head(of url: String, with validator: String) async throws -> WebClient.Answer? {
         var seen: Set<String?> = []
-        for _ in 0..<Self.validatorAttempts where !state.withLock({ $0.unsteady.contains(url) }) {
-            let answer = try await client.head(of: url, confirmsAbsence: true)
+        for attempt in 1...Self.validatorAttempts where !state.withLock({ $0.unsteady.contains(url) }) {
+            // A server may have another validator for `HEAD`.
+            let isLast = attempt == Self.validatorAttempts
+            let answer = try await isLast ? client.headOfDownload(of: url) : head(of: url, knownLength: nil)
             if [404, 410].contains(answer.status) { return nil }
             if let failure = client.failure(in: answer) { throw failure }
             if answer.fields.validator == validator { return answer }

@@ -1,0 +1,76 @@
+import Edge
+import Primitives
+import Synchronization
+import Testing
+
+@testable import Library
+
+@Suite("A website whose HEAD disagrees with its GET") struct WrongHeadTests {
+    private static let chunked: [String: String?] = ["Content-Length": nil, "Transfer-Encoding": "chunked"]
+
+    private let world: SourceWorld
+
+    init() throws { world = try SourceWorld(.website) }
+
+    private func answerHead(status: Int = 200, fields: [String: String?] = [:]) {
+        world.server.state.withLock {
+            var file = $0.files["a.zip"]
+            file?.status = status
+            file?.fields = fields
+            $0.heads["a.zip"] = file
+        }
+    }
+
+    private func expectOneRefusal() async throws {
+        #expect(await world.status(of: "a.zip") != .ok && world.posted == [:])
+        try await world.until { await world.paths.paths["blog/a.zip"]?.version == nil }
+        world.time.advance(by: .seconds(10))
+    }
+
+    @Test(arguments: [0, 204, 302, 400, 401, 403, 404, 405, 410, 500, 501, 502, 503])
+    func `gives its file whatever the status is`(status: Int) async throws {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000)
+        answerHead(status: status)
+        #expect(try await world.read("a.zip") == id && world.posted == ["blog/a.zip": id])
+        #expect(world.fetched < 500_010)
+    }
+
+    @Test(
+        arguments: [
+            ["Content-Length": "0"], ["Content-Length": "900", "Content-Type": "text/html"], ["ETag": "\"other\""],
+            ["ETag": nil, "Last-Modified": nil],
+        ] as [[String: String?]], [false, true])
+    func `gives its file despite wrong fields`(fields: [String: String?], isChunked: Bool) async throws {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000, fields: isChunked ? Self.chunked : [:])
+        world.server.state.withLock { $0.hasRanges = !isChunked }
+        answerHead(fields: fields)
+        #expect(try await world.read("a.zip") == id && world.posted == ["blog/a.zip": id])
+    }
+
+    @Test(arguments: [20, 100_000, 499_999, 500_001], [false, true])
+    func `never has its file cut to a wrong length, and serves the next reader`(length: Int, isChunked: Bool)
+        async throws
+    {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000, fields: isChunked ? Self.chunked : [:])
+        world.server.state.withLock { $0.hasRanges = !isChunked }
+        answerHead(fields: ["Content-Length": "\(length)"])
+        try await expectOneRefusal()
+        #expect(try await world.read("a.zip") == id)
+    }
+
+    @Test(arguments: [0, 20]) func `keeps a posted file`(length: Int) async throws {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000)
+        _ = try await world.read("a.zip")
+        answerHead(fields: ["Content-Length": "\(length)"])
+        await world.maintain(after: .seconds(100_000))
+        #expect(try await world.read("a.zip") == id && world.claims.ended == [])
+    }
+
+    @Test func `lacks a file that only HEAD finds`() async throws {
+        try world.write(sample(500_000), to: "a.zip", age: 1000)
+        answerHead()
+        try world.delete("a.zip")
+        try await expectOneRefusal()
+        #expect(await world.status(of: "a.zip") == .notFound)
+    }
+}
