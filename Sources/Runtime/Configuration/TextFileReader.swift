@@ -122,9 +122,8 @@ private struct YAMLStructure {
     }
 
     private mutating func write(_ scalar: Unicode.Scalar) {
-        let isStructure = Self.before.contains(last) || Self.after.contains(scalar)
         for blank in blanks {
-            if !isStructure || blank.isASCII {
+            if blank.isASCII || !(Self.before.contains(last) || Self.after.contains(scalar)) {
                 written.append(blank)
             } else if blank.properties.generalCategory == .spaceSeparator {
                 written.append(" ")
@@ -135,7 +134,7 @@ private struct YAMLStructure {
         last = scalar
         if scalar == "\n" || scalar == "\r" {
             isKey = true
-        } else if !scalar.properties.isAlphabetic {
+        } else if isKey, !scalar.properties.isAlphabetic {
             isKey = false
         }
     }

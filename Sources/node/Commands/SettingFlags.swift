@@ -3,11 +3,11 @@ import Runtime
 
 /// A flag for each declared setting. The argument parser finds flags in a type's mirror, and decodes their values by the
 /// labels there, so they need not be properties.
-struct SettingFlags: ParsableArguments, CustomReflectable {
+struct SettingFlags: Decodable {
     /// The flags that were given, by the keys of `node.yaml`.
     var values: [String: String] = [:]
 
-    private struct Label: CodingKey {
+    struct Label: CodingKey {
         let stringValue: String
         var intValue: Int? { nil }
 
@@ -16,6 +16,8 @@ struct SettingFlags: ParsableArguments, CustomReflectable {
     }
 
     private static let keys = Settings.Key.allCases.filter { $0.shape != .parts || $0 == Settings.Key.acme }
+    /// The flags with their labels, for a mirror.
+    static let declarations = keys.map { (label: $0.rawValue, flag: flag(for: $0)) }
 
     init() {}
 
@@ -36,9 +38,7 @@ struct SettingFlags: ParsableArguments, CustomReflectable {
         }
     }
 
-    var customMirror: Mirror { Mirror(self, children: Self.keys.map { Mirror.Child($0.rawValue, Self.flag(for: $0)) }) }
-
-    private static func flag(for key: Settings.Key) -> Any {
+    private static func flag(for key: Settings.Key) -> any Sendable {
         func help(_ valueName: String?) -> ArgumentHelp {
             ArgumentHelp("\(key.explanation) [\(key.environmentVariable)]", valueName: valueName)
         }

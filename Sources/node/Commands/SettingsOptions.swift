@@ -5,10 +5,26 @@ import Primitives
 import Runtime
 
 /// The flags for the node's settings. Each flag overrides its environment variable, which overrides `node.yaml`.
-struct SettingsOptions: ParsableArguments {
+struct SettingsOptions: ParsableArguments, CustomReflectable {
     @OptionGroup var data: DataOption
 
-    @OptionGroup private var flags: SettingFlags
+    /// They are no group of their own, since each level of groups makes a debug build parse four times as long.
+    private var flags = SettingFlags()
+
+    private static let dataLabel = SettingFlags.Label(stringValue: "data")
+
+    init() {}
+
+    init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: SettingFlags.Label.self)
+        _data = try container.decode(OptionGroup<DataOption>.self, forKey: Self.dataLabel)
+        flags = try SettingFlags(from: decoder)
+    }
+
+    var customMirror: Mirror {
+        let flags = SettingFlags.declarations.map { Mirror.Child($0.label, $0.flag) }
+        return Mirror(self, children: [Mirror.Child(Self.dataLabel.stringValue, _data)] + flags)
+    }
 
     /// The flags on the command line, by the keys of `node.yaml`.
     var overrides: [String: String] { flags.values }
