@@ -66,6 +66,22 @@ import Testing
         #expect(try await world.read("a.zip") == id && world.claims.ended == [])
     }
 
+    @Test func `never has a body that breaks off with its connection taken for the file`() async throws {
+        try world.write(sample(300_000), to: "a.zip", age: 1000, fields: ["Content-Length": nil])
+        world.server.state.withLock { $0.hasRanges = false }
+        answerHead(fields: ["Content-Length": "600000"])
+        for _ in 0..<3 { try await expectOneRefusal() }
+    }
+
+    @Test(arguments: [(20, true), (100_000_000_000, false)])
+    func `is asked with GET before a reader could be refused for the length`(length: Int, resumes: Bool) async throws {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000)
+        world.server.state.withLock { $0.hasRanges = false }
+        answerHead(fields: ["Content-Length": "\(length)"])
+        let file = try await world.paths.file(for: SourcePaths.Wish(key: "blog/a.zip", wantsLaterPart: resumes))
+        #expect(SourceWorld.id(of: try await world.take(nil, of: try #require(file))) == id)
+    }
+
     @Test func `lacks a file that only HEAD finds`() async throws {
         try world.write(sample(500_000), to: "a.zip", age: 1000)
         answerHead()

@@ -104,7 +104,8 @@ extension Library: PathBackend {
             wantsCheck: ["cache-control", "pragma"].contains {
                 head.value(of: $0)?.lowercased().contains("no-cache") == true
             },
-            wantsBytes: head.method == .get
+            wantsBytes: head.method == .get,
+            wantsLaterPart: head.method == .get && head.value(of: "range")?.hasPrefix("bytes=0-") == false
         ) { [sources] in try sources.limits.admit(request.household, at: sources.clock.now()) }
     }
 

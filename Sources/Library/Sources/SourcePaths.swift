@@ -45,6 +45,7 @@ actor SourcePaths {
         var query: Int?
         var wantsCheck = false
         var wantsBytes = true
+        var wantsLaterPart = false
         /// Throws if this reader has caused too many questions.
         var admit: @Sendable () throws -> Void = {}
     }
@@ -141,7 +142,7 @@ actor SourcePaths {
         switch step {
         case .send, .refuse: return step
         case .ask(let deadline):
-            Task { await ask(key, wantsBytes: wish.wantsBytes) }
+            Task { await ask(key, wantsBytes: wish.wantsBytes, wantsLaterPart: wish.wantsLaterPart) }
             return try await wait(for: wish, until: deadline)
         case .wait(let deadline): return try await wait(for: wish, until: deadline)
         }
@@ -198,14 +199,15 @@ actor SourcePaths {
         await ask(key, wantsBytes: paths[key]?.isDistrusted == true)
     }
 
-    private func ask(_ key: String, wantsBytes: Bool) async {
+    private func ask(_ key: String, wantsBytes: Bool, wantsLaterPart: Bool = false) async {
         let (origin, record, isDistrusted) = (
             pieces.origin, paths[key]?.posted?.record, paths[key]?.isDistrusted == true
         )
         let question = OriginQuestion(
             segments: Self.segments(of: key), encoded: String(key.drop { $0 != "/" }.dropFirst()),
             known: isDistrusted ? nil : paths[key]?.version?.reading.file ?? record?.origin, device: record?.device,
-            wantsBytes: wantsBytes, isContinued: origin.habits.isEager && isPartlyCached(paths[key]))
+            wantsBytes: wantsBytes, wantsLaterPart: wantsLaterPart,
+            isContinued: origin.habits.isEager && isPartlyCached(paths[key]))
         var result: Result<Finding, OriginFailure>
         do {
             let finding = try await origin.lookUp(question)

@@ -47,6 +47,8 @@ struct OriginQuestion: Sendable {
     var device: UInt64?
     /// False if nobody needs more than the head.
     var wantsBytes = true
+    /// Whether the reader asks for a range after the first byte. If the length rules that out, nothing will be fetched.
+    var wantsLaterPart = false
     /// Whether the known file is only partly cached, and would be lost by an answer with another validator.
     var isContinued = false
 }
@@ -85,6 +87,7 @@ struct OriginFailure: Error, Equatable {
     }
 
     static let changed = OriginFailure(.changed, "it has changed the file meanwhile")
+    static let cutShort = OriginFailure(.failing, "it has sent fewer bytes than it announced")
     static let markedPrivate = OriginFailure(.private, "it marks the file as “private” or “no-store”")
 
     var answer: PathPhase.Answer {

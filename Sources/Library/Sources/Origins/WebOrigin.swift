@@ -22,8 +22,9 @@ final class WebOrigin: Origin {
     private struct State {
         /// URLs whose validators differ in each response.
         var unsteady: Set<String> = []
-        /// URLs whose download has contradicted a look-up. They are looked up with `GET`.
-        var contradicted: Set<String> = []
+        /// URLs whose download has contradicted a look-up. They are looked up with `GET`. Each has the length that is in
+        /// doubt, or zero once the file has been measured.
+        var contradicted: [String: ByteCount] = [:]
         /// Until then, the server is taken to date all responses with the current second.
         var stampsUntil = Instant.zero
     }
@@ -50,6 +51,10 @@ final class WebOrigin: Origin {
     func lookUp(_ question: OriginQuestion) async throws -> Finding {
         let url = source.place + question.encoded
         var answer = try await settledHead(of: url, knownLength: question.known?.length)
+        if question.known == nil, answer.status == 200, question.wantsLaterPart || isTooLarge(answer) {
+            // The reader may be refused for this length, and then no download would correct it.
+            answer = try await client.headOfDownload(of: url)
+        }
         if let status = try absence(in: answer, to: question) { return .missing(status) }
         if question.isContinued, let known = question.known, answer.fields.validator != known.tag,
             answer.fields.extent?.length == known.length.bytes
@@ -57,12 +62,15 @@ final class WebOrigin: Origin {
             answer = try await head(of: url, with: known.tag) ?? answer
         }
         var (length, spool) = (answer.fields.extent?.length, Spool?.none)
-        if length == nil, let known = question.known, known.length > .zero, known.tag == answer.fields.validator {
+        if length == nil, let known = question.known, known.length > .zero, known.tag == answer.fields.validator,
+            known.length != state.withLock({ $0.contradicted[url] })
+        {
             length = known.length.bytes
         }
         if length == nil {
             guard question.wantsBytes else { return .unmeasured(mediaType: answer.fields.mediaType) }
             (answer, spool) = try await measure(url)
+            state.withLock { $0.contradicted[url]? = .zero }
             if let status = try absence(in: answer, to: question) { return .missing(status) }
             length = spool?.length ?? answer.fields.extent?.length
         }
@@ -85,6 +93,12 @@ final class WebOrigin: Origin {
         return .file(reading, terms, presentation)
     }
 
+    private func isTooLarge(_ answer: WebClient.Answer) -> Bool {
+        let hasSafeRanges = answer.fields.hasRanges && answer.fields.hasStrongValidator
+        let limit = hasSafeRanges ? PieceGeometry.lengthLimit : source.cache ?? Source.usualCache
+        return answer.fields.extent?.length ?? 0 > limit.bytes
+    }
+
     /// Waits for the end of the second in which the file has changed.
     private func settledHead(of url: String, knownLength: ByteCount?) async throws -> WebClient.Answer {
         let first = try await head(of: url, knownLength: knownLength)
@@ -96,7 +110,7 @@ final class WebOrigin: Origin {
     }
 
     private func head(of url: String, knownLength: ByteCount?) async throws -> WebClient.Answer {
-        try await state.withLock { $0.contradicted.contains(url) }
+        try await state.withLock { $0.contradicted[url] != nil }
             ? client.headOfDownload(of: url) : client.head(of: url, knownLength: knownLength)
     }
 
@@ -126,6 +140,11 @@ final class WebOrigin: Origin {
         if let failure = spool.failure ?? answer.failure { throw failure }
         guard !answer.fields.isChunked else { return (answer, spool) }
         // A body that ends with its connection may have been cut off.
+        if let stated = try? await client.head(of: url, knownLength: nil), stated.status == 200,
+            stated.fields.extent?.length ?? 0 > spool.length
+        {
+            throw OriginFailure.cutShort
+        }
         let count = Atomic<Int64>(0)
         _ = try await client.send("GET", url, accepting: isWanted) {
             count.add(Int64($0.count), ordering: .relaxed).newValue <= spool.length
@@ -142,8 +161,8 @@ final class WebOrigin: Origin {
             try await fetch(bytes, of: reading, into: sink, reading.keep)
         } catch let failure as OriginFailure where ![.unreachable, .allowance].contains(failure.cause) {
             state.withLock {
-                if $0.contradicted.count >= Self.urlLimit { $0.contradicted = [] }
-                $0.contradicted.insert(reading.file.key)
+                if $0.contradicted.count >= Self.urlLimit { $0.contradicted = [:] }
+                $0.contradicted[reading.file.key] = reading.file.length
             }
             throw failure
         }
@@ -170,7 +189,7 @@ final class WebOrigin: Origin {
             if transfer.hasBegun {
                 // Without a strong validator, the rest could be of another version.
                 guard rest.isEmpty || !reading.isWhole && attempts < 3 else {
-                    throw answer.failure ?? OriginFailure(.failing, "it has sent fewer bytes than it announced")
+                    throw answer.failure ?? OriginFailure.cutShort
                 }
             } else if let failure = mismatch(of: answer, in: reading, from: rest.lowerBound) {
                 let hasOtherValidator = failure == .changed && answer.fields.extent?.length == reading.file.length.bytes
@@ -181,7 +200,7 @@ final class WebOrigin: Origin {
                 reading.state.withLock { $0.isUnsteady = true }
                 (attempts, validators) = (0, [])
             } else {
-                throw answer.failure ?? OriginFailure(.failing, "it has sent fewer bytes than it announced")
+                throw answer.failure ?? OriginFailure.cutShort
             }
         }
     }
