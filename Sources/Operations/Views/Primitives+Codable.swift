@@ -57,7 +57,8 @@ extension WallTime: Codable {
 
     /// `"2026-05-01T12:00:00.000Z"`.
     public var iso8601: String {
-        Date(timeIntervalSince1970: Double(milliseconds) / 1000).formatted(Self.style)
+        // The style cuts digits off, and the nearest `Double` may be just below the millisecond.
+        Date(timeIntervalSince1970: (Double(milliseconds) + 0.25) / 1000).formatted(Self.style)
     }
 
     public init?(iso8601 text: String) {
