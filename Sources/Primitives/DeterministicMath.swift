@@ -29,7 +29,7 @@ public enum DeterministicMath {
         return 2 * ratio * series + exponent * 0.693_147_180_559_945_3
     }
 
-    private static let logarithmDivisors = [1 / 15.0, 1 / 13.0, 1 / 11.0, 1 / 9.0, 1 / 7.0, 1 / 5.0, 1 / 3.0, 1]
+    private static let logarithmDivisors: [Double] = [1 / 15, 1 / 13, 1 / 11, 1 / 9, 1 / 7, 1 / 5, 1 / 3, 1]
 
     /// Sine of an angle in radians, for |x| ≤ 2π; absolute error below 1e-13.
     public static func sin(_ x: Double) -> Double {

@@ -82,22 +82,26 @@ struct DatabaseFile {
         ])
     }
 
+    private static func bytes(of number: some FixedWidthInteger) -> [UInt8] {
+        withUnsafeBytes(of: number.bigEndian) { Array($0) }
+    }
+
     private static func encode(_ value: Value) -> [UInt8] {
         switch value {
         case .text(let text):
             precondition(text.utf8.count < 29, "short texts only")
             return [2 << 5 | UInt8(text.utf8.count)] + Array(text.utf8)
         case .number(let number):
-            return [3 << 5 | 8] + (0..<8).map { UInt8(number.bitPattern >> (56 - 8 * $0) & 255) }
+            return [3 << 5 | 8] + bytes(of: number.bitPattern)
         case .short(let number):
             return [5 << 5 | 2, UInt8(number >> 8), UInt8(number & 255)]
         case .long(let number):
             // Types above 7 are stored in a second byte, minus 7.
-            return [8, 9 - 7] + (0..<8).map { UInt8(number >> (56 - 8 * UInt64($0)) & 255) }
+            return [8, 9 - 7] + bytes(of: number)
         case .emptyList:
             return [0, 11 - 7]
         case .integer(let number):
-            return [6 << 5 | 4] + (0..<4).map { UInt8(number >> (24 - 8 * $0) & 255) }
+            return [6 << 5 | 4] + bytes(of: UInt32(number))
         case .map(let entries):
             precondition(entries.count < 29, "small maps only")
             return [7 << 5 | UInt8(entries.count)] + entries.flatMap { encode(.text($0.0)) + encode($0.1) }

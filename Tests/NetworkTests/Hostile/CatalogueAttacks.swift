@@ -121,10 +121,11 @@ enum CatalogueAttacks {
 
     static let atTheLimits = Attack(name: "64 postings and 256 announcements at every limit") { stage in
         let nodes = (0..<64).map { _ in Identity.generate().nodeID }
-        let postings = try (0..<64).map { number in
+        let (name, mediaType) = (String(repeating: "ß", count: 127) + "x", String(repeating: "m", count: 127))
+        let postings = try (0..<64).map { (number: Int) in
             try stage.mallory.posting(
                 of: Nonsense.file(UInt64(5_000 + number)), length: PieceGeometry.lengthLimit,
-                name: String(repeating: "ß", count: 127) + "x", mediaType: String(repeating: "m", count: 127),
+                name: name, mediaType: mediaType,
                 audience: .named(nodes), replicas: .max,
                 expires: WallTime(milliseconds: 253_402_300_799_999),
                 postedAt: WallTime(milliseconds: number % 2 == 0 ? 0 : 253_402_300_799_999), sequence: .max)
