@@ -52,8 +52,7 @@ extension NetworkTests {
             }
 
             func isSound(at node: TestNode) throws -> Bool {
-                FileManager.default.contentsEqual(
-                    atPath: try path(at: node), andPath: file.path(percentEncoded: false))
+                URL(filePath: try path(at: node)).hasContents(of: file)
             }
 
             /// Downloads the file as readers near the node, following its redirects.

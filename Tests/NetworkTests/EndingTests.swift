@@ -136,7 +136,7 @@ extension NetworkTests {
                 }
                 let clock = ContinuousClock()
                 let began = clock.now
-                #expect(await node.stop() == 128 + SIGTERM)
+                #expect(await node.stop(expecting: [128 + SIGTERM]) != nil)
                 reportTiming("stopping at a second signal", clock.now - began)
                 let sent = await Self.drained(clients)
                 #expect(try await Self.serving(after: node) >= sent)
@@ -168,8 +168,7 @@ extension NetworkTests {
                     let clock = ContinuousClock()
                     let began = clock.now
                     // Before the node has installed its signal handler, the system ends it.
-                    let status = await node.stop()
-                    #expect(status == 0 || status == -SIGTERM)
+                    #expect(await node.stop(expecting: [0, -SIGTERM]) != nil)
                     reportTiming("stopping while starting", clock.now - began)
                 }
                 try node.start()

@@ -108,9 +108,14 @@ struct Readers: Sendable {
 extension Readers.Answer {
     /// Whether exactly this file arrived.
     func isRight(_ file: URL) -> Bool {
-        status == 200 && exit == 0
-            && FileManager.default.contentsEqual(
-                atPath: body.path(percentEncoded: false), andPath: file.path(percentEncoded: false))
+        status == 200 && exit == 0 && body.hasContents(of: file)
+    }
+}
+
+extension URL {
+    /// Many times faster than `FileManager.contentsEqual`, which compares one byte after another.
+    func hasContents(of other: URL) -> Bool {
+        (try? Data(contentsOf: self) == Data(contentsOf: other)) == true
     }
 }
 
@@ -119,8 +124,8 @@ struct CountryAddresses: Sendable {
     private let ranges: [(first: UInt32, last: UInt32, country: Substring)]
     let locator: AddressLocator
 
-    /// The folder of Debian's tor-geoipdb. The nodes are configured to use it, too.
-    static let folder = "/usr/share/tor"
+    /// Debian's tor-geoipdb, or the excerpt that `deploy/test` has made. The nodes are configured to use it, too.
+    static let folder = ProcessInfo.processInfo.environment["POTLUCK_COUNTRIES"] ?? "/usr/share/tor"
 
     /// Read only once for all tests, because it takes a second.
     private static let shared = Result { try CountryAddresses(reading: folder) }

@@ -131,11 +131,7 @@ extension TestNetwork {
 
     private func end() async {
         await withTaskGroup { group in
-            for node in allNodes {
-                group.addTask {
-                    if let status = await node.stop(), status != 0 { figure("\(node.name) ended with", status) }
-                }
-            }
+            for node in allNodes { group.addTask { await node.stop() } }
         }
         directory.remove()
     }

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Synchronization
+import Testing
 import Transport
 
 @testable import Runtime
@@ -112,15 +113,15 @@ final class TestNode: Sendable {
 
     /// Kills the node, without a chance to clean up.
     func kill() async {
-        await end(with: SIGKILL)
+        _ = await end(with: SIGKILL, expecting: [-SIGKILL])
     }
 
-    /// Asks the node to stop.
+    /// Asks the node to stop. The test fails if the node hangs or crashes, or has crashed before.
     ///
     /// - Returns: its exit status. Nil if it was not running.
     @discardableResult
-    func stop() async -> Int32? {
-        await end(with: SIGTERM)
+    func stop(expecting statuses: [Int32] = [0]) async -> Int32? {
+        await end(with: SIGTERM, expecting: statuses)
     }
 
     /// Stops the node, and starts it again with these further settings.
@@ -160,11 +161,15 @@ final class TestNode: Sendable {
         process.withLock { $0?.send(number) }
     }
 
-    @discardableResult
-    private func end(with signal: Int32) async -> Int32? {
+    private func end(with signal: Int32, expecting statuses: [Int32]) async -> Int32? {
         guard let child = process.withLock({ $0.take() }) else { return nil }
         child.send(signal)
-        return await child.exit(within: .seconds(20))
+        let status = await child.exit(within: .seconds(20))
+        if !statuses.contains(status) {
+            let lastWords = (try? String(contentsOf: log, encoding: .utf8))?.suffix(3000) ?? ""
+            Issue.record("\(name) ended with \(status) after signal \(signal): \(lastWords)")
+        }
+        return status
     }
 
     // MARK: Commands
