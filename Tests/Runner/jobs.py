@@ -1,5 +1,6 @@
 """The processes that run tests, and how their results are read."""
 
+import enum
 import json
 import re
 import subprocess
@@ -15,6 +16,19 @@ SKIPPED = 77
 FAILED_CHECK, PASSED_CHECK = re.compile(r"DOES NOT HOLD$|^ *ENDED EARLY:"), re.compile(r" holds$")
 # The summary has so many lines of a script's failed checks, and of the end of its log.
 CHECK_LINES, END_LINES = 50, 20
+VIRTUAL_TIME = re.compile(
+    r"(Primitives|Membership|Allowance|Catalogue|Claims|Indexes|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b"
+)
+# Starting the test program takes longer than most suites, so those of a module share a process up to so many tests.
+BATCH_SIZE = 100
+
+
+class Timing(enum.Enum):
+    # It never waits for a clock, so it can take whatever processor time the others leave.
+    VIRTUAL = enum.auto()
+    REAL = enum.auto()
+    # It has to keep up with short time-outs, so only jobs in virtual time run beside it.
+    SENSITIVE = enum.auto()
 
 
 @dataclass
@@ -23,6 +37,7 @@ class Job:
 
     name: str
     arguments: list[str]
+    timing: Timing = Timing.REAL
 
     def command(self, log: Path) -> list[str]:
         return self.arguments
@@ -50,13 +65,13 @@ def excerpt(lines: list[str]) -> list[str]:
 
 @dataclass
 class Suite(Job):
-    """The tests of one suite of Swift Testing, which run one after another."""
+    """Tests of one module, written with Swift Testing, which run one after another."""
 
     tests: list[str] = field(default_factory=list)
-    is_timing_sensitive: bool = False
 
     def command(self, log: Path) -> list[str]:
-        pattern = "^(" + "|".join(re.escape(test) for test in self.tests) + ")/"
+        module = self.tests[0].partition(".")[0]
+        pattern = f"^{module}(" + "|".join(re.escape(test.removeprefix(module)) for test in self.tests) + ")/"
         return [*self.arguments, "--no-parallel", "--filter", pattern, *event_options(log.with_suffix(".events"))]
 
     def results(self, status: int, seconds: float, log: Path) -> list[Result]:
@@ -88,7 +103,7 @@ def described(event: dict[str, Any]) -> str:
     return f"{place.get('fileID')}:{place.get('line')}: {text[:1000]}"
 
 
-def list_suites(program: Path, listing: Path) -> list[Suite]:
+def list_suites(program: Path, listing: Path, only: re.Pattern[str]) -> list[Suite]:
     """Asks the test program for its tests. Those with the tag `timingSensitive` form suites of their own."""
     # `swift test` cannot run twice at the same time; the test program can.
     arguments = [str(program), "--testing-library", "swift-testing"]
@@ -101,9 +116,25 @@ def list_suites(program: Path, listing: Path) -> list[Suite]:
         is_tagged = (test + "/").startswith(tagged)
         name = max((parent for parent in parents if test.startswith(parent + "/")), key=len, default=test.split(".")[0])
         name += " (timing)" if is_tagged else ""
-        suite = suites.setdefault(name, Suite(name, arguments, is_timing_sensitive=is_tagged))
-        suite.tests.append(without_location(test))
-    return list(suites.values())
+        timing = Timing.SENSITIVE if is_tagged else Timing.VIRTUAL if VIRTUAL_TIME.match(name) else Timing.REAL
+        suites.setdefault(name, Suite(name, arguments, timing)).tests.append(without_location(test))
+    return batched([suite for suite in suites.values() if only.search(suite.name)])
+
+
+def batched(suites: list[Suite]) -> list[Suite]:
+    """Joins the suites of each module. Those with real nodes mostly wait, so they stay apart."""
+    apart: list[Suite] = []
+    modules: dict[str, list[Suite]] = {}
+    for suite in suites:
+        module = suite.name.partition(".")[0]
+        if module == "NetworkTests" or suite.timing is Timing.SENSITIVE:
+            apart.append(suite)
+            continue
+        batches = modules.setdefault(module, [])
+        if not batches or len(batches[-1].tests) + len(suite.tests) > BATCH_SIZE:
+            batches.append(Suite(f"{module} {len(batches) + 1}", suite.arguments, suite.timing))
+        batches[-1].tests += suite.tests
+    return apart + [batch for batches in modules.values() for batch in batches]
 
 
 def without_location(test: str) -> str:

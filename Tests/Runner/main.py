@@ -1,108 +1,121 @@
-"""Builds and runs every test: the suites, the random scenarios, the website in two browsers, and the Debian package."""
+"""Builds and runs the tests: the suites, the random scenarios, real nodes with real clients, and the Debian package."""
 
 import argparse
 import os
-import pkgutil
 import re
 import shutil
 import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from jobs import Job, list_suites
-from lanes import Lanes
-from results import Result, is_success, summary
+import costs
+import countries
+from jobs import Job, Timing, list_suites
+from processes import Processes
+from results import is_success, summary
+from schedule import Schedule
 
 LOGS = Path(".build/test-logs")
-RELEASED = Path("../shared/released/8e25bc46/node.xz")
+SCENES = LOGS / "scenes.txt"
+RELEASED = "../shared/released/8e25bc46/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
-# These tests never wait for a clock, so they can take whatever processor time the others leave.
-VIRTUAL_TIME = re.compile(
-    r"(Primitives|Membership|Allowance|Catalogue|Claims|Indexes|Routing|Overlay|Simulation|Torrent|Fuzz)Tests\b"
-)
-END_TO_END = [module.name for module in pkgutil.iter_modules(["Tests/EndToEnd/tests"])]
+SCENARIO_PARTS = 8
 
 
 class Run:
-    def __init__(self, only: str) -> None:
-        self.only = re.compile(only)
-        self.phases: dict[str, float] = {}
-        self.lanes = Lanes(LOGS)
+    def __init__(self, only: re.Pattern[str], has_all: bool) -> None:
+        self.only, self.has_all = only, has_all
+        self.times: dict[str, float] = {}
 
     @contextmanager
-    def phase(self, name: str) -> Iterator[None]:
+    def timed(self, name: str) -> Iterator[None]:
         started = time.monotonic()
         yield
-        self.phases[name] = time.monotonic() - started
+        self.times[name] = time.monotonic() - started
+
+    def install(self) -> None:
+        """This precedes the build, because a package can bring new headers of the system."""
+        with self.timed("installing"):
+            options = [f"--only={self.only.pattern}", *(["--all"] if self.has_all else [])]
+            subprocess.run(["Tests/EndToEnd/prepare", str(SCENES), *options], check=True)
+            if self.has_all and os.geteuid() == 0:
+                subprocess.run(["deploy/packages", "lintian", "debootstrap"], check=True)
 
     def lint(self) -> None:
-        with self.phase("lint, meanwhile"):
+        with self.timed("lint, meanwhile"):
             subprocess.run(["Tests/Lint/run"], check=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
-    def run_jobs(self, phase: str, jobs: Sequence[Job], lanes: int, is_background: bool = False) -> None:
-        with self.phase(phase):
-            self.lanes.run([job for job in jobs if self.only.search(job.name)], lanes, is_background)
+    def build(self, lints: bool) -> Path:
+        with ThreadPoolExecutor(1) as pool, self.timed("build"):
+            linting = pool.submit(self.lint) if lints else None
+            built = Path(subprocess.check_output(["Tests/Runner/build"], text=True).strip())
+        if linting:
+            linting.result()
+        return built
 
-    def package_test(self, node: str) -> Job:
-        job = Job("package", ["Tests/Package/check", node])
-        if RELEASED.exists():
-            job.arguments.append(str(RELEASED))
-        elif self.only.search(job.name):
-            self.lanes.results.append(Result("package: upgrade", "skipped", reason=f"there is no {RELEASED}"))
-        return job
+    def scripts(self, node: str) -> Iterator[Job]:
+        yield Job("test runner", [sys.executable, "-B", "Tests/Runner/test_runner.py"])
+        yield Job("test harness", [sys.executable, "-B", "Tests/EndToEnd/test_harness.py"])
+        if self.has_all:
+            yield Job("package on a clean system", ["Tests/Package/check", node, RELEASED])
+        else:
+            yield Job("package", ["Tests/Package/contents", node])
+        for part in range(1, SCENARIO_PARTS + 1):
+            command = ["Tests/RandomScenarios/run", "--part", f"{part}/{SCENARIO_PARTS}"]
+            yield Job(f"random scenarios {part}", command, Timing.VIRTUAL)
+        for test, scene in map(str.split, SCENES.read_text().splitlines()):
+            command = [sys.executable, "Tests/EndToEnd/run", test, "--part", scene, "--node", node]
+            yield Job(f"as a user: {test} {scene}", command)
 
-    def test(self, built: Path) -> None:
-        node = os.environ.setdefault("POTLUCK_NODE", str(built / "node"))
-        computing: list[Job] = []
-        waiting = [Job("test runner", [sys.executable, "-B", "Tests/Runner/test_runner.py"])]
-        sensitive: list[Job] = []
-        suites = list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events")
-        # Networks take longest, so they start first.
-        for suite in sorted(suites, key=lambda suite: not suite.name.startswith("NetworkTests")):
-            group = sensitive if suite.is_timing_sensitive else computing if VIRTUAL_TIME.match(suite.name) else waiting
-            group.append(suite)
-        # Last and in parts, so that no processor idles at the end, and none waits out its time limit behind other tests.
-        for part in range(1, 9):
-            computing.append(Job(f"random scenarios {part}", ["Tests/RandomScenarios/run", "--part", f"{part}/8"]))
-        installed = [self.package_test(node)]
-        for name in END_TO_END:
-            installed.append(Job(f"as a user: {name}", ["Tests/EndToEnd/run", name, "--node", node]))
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, lambda *_: self.lanes.is_cancelled.set())
-        with ThreadPoolExecutor(1) as pool:
-            background = pool.submit(self.run_jobs, "tests in virtual time, meanwhile", computing, PROCESSORS, True)
-            self.run_jobs("timing-sensitive tests", sensitive, 1)
-            self.run_jobs("tests with sockets, disks and processes", waiting, 2 * PROCESSORS)
-            self.run_jobs("website and package", installed, 3)
-            self.lanes.foreground_ended = time.monotonic()
-            background.result()
+    def test(self, built: Path) -> Processes:
+        with self.timed("tests"):
+            node = os.environ.setdefault("POTLUCK_NODE", str(built / "node"))
+            os.environ.setdefault("POTLUCK_COUNTRIES", str(countries.write_excerpt(Path(".build/countries"))))
+            jobs = [job for job in self.scripts(node) if self.only.search(job.name)]
+            jobs += list_suites(built / "potluckPackageTests.xctest", LOGS / "tests.events", self.only)
+            if not jobs:
+                sys.exit(f"No test has a name that matches “{self.only.pattern}”; some run only with --all.")
+            processes = Processes(Schedule(jobs, costs.read(), PROCESSORS), LOGS)
+            for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+                signal.signal(number, lambda *_: processes.cancel())
+            processes.run()
+        return processes
+
+
+def pattern(text: str) -> re.Pattern[str]:
+    try:
+        return re.compile(text)
+    except re.error as error:
+        raise argparse.ArgumentTypeError(f"this is no regular expression: {error}") from None
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="deploy/test", description=__doc__, epilog=f"The logs are kept in {LOGS}.")
+    parser.add_argument("--all", action="store_true", help="add further browsers, servers and clients, and a clean Debian")
     parser.add_argument("--lint", action="store_true", help="run Tests/Lint/run during the build")
     parser.add_argument("--no-skips", action="store_true", help="fail if a test cannot run on this machine")
-    parser.add_argument("--only", metavar="<pattern>", default="", help="run only the suites whose names match")
+    parser.add_argument("--only", metavar="<pattern>", type=pattern, default="", help="a regular expression for suites and scenes")
+    parser.add_argument("--save-costs", action="store_true", help="record the jobs' times, by which later runs order them")
     options = parser.parse_args()
+    if options.save_costs and options.only.pattern:
+        parser.error("--save-costs takes a whole run, without --only")
     shutil.rmtree(LOGS, ignore_errors=True)
     LOGS.mkdir(parents=True)
-    run = Run(options.only)
-    with run.phase("in all"):
-        with ThreadPoolExecutor(1) as pool, run.phase("build"):
-            linting = pool.submit(run.lint) if options.lint else None
-            built = Path(subprocess.check_output(["Tests/Runner/build"], text=True).strip())
-        if linting:
-            linting.result()
-        run.test(built)
-    if run.lanes.is_cancelled.is_set():
+    run = Run(options.only, options.all)
+    with run.timed("in all"):
+        run.install()
+        processes = run.test(run.build(options.lint))
+    if processes.is_cancelled:
         sys.exit("The tests were interrupted.")
-    print(summary(run.phases, run.lanes.results))
-    return 0 if is_success(run.lanes.results, allows_skips=not options.no_skips) else 1
+    if options.save_costs:
+        costs.save(costs.read() | processes.costs)
+    print(summary(run.times, processes.results))
+    return 0 if is_success(processes.results, allows_skips=not options.no_skips) else 1
 
 
 if __name__ == "__main__":

@@ -21,8 +21,8 @@ def is_success(results: list[Result], allows_skips: bool) -> bool:
     return "passed" in verdicts and "failed" not in verdicts and (allows_skips or "skipped" not in verdicts)
 
 
-def summary(phases: dict[str, float], results: list[Result]) -> str:
-    lines = ["", "Phases:", *(row(seconds, name) for name, seconds in phases.items())]
+def summary(times: dict[str, float], results: list[Result]) -> str:
+    lines = ["", "Times:", *(row(seconds, name) for name, seconds in times.items())]
     slowest = sorted(results, key=lambda result: -result.seconds)[:10]
     lines += ["", "The slowest tests:", *(row(result.seconds, result.name) for result in slowest)]
     for verdict in ("skipped", "failed"):

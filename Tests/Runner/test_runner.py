@@ -6,14 +6,21 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from jobs import Job, Suite
-from lanes import Lanes
+from costs import Cost
+from jobs import Job, Suite, Timing, batched
+from processes import Processes
 from results import Result, is_success
+from schedule import Schedule
 
 
 class RunnerTests(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def run_jobs(self, *jobs):
+        processes = Processes(Schedule(jobs, {}, 2), self.folder)
+        processes.run()
+        return {result.name: result.verdict for result in processes.results}
 
     def verdicts(self, status, **tests):
         log = self.folder / "suite.log"
@@ -25,7 +32,7 @@ class RunnerTests(unittest.TestCase):
             for kind in kinds.split()
         ]
         log.with_suffix(".events").write_text("\n".join([*lines, '{"kind": "ev']))
-        return [result.verdict for result in Suite("suite", [], list(tests)).results(status, 0, log)]
+        return [result.verdict for result in Suite("suite", [], tests=list(tests)).results(status, 0, log)]
 
     def test_only_a_test_that_ends_without_an_issue_passes(self):
         verdicts = self.verdicts(
@@ -37,9 +44,8 @@ class RunnerTests(unittest.TestCase):
         self.assertEqual(self.verdicts(-11, a="testStarted testEnded"), ["passed", "failed"])
 
     def test_scripts_are_judged_by_their_exit_status_and_have_ports_of_their_own(self):
-        lanes = Lanes(self.folder)
-        lanes.run([Job(f"{status}", ["sh", "-c", f"echo $POTLUCK_PORTS; exit {status}"]) for status in (0, 1, 77)], 3)
-        self.assertEqual([result.verdict for result in lanes.results], ["passed", "failed", "skipped"])
+        jobs = [Job(f"{status}", ["sh", "-c", f"echo $POTLUCK_PORTS; exit {status}"]) for status in (0, 1, 77)]
+        self.assertEqual(self.run_jobs(*jobs), {"0": "passed", "1": "failed", "77": "skipped"})
         self.assertEqual(len({log.read_text() for log in self.folder.iterdir()}), 3)
 
     def test_the_reason_has_the_failed_checks_however_much_follows(self):
@@ -50,12 +56,40 @@ class RunnerTests(unittest.TestCase):
         self.assertEqual(result.reason.splitlines(), [*first, *second, "KeyError", "Exit status 1"])
 
     def test_the_time_limit_of_the_background_begins_when_the_foreground_has_ended(self):
-        lanes = Lanes(self.folder)
-        with mock.patch("lanes.TIME_LIMIT", 0):
-            lanes.run([Job("starved", ["sleep", "2"])], 1, is_background=True)
-            lanes.foreground_ended = 0
-            lanes.run([Job("hung", ["sleep", "600"])], 1, is_background=True)
-        self.assertEqual([result.verdict for result in lanes.results], ["passed", "failed"])
+        processes = Processes(Schedule([real := Job("real", [])], {}, 2), self.folder)
+        starved = mock.Mock(is_background=True, is_stopping=False, deadline=0)
+        with mock.patch("processes.TIME_LIMIT", 0):
+            processes.watch(starved)
+            starved.stop.assert_not_called()
+            processes.schedule.waiting.remove(real)
+            processes.watch(starved)
+            starved.stop.assert_called_once()
+
+    def test_a_job_that_hangs_fails_whatever_its_exit_status_is(self):
+        with mock.patch("processes.TIME_LIMIT", 0):
+            self.assertEqual(self.run_jobs(Job("hung", ["sh", "-c", "trap 'exit 0' TERM; sleep 600"])), {"hung": "failed"})
+
+    def test_a_failed_job_is_not_repeated(self):
+        self.run_jobs(Job("once", ["sh", "-c", 'echo ran >>"$0"; exit 1', str(self.folder / "runs")]))
+        self.assertEqual((self.folder / "runs").read_text(), "ran\n")
+
+    def test_the_longest_jobs_start_first_while_processors_are_free_and_sensitive_ones_run_alone(self):
+        costs = {"short": Cost(5, 1), "long": Cost(90, 45), "middle": Cost(30, 20)}
+        jobs = {name: Job(name, []) for name in costs}
+        jobs |= {name: Job(name, [], Timing.SENSITIVE) for name in ("s1", "s2")}
+        jobs |= {name: Job(name, [], Timing.VIRTUAL) for name in ("v1", "v2")}
+        schedule, started = Schedule(jobs.values(), costs, 1), []
+        for ending in "s1", "s2", "v1", "middle", "long":
+            started.append([job.name for job in iter(schedule.start_next, None)])
+            schedule.end(jobs[ending])
+        self.assertEqual(started, [["s1", "v1"], ["s2"], ["long", "middle"], ["v2"], ["short"]])
+
+    def test_batches_have_each_test_once(self):
+        sizes = {"A.one": 60, "A.two": 40, "A.three": 101, "B.one": 1, "NetworkTests.one": 1}
+        suites = [Suite(name, [], tests=[f"{name}/{number}" for number in range(size)]) for name, size in sizes.items()]
+        jobs = batched(suites)
+        self.assertEqual([job.name for job in jobs], ["NetworkTests.one", "A 1", "A 2", "B 1"])
+        self.assertCountEqual([test for job in jobs for test in job.tests], [test for each in suites for test in each.tests])
 
     def test_a_run_fails_without_tests_and_with_skips_that_are_not_allowed(self):
         passed, failed, skipped = (Result("", verdict) for verdict in ("passed", "failed", "skipped"))

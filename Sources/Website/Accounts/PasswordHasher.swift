@@ -35,6 +35,10 @@ final class PasswordHasher: Sendable {
                 field: "password")
         }
         var hashed = PasswordHash()
+        #if DEBUG
+            // Tests of real nodes sign in hundreds of times. A release has no such switch.
+            if ProcessInfo.processInfo.environment["POTLUCK_TEST_QUICK_PASSWORDS"] != nil { hashed.rounds = 1 << 8 }
+        #endif
         hashed.hash = try await hash(password, like: hashed)
         return hashed
     }

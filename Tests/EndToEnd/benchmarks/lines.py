@@ -1,7 +1,6 @@
 """Machines behind lines whose speeds their nodes are not told, and readers in Germany who download over https."""
 
 import itertools
-import lzma
 import os
 import subprocess
 import sys
@@ -16,11 +15,11 @@ from statistics import median
 
 from harness.authorities import Authority
 from harness.figures import Figures, Skipped, runs, seconds
-from harness.network import ENVIRONMENT, ROOT, Folder, Network, Plan, until
+from harness.network import ENVIRONMENT, Folder, Network, Plan, until
+from harness.releases import Release
 from harness.tools import output, require
 from harness.websites import COUNTRIES, Internet, Machine, Nginx, Website
 
-RELEASED = ROOT.parent / "shared/released/8e25bc46/node.xz"
 # Lines, in Mbit/s.
 SLOW, USUAL, FAST = 8, 20, 100
 # Bytes.
@@ -56,7 +55,7 @@ class Scene:
     def machine(self, program: str, member: Member, path: Path, _: int) -> Machine:
         kind = partial(Website, server=Nginx, is_told=True) if member.has_nginx else Machine
         machine = kind(
-            unpack_release(path) if member.is_released else program, member, path, self.internet, self.authority
+            Release.V0_3.program() if member.is_released else program, member, path, self.internet, self.authority
         )
         set_line(machine, member.line)
         return machine
@@ -118,8 +117,8 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     for name in PARTS:
         title, step = STEPS[name]
         figures.title(f"Lines: {title}")
-        if name == "released" and not RELEASED.exists():
-            figures.note(f"skipped: {RELEASED} is missing")
+        if name == "released" and not Release.V0_3.exists():
+            figures.note(f"skipped: {Release.V0_3.archive} is missing")
             continue
         with ExitStack() as stack:
             step(Scene(program, folder, name, figures, stack))
@@ -207,13 +206,6 @@ def set_line(machine: Machine, line: int) -> None:
 
 def duration(length: int, line: float) -> float:
     return 8 * length / (line * 1_000_000)
-
-
-def unpack_release(folder: Path) -> str:
-    program = folder / "released"
-    program.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-    program.chmod(0o755)
-    return str(program)
 
 
 STEPS = {

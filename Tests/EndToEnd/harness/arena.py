@@ -7,7 +7,6 @@ import itertools
 import json
 import random
 import re
-import socket
 import threading
 import time
 import urllib.parse
@@ -15,6 +14,7 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 
+from .console import Console
 from .figures import Broken
 from .network import Network, Node, Plan, free_ports, sha256, until
 from .remains import Remains
@@ -62,7 +62,7 @@ class RoadNode(Node):
 
     def tell(self, method: str, path: str, body: bytes | None = None):
         """What its operator's door answers."""
-        connection = Console(self)
+        connection = Console(self.data)
         try:
             connection.request(method, path, body)
             answer = json.load(connection.getresponse())
@@ -74,27 +74,9 @@ class RoadNode(Node):
             raise Broken(f"{self.name} answers {path} with {answer}")
         return answer["value"]
 
-    def is_up(self) -> bool:
-        if self.process.poll() is not None:
-            raise Broken(f"{self.name} ended by itself: {self.log.read_text(errors='replace')[-500:]}")
-        with suppress(Broken):
-            return bool(self.tell("GET", "/v1/status"))
-        return False
-
     def copies(self) -> dict[str, str]:
         """The state of each file's copy here."""
         return {file["id"]: file["copy"]["state"] for file in self.tell("GET", "/v1/files")}
-
-
-class Console(http.client.HTTPConnection):
-    def __init__(self, node: Node) -> None:
-        super().__init__("node", timeout=20)
-        self.path = str(node.data / "node.sock")
-
-    def connect(self) -> None:
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.settimeout(self.timeout)
-        self.sock.connect(self.path)
 
 
 class Posting(threading.Thread):
@@ -111,7 +93,7 @@ class Posting(threading.Thread):
         self.file: str | None = None
 
     def run(self) -> None:
-        connection = Console(self.node)
+        connection = Console(self.node.data)
         with suppress(OSError, http.client.HTTPException, json.JSONDecodeError):
             query = urllib.parse.urlencode({"name": self.name_of_file, "replicas": self.replicas})
             connection.putrequest("POST", f"/v1/posts?{query}")

@@ -2,12 +2,10 @@
 
 import importlib
 import os
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from . import browsers
 from .figures import Broken
 from .network import ENVIRONMENT, until
 
@@ -15,7 +13,6 @@ from .network import ENVIRONMENT, until
 class Window:
     def __init__(self, name: str, authority: Path) -> None:
         # The packages that control browsers may have been installed only now.
-        sys.path.append(str(browsers.LIBRARIES))
         module = importlib.import_module("harness.click_links")
         self.is_firefox = name == "firefox"
         self.browser = (module.Firefox if self.is_firefox else module.Chromium)(str(authority))

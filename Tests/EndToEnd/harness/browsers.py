@@ -11,35 +11,22 @@ import threading
 from contextlib import AbstractContextManager
 from pathlib import Path
 
+from . import installation
 from .figures import Broken
+from .installation import LIBRARIES, python_libraries
 from .network import ENVIRONMENT, ROOT
 from .wire import enter
 
 BROWSERS = ("chromium", "firefox")
-PACKAGES = (
-    "chromium", "chromium-driver", "firefox-esr", "libnss3-tools", "python3-pip", "openssl", "curl", "iproute2",
-    "procps",
-)  # fmt: skip
-# The Python packages that control the browsers, check pages and read feeds, and their modules.
-DRIVERS = {
-    "selenium==4.51.0": "selenium", "marionette-driver==3.8.0": "marionette_driver",
-    "axe-selenium-python==2.1.6": "axe_selenium_python", "feedparser==6.0.14": "feedparser",
-    "podcastparser==0.6.11": "podcastparser.py",
-}  # fmt: skip
-LIBRARIES = ROOT / ".build/python"
+TOOLS = ("libnss3-tools", "openssl", "curl", "iproute2", "procps", python_libraries)
+CHROMIUM, FIREFOX = ("chromium", "chromium-driver", *TOOLS), ("firefox-esr", *TOOLS)
 # How long one browser may take for all links: seconds.
 PATIENCE = 240
 
 
 def install(*packages: str) -> None:
     """Installs the browsers, and other Debian packages."""
-    if subprocess.run([ROOT / "deploy/packages", *PACKAGES, *packages], check=False).returncode != 0:
-        raise Broken("Debian's browsers could not be installed")
-    if all((LIBRARIES / module).exists() for module in DRIVERS.values()):
-        return
-    options = "--quiet", "--disable-pip-version-check", "--root-user-action=ignore", "--target", LIBRARIES
-    if subprocess.run([sys.executable, "-m", "pip", "install", *options, *DRIVERS], check=False).returncode != 0:
-        raise Broken("the Python packages that control browsers could not be installed")
+    installation.install(*CHROMIUM, *FIREFOX, *packages)
 
 
 class PageHandler(http.server.SimpleHTTPRequestHandler):

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from .arena import Console
 from .figures import Broken, Figures, megabytes
 from .network import Network, Node, until
 from .s3 import Bucket, Proxy
@@ -42,30 +41,10 @@ class BucketNode(Node):
         return outcome
 
     def ask(self, *arguments: str) -> Any:
-        """Uses the API for what is polled, since starting the program would take much of the suite's time."""
-        match arguments:
-            case ["status"]:
-                path = "status"
-            case ["source", "list"]:
-                path = "sources"
-            case ["show", link] if found := re.search(r"/f/(\w+)/", link):
-                path = f"files/{found[1]}"
-            case _:
-                return super().ask(*arguments)
-        with closing(Console(self)) as console:
-            console.request("GET", f"/v1/{path}")
-            answer = console.getresponse().read()
-        with self.log.open("ab") as log:
-            log.write(answer + b"\n")
-        if (value := json.loads(answer).get("value")) is None:
-            raise Broken(f"{self.name} answers {path} with {answer!r}")
+        value = super().ask(*arguments)
+        with self.log.open("a") as log:
+            print(value, file=log)
         return value
-
-    def is_up(self) -> bool:
-        self.check_running()
-        with suppress(OSError, Broken):
-            return "troubles" in self.ask("status")
-        return False
 
     def configure(self, **settings: object) -> None:
         """Changes node.yaml, and lets the node read it. None removes a setting."""

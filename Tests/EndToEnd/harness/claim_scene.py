@@ -2,11 +2,10 @@
 
 import csv
 import itertools
-import json
 import re
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -14,6 +13,7 @@ from typing import Any
 from urllib.parse import urljoin, urlsplit
 from xml.etree import ElementTree
 
+from .console import value_at
 from .figures import Broken
 from .network import WORLD, Network, Node, until
 from .podcast_scene import APP, PodcastNode
@@ -44,7 +44,7 @@ class Site:
     def start(self) -> None:
         self.node.start()
         until(TIMEOUT, self.node.is_up, "the node answers")
-        until(TIMEOUT, lambda: self.node.command("source", "list").returncode == 0, "it has its sources")
+        until(TIMEOUT, lambda: value_at("sources", self.node.data) is not None, "it has its sources")
 
     def get(self, link: str, fields: dict[str, str] | None = None) -> Reply:
         """Follows redirects. Each reader has another address, so that all are counted and none meets a limit."""
@@ -75,9 +75,14 @@ class Site:
     def posted(self) -> list[View]:
         return [file for file in self.node.ask("list") if file["isOwn"] and file["standing"] == "offered"]
 
-    def claims(self, file: str) -> list[View]:
+    def shown(self, file: str) -> View:
         """Empty if the file is not posted."""
-        return list(json.loads(self.node.command("show", "--json", file).stdout or "{}").get("claims", []))
+        with suppress(Broken):
+            return self.node.ask("show", file)
+        return {}
+
+    def claims(self, file: str) -> list[View]:
+        return list(self.shown(file).get("claims", []))
 
 
 class ClaimScene(Site):

@@ -1,6 +1,7 @@
 """What a measurement prints, and what it stops at."""
 
 import statistics
+import traceback
 from dataclasses import dataclass
 
 
@@ -81,15 +82,13 @@ class Figures:
     def note(self, text: str) -> None:
         print(f"    {text}", flush=True)
 
-    def broken(self, reason: Broken) -> None:
+    def broken(self, reason: Exception) -> None:
         """It did not come to its end."""
         self.holds = False
         print(f"  ENDED EARLY: {reason}", flush=True)
-
-    def end(self) -> bool:
-        """Whether every promise held."""
-        print(flush=True)
-        return self.holds
+        # A failure while cleaning up must not hide the one that led there.
+        if not isinstance(reason, Broken) or reason.__context__ and not reason.__suppress_context__:
+            self.note("".join(traceback.format_exception(reason)))
 
 
 def seconds(value: float) -> str:

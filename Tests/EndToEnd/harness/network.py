@@ -9,6 +9,7 @@ import re
 import resource
 import secrets
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -19,12 +20,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from . import console
 from .figures import Broken, mebibytes
 
 ROOT = Path(__file__).resolve().parents[3]
-COUNTRY_TABLES = "/usr/share/tor"
+# Debian's tor-geoipdb, or the excerpt that `deploy/test` has made.
+COUNTRY_TABLES = os.environ.get("POTLUCK_COUNTRIES", "/usr/share/tor")
 # So many nodes may ask a founder to join at the same time.
 JOINING = 16
+# Twice the time that a node gives its downloads when it stops: seconds.
+STOP_TIMEOUT = 20
 
 # What children get: no setting that this shell happens to have, and no proxy between processes of one machine.
 ENVIRONMENT = {
@@ -32,6 +37,11 @@ ENVIRONMENT = {
     for name, value in os.environ.items()
     if not name.startswith("NODE_") and not name.lower().endswith("_proxy")
 }
+# With this variable, a debug build hashes new passwords with little work.
+QUICK_PASSWORDS = "POTLUCK_TEST_QUICK_PASSWORDS"
+ENVIRONMENT[QUICK_PASSWORDS] = "yes"
+# The programs and commands that `Node.ask` has run.
+TRIED: set[tuple[str, str]] = set()
 
 
 class Folder(AbstractContextManager):
@@ -148,20 +158,29 @@ class Node:
 
     def kill(self) -> None:
         """Ends it at once, without a chance to put anything in order."""
-        self.process.kill()
-        self.process.wait()
-        self.process = None
+        self.end(signal.SIGKILL, -signal.SIGKILL)
 
     def stop(self) -> None:
-        if self.process is None:
-            return
-        self.process.terminate()
+        if self.process is not None:
+            self.end(signal.SIGTERM, 0)
+
+    def end(self, number: signal.Signals, wanted_status: int) -> None:
+        """Fails if the node hangs or crashes, or has crashed before."""
+        process = self.process
+        process.send_signal(number)
         try:
-            self.process.wait(timeout=20)
+            status = process.wait(timeout=STOP_TIMEOUT)
         except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
-        self.process = None
+            raise Broken(f"{self.name} hangs after {number.name}: {self.last_words()}") from None
+        finally:
+            process.kill()
+            process.wait()
+            self.process = None
+        if status != wanted_status:
+            raise Broken(f"{self.name} has the exit status {status} after {number.name}: {self.last_words()}")
+
+    def last_words(self) -> str:
+        return self.log.read_text(errors="replace")[-3000:] if self.log.is_file() else ""
 
     @property
     def pid(self) -> int:
@@ -169,7 +188,7 @@ class Node:
 
     def check_running(self) -> None:
         if self.process.poll() is not None:
-            raise Broken(f"{self.name} ended by itself: {self.log.read_text(errors='replace')[-500:]}")
+            raise Broken(f"{self.name} ended by itself: {self.last_words()}")
 
     def processor(self) -> float:
         return processor_time(self.pid)
@@ -193,7 +212,11 @@ class Node:
         return outcome.stdout.strip()
 
     def ask(self, *arguments: str):
-        """What a command answers with --json."""
+        """What a command answers with --json. Once this test has tried the command, the API answers instead."""
+        path = console.path_for(arguments)
+        if path and (self.program, arguments[0]) in TRIED and (value := console.value_at(path, self.data)) is not None:
+            return value
+        TRIED.add((self.program, arguments[0]))
         answer = self.succeed(*arguments, "--json")
         try:
             return json.loads(answer)
@@ -202,7 +225,7 @@ class Node:
 
     def is_up(self) -> bool:
         self.check_running()
-        return self.command("status").returncode == 0
+        return console.value_at("status", self.data) is not None
 
     def troubles(self, kind: str) -> list[str]:
         """What `node status` says about one kind of problem."""
@@ -258,8 +281,10 @@ class Network(AbstractContextManager):
         self.stop()
 
     def stop(self) -> None:
-        for node in self.nodes:
-            node.stop()
+        """Stops all, also if one of them fails."""
+        with ExitStack() as stack:
+            for node in reversed(self.nodes):
+                stack.callback(node.stop)
 
     def grow(self) -> None:
         founder, *others = self.nodes
@@ -315,7 +340,7 @@ def until(limit: float, condition: Callable[[], bool], what: str) -> float:
     while not condition():
         if (waited := time.monotonic() - started) > limit:
             raise Broken(f"not so in {limit:.0f} s: {what}")
-        # Most conditions start a program, so frequent checks take the processor from the nodes.
+        # Many conditions start a program, so frequent checks take the processor from the nodes.
         time.sleep(min(max(waited / 10, 0.1), 0.5))
     return time.monotonic() - started
 

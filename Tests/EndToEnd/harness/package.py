@@ -75,6 +75,8 @@ class PackagedNode(Node):
 
     def stop(self) -> None:
         inside("systemctl", "stop", UNIT)
+        if (result := inside("systemctl", "show", "--value", "--property", "Result", UNIT).strip()) != "success":
+            raise Broken(f"{self.name} ended with {result}: {inside('journalctl', '--unit', UNIT, '--lines', '20')}")
 
     @property
     def pid(self) -> int:

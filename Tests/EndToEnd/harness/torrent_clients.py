@@ -4,41 +4,19 @@ import functools
 import importlib
 import json
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.request
 from pathlib import Path
 
 from .figures import Broken
-from .network import ENVIRONMENT, ROOT, free_ports
-
-VERSION = "2.1.1"
+from .installation import python_libraries
+from .network import ENVIRONMENT, free_ports
 
 
 @functools.cache
 def libtorrent():
-    folder = ROOT / f".build/libtorrent-{VERSION}"
-    if not folder.exists():
-        options = (
-            "--quiet",
-            "--disable-pip-version-check",
-            "--root-user-action=ignore",
-            "--target",
-            folder,
-        )
-        subprocess.run(
-            [
-                sys.executable,
-                "-m",
-                "pip",
-                "install",
-                *options,
-                f"libtorrent=={VERSION}",
-            ],
-            check=True,
-        )
-    sys.path.append(str(folder))
+    python_libraries()
     return importlib.import_module("libtorrent")
 
 

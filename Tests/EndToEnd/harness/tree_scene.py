@@ -121,8 +121,3 @@ def recipe(word: str) -> str:
     """The block of commands in the manual that has this word."""
     blocks = re.findall(r"(?s)```sh\n(.+?)```", (ROOT / "deploy/manual/folders.md").read_text())
     return next(block for block in blocks if word in block)
-
-
-def install(*packages: str) -> None:
-    if subprocess.run([ROOT / "deploy/packages", *packages], check=False).returncode != 0:
-        raise Broken(f"these packages could not be installed: {' '.join(packages)}")

@@ -325,8 +325,10 @@ class Website(Machine):
         return all(subprocess.run(command, check=False, capture_output=True).returncode == 0 for command in commands)
 
     def stop(self) -> None:
-        super().stop()
-        self.server.stop()
+        try:
+            super().stop()
+        finally:
+            self.server.stop()
 
     # Requests of readers
 

@@ -5,9 +5,11 @@ import os
 import re
 import socket
 import subprocess
-from contextlib import AbstractContextManager, ExitStack
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
 
+from .figures import Skipped
 from .network import ENVIRONMENT
 
 CLONE_NEWNET = 0x40000000
@@ -126,3 +128,16 @@ def run(*command: str) -> bool:
     except FileNotFoundError:
         return False
     return outcome.returncode == 0
+
+
+@contextmanager
+def own_loopback() -> Iterator[None]:
+    """Meanwhile, this thread and its new children are in a network that has only loopback, where all ports are free."""
+    with open("/proc/thread-self/ns/net") as home:
+        if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+            raise Skipped("only root can make a network of its own; run this with sudo")
+        try:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+            yield
+        finally:
+            enter(home.fileno())

@@ -107,8 +107,8 @@ class NamedNetwork(Network):
             raise
 
     def stop(self) -> None:
-        super().stop()
-        self.internet.__exit__()
+        with self.internet:
+            super().stop()
 
     def page(self, folder: Path) -> Page:
         """An https page on another host than the nodes."""

@@ -1,9 +1,7 @@
 """Feeds, stable names and trees at the network's name, while their publisher runs and after it has died."""
 
-import lzma
 import os
 import re
-import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
@@ -12,7 +10,8 @@ from harness import browsers, shows
 from harness.authorities import Authority
 from harness.figures import Broken, Figures, seconds
 from harness.lan import Host, Lan
-from harness.network import ROOT, Folder, Node, Plan, until
+from harness.network import Folder, Node, Plan, until
+from harness.releases import Release
 from harness.source_scene import write
 from harness.tools import output
 from harness.tree_scene import recipe
@@ -22,7 +21,6 @@ LONG = False
 NAME = "cdn.friends.example"
 SITE = f"https://{NAME}"
 MEMBERS = ("anna", "ben", "carl", "dora", "olga")
-RELEASED = ROOT / "../shared/released/8e25bc46/node.xz"
 TIMEOUT = 90
 # For so long after its last answer, nodes send readers to a holder that is not busy without asking it again.
 TRUSTED_SECONDS = 10
@@ -92,7 +90,6 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
     if os.geteuid() != 0:
         raise Broken("only root can give each node a machine of its own; run this with sudo")
     browsers.install("dnsmasq-base", "apt-utils", "gpg", "gpg-agent", "ffmpeg")
-    sys.path.append(str(browsers.LIBRARIES))
     with ExitStack() as stack:
         world = World(program, folder.path, stack)
         stack.callback(world.run, "gpgconf --kill gpg-agent")
@@ -159,12 +156,10 @@ def blocked_member(world: World, figures: Figures) -> None:
 
 def released_member(world: World, figures: Figures) -> None:
     """A node of version 0.3.0 joins, and is in the DNS for a while."""
-    anna, old, program = world.nodes[0], world.old, world.folder / "released"
-    if not RELEASED.exists():
-        return figures.note(f"There is no {RELEASED}.")
-    program.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-    program.chmod(0o755)
-    old.program = str(program)
+    anna, old = world.nodes[0], world.old
+    if not Release.V0_3.exists():
+        return figures.note(f"There is no {Release.V0_3.archive}.")
+    old.program = Release.V0_3.program()
     old.begin(anna)
 
     def link() -> str:

@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 from harness.figures import Broken, Figures
 from harness.network import (
     ENVIRONMENT,
+    QUICK_PASSWORDS,
     WORLD,
     Folder,
     Network,
@@ -26,6 +27,7 @@ from harness.visitors import PASSWORD, Visitor, account
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     figures.title("Guards")
+    ENVIRONMENT.pop(QUICK_PASSWORDS, None)
 
     def check(name: str, value, wanted) -> None:
         figures.promise(name, str(value), str(wanted), value == wanted)

@@ -1,6 +1,5 @@
 """One command that posts many small files, and stable names that lead straight to a holder."""
 
-import lzma
 import re
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -10,9 +9,10 @@ from harness import load
 from harness.clients import download
 from harness.figures import Figures
 from harness.network import Folder, Network, Node, Plan, sha256, until
+from harness.releases import Release
+from harness.scenes import single
 from harness.service import plans, post_all, random_files, wait_for_copies
 from harness.visitors import Visitor
-from tests.torrents import RELEASED
 
 # More than a node keeps unpacked.
 FILES = 1_000
@@ -24,8 +24,6 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         stable_name(network, folder.path, figures)
         archive(network, folder.path, figures)
         odd_files(network.nodes[0], folder.path, figures)
-    if RELEASED.exists():
-        beside_release(program, folder, figures)
 
 
 def stable_name(network: Network, folder: Path, figures: Figures) -> None:
@@ -81,12 +79,8 @@ def odd_files(node: Node, folder: Path, figures: Figures) -> None:
 
 
 def beside_release(program: str, folder: Folder, figures: Figures) -> None:
-    released = folder.path / "released"
-    released.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-    released.chmod(0o755)
-
     def make(program: str, plan: Plan, *rest) -> Node:
-        return Node(str(released) if plan.name == "member-0" else program, plan, *rest)
+        return Node(Release.V0_2.program() if plan.name == "member-0" else program, plan, *rest)
 
     with Network(program, plans(2), folder.folder("mixed"), make, 60) as network:
         new, old = network.nodes
@@ -98,3 +92,6 @@ def beside_release(program: str, folder: Folder, figures: Figures) -> None:
         list(post_all(new, random_files(folder.path, 200, 100), 1))
         wait_for_copies(network, 205)
         figures.expect("files of the released node", len(old.ask("list")), 210)
+
+
+SCENES = [single("archive", measure), single("beside_release", beside_release, Release.V0_2.program)]

@@ -5,16 +5,19 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from urllib.parse import urlsplit
 
-from benchmarks.lines import RELEASED
 from harness import shows
-from harness.figures import Broken, Figures
-from harness.network import Folder, Node, until
+from harness.claim_scene import succeeded
+from harness.figures import Broken
+from harness.network import Node, until
+from harness.releases import Release
+from harness.scenes import named, separate
 from harness.source_scene import Reading
-from harness.visitors import account
-from tests.networks import TIMEOUT, Scene, alive, offered, play
+from harness.visitors import Visitor, account
+from tests.networks import TIMEOUT, Scene, alive, offered, setup
 from tests.recovery import SmallNode, start
 
 ABSENCE = 8
@@ -89,20 +92,27 @@ def readers(nodes: list[Node], links: dict[str, bytes], crash: Crash | None = No
                 return outcome
         return download(node, link)
 
-    def read(node: Node, link: str) -> None:
+    def read(node: Node, link: str) -> list[str]:
+        found = []
         while not is_over.wait(0.25):
-            outcome = download(node, link)
-            outcomes["right" if outcome == "right" else f"{link.rpartition('/')[2]} at {node.name}: {outcome}"] += 1
+            found.append(download(node, link))
+        return [each if each == "right" else f"{link.rpartition('/')[2]} at {node.name}: {each}" for each in found or ["never read"]]
 
-    threads = [threading.Thread(target=read, args=(node, link)) for node in nodes for link in links]
-    for thread in threads:
-        thread.start()
-    try:
-        yield outcomes
-    finally:
-        is_over.set()
-        for thread in threads:
-            thread.join()
+    with ThreadPoolExecutor(len(nodes) * len(links)) as threads:
+        running = [threads.submit(read, node, link) for node in nodes for link in links]
+        try:
+            yield outcomes
+        finally:
+            is_over.set()
+    for reader in running:
+        outcomes.update(reader.result())
+
+
+def feed(node: Node) -> str:
+    text = succeeded(Visitor(node).request("GET", "/show/feed.xml")).text
+    if "<enclosure" not in text:
+        raise Broken(f"the feed of {node.name} has no episode")
+    return text
 
 
 def merging(scene: Scene) -> None:
@@ -122,7 +132,7 @@ def merging(scene: Scene) -> None:
     (tree := scene.folder / "tree").mkdir()
     (tree / "app.tgz").write_bytes(app := shows.mp3(5))
     anna.succeed("post", "--wait", "--replicas=2", "--as", "project/", str(tree))
-    feeds = [Reading(f"{node.url}/show/feed.xml").finish().body for node in (anna, xena)]
+    feeds = [feed(node) for node in (anna, xena)]
     # A tracker does not wait for the holders of a file that was posted in the last three seconds.
     time.sleep(3)
     copies = [offered(node) for node in old + new]
@@ -137,12 +147,12 @@ def merging(scene: Scene) -> None:
     scene.expect("the preview", ([member["outlook"] for member in preview["members"]], founder(anna)), (["follows", "away"], "anna"))
     of_old, crash = links[anna] | links[carl], Crash(ben)
     with readers([anna], of_old, crash) as at_old, readers([anna], {f"{anna.url}/project/app.tgz": app}, crash) as at_path, readers(new, links[xena]) as at_new:
-        command = threading.Thread(target=anna.succeed, args=("network", "--merge", invite))
-        command.start()
-        while "Moved with the network" not in anna.log.read_text() and command.is_alive():
-            time.sleep(0.005)
-        crash.kill()
-        command.join()
+        with ThreadPoolExecutor(1) as thread:
+            command = thread.submit(anna.succeed, "network", "--merge", invite)
+            while "Moved with the network" not in anna.log.read_text() and not command.done():
+                time.sleep(0.005)
+            crash.kill()
+        command.result()
         crash.end()
         with readers([ben], of_old) as at_killed:
             await_network("xena", [anna, ben, *new])
@@ -157,7 +167,7 @@ def merging(scene: Scene) -> None:
     await_network("xena", old + new)
     time.sleep(SETTLING)
     scene.expect("copies that are new or gone", [offered(node) ^ before for node, before in zip(old + new, copies, strict=True)], [set()] * 6)
-    scene.expect("the feeds are the same", [Reading(f"{node.url}/show/feed.xml").finish().body for node in (anna, xena)] == feeds, True)
+    scene.expect("the feeds are the same", [feed(node) for node in (anna, xena)] == feeds, True)
     scene.expect("the ban stays; the banned node follows", ([outcast in banned(node) for node in old], founder(mallory)), ([True] * 3, "anna"))
     for node in anna, xena:
         node.succeed("post", "--private", "--replace", "--replicas=4", str(scene.folder / f"{node.name}-pr.mp3"))
@@ -181,7 +191,7 @@ def handing_over(scene: Scene) -> None:
     """The founder hands over, and replaces its key."""
     anna, ben, carl, dora = nodes = scene.network("anna", "ben", "carl", "dora")
     emil = scene.add("emil", carl.succeed("invite"))
-    old = scene.add("old", anna.succeed("invite"), is_released=True) if RELEASED.exists() else None
+    old = scene.add("old", anna.succeed("invite"), is_released=True) if Release.V0_3.exists() else None
     decide_alone(dora)
     until(TIMEOUT, lambda: all(alive(node) == 4 + bool(old) for node in [*nodes, emil]), "all know all")
     anna.succeed("network", "--add-deputy", "carl")
@@ -255,5 +265,4 @@ def electing(scene: Scene) -> None:
     await_network("xena", [ben, carl, dora, xena])
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play([merging, handing_over, taking_over, electing], program, folder, figures)
+SCENES = separate(setup, named(merging, handing_over, taking_over, electing))

@@ -1,14 +1,15 @@
 """Nodes ask to join a network, a founder moves into another one, and lists are changed."""
 
 import re
-from collections.abc import Callable
-from contextlib import ExitStack
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from benchmarks.lines import unpack_release
 from harness import shows
-from harness.figures import Broken, Figures
+from harness.figures import Figures
 from harness.network import Folder, Network, Node, Plan, free_ports, until
+from harness.releases import Release
+from harness.scenes import named, separate
 from harness.source_scene import Reading
 from harness.visitors import account
 from tests.recovery import SmallNode, erase, restore, start
@@ -27,7 +28,7 @@ class Scene:
 
     def add(self, name: str, *command: str, is_released: bool = False) -> Node:
         """Starts a new node with a form of `join`."""
-        program = unpack_release(self.folder) if is_released else self.program
+        program = Release.V0_3.program() if is_released else self.program
         node = SmallNode(program, Plan(name, "DE", "10GB/month"), self.folder, free_ports(1)[0])
         self.stack.callback(node.stop)
         node.start("join", *command, *node.settings)
@@ -37,6 +38,12 @@ class Scene:
     def post(self, node: Node, name: str, *options: str, seconds: int = 5) -> tuple[str, bytes]:
         (self.folder / name).write_bytes(content := shows.mp3(seconds))
         return node.succeed("post", *options, str(self.folder / name)).split()[-1], content
+
+
+@contextmanager
+def setup(program: str, folder: Folder, figures: Figures) -> Iterator[Scene]:
+    with ExitStack() as stack:
+        yield Scene(program, folder.path, stack, figures)
 
 
 def alive(node: Node) -> int:
@@ -181,18 +188,4 @@ def new_addresses(scene: Scene) -> None:
     until(TIMEOUT, lambda: offered(nodes[1]) == {"again.mp3"}, "they work together again")
 
 
-PARTS: list[Callable[[Scene], None]] = [asking, declining, moving, lists, new_addresses]
-
-
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play(PARTS, program, folder, figures)
-
-
-def play(parts: list[Callable[[Scene], None]], program: str, folder: Folder, figures: Figures) -> None:
-    for part in parts:
-        figures.title((part.__doc__ or "").rstrip("."))
-        with ExitStack() as stack:
-            try:
-                part(Scene(program, folder.folder(part.__name__), stack, figures))
-            except Broken as reason:
-                figures.broken(reason)
+SCENES = separate(setup, named(asking, declining, moving, lists, new_addresses))

@@ -14,13 +14,15 @@ from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 from urllib.parse import unquote, urlsplit
 
 from harness.authorities import Authority
 from harness.figures import Broken, Figures, Skipped, megabytes
-from harness.network import ENVIRONMENT, ROOT, Folder, Network, Node, Plan
+from harness.network import ENVIRONMENT, Folder, Network, Node, Plan
+from harness.scenes import Tier, single
 from harness.websites import (
     HTTP2,
     PROTOCOLS,
@@ -34,8 +36,7 @@ from harness.websites import (
     Website,
 )  # fmt: skip
 
-SERVERS = (Nginx, Apache, Caddy)
-PACKAGES = ("nginx", "apache2", "caddy", "curl", "iproute2", "openssl", "procps")
+TOOLS = ("curl", "iproute2", "openssl", "procps")
 # Small enough that one reader's share of it matters: whoever is taken for another one soon gets nothing more.
 ALLOWANCE = "100GB/month"
 
@@ -55,8 +56,7 @@ SEED = 2026
 # A download pauses after a tenth: seconds.
 PAUSED_LENGTH = 100_000_000
 PAUSE = 5
-# With this, it pauses for an hour, which is longer than any web server waits by default, there are more
-# readers, and mistakes in configurations are tried.
+# With this, it pauses for an hour, which is longer than any web server waits by default, and there are more readers.
 LONG = False
 # The most bytes in the buffers of two connections. They were taken from the node, but the reader does not have them.
 HELD = 14_000_000
@@ -88,41 +88,30 @@ TEXT_LINES = 100_000
 NOTICED_WITHIN = 60
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    if os.geteuid() != 0:
-        raise Skipped("only root can make networks of their own for web servers; run this with sudo")
-    if subprocess.run([ROOT / "deploy/packages", *PACKAGES], check=False).returncode != 0:
-        raise Broken("the web servers of Debian could not be installed")
+def measure(server: type[WebServer], program: str, folder: Folder, figures: Figures) -> None:
     files = {length: secrets.token_bytes(length) for length in (LENGTH, PAUSED_LENGTH, SLOW_LENGTH)}
     with ExitStack() as stack:
-        world = World(program, folder, stack)
-        networks = {
-            server: world.network(server.file, {f"{name}-{server.file}": server for name in ("attic", "cellar")})
-            for server in SERVERS
-        }  # fmt: skip
+        network = World(program, folder, stack).network(server.file, {"attic": server, "cellar": server})
         # They take longer than all else, so they read from the other node meanwhile.
-        patient = {server: PatientReaders(network.nodes[1], folder, files, stack)
-                   for server, network in networks.items()}  # fmt: skip
-        for server, network in networks.items():
-            figures.title(f"Proxies: two nodes behind {server.name}")
-            patient[server].report_held(figures)
-            measure_readers(network.nodes[0], folder, files[LENGTH], figures)
-            measure_names(network, folder, figures)
-            measure_text(network.nodes[0], folder, figures)
-            report_troubles("lines in `node status` to confirm the proxy", network.nodes[0], figures, 1)
-            report_troubles("  where that was done", network.nodes[1], figures, 0)
-        if LONG:
-            measure_mistakes(world, files[LENGTH], figures)
-        for server in SERVERS:
-            figures.title(f"Proxies: readers who take long, behind {server.name}")
-            patient[server].report(figures)
-            measure_secrets(networks[server].nodes[1], folder, figures)
+        patient = PatientReaders(network.nodes[1], folder, files, stack)
+        figures.title(f"Proxies: two nodes behind {server.name}")
+        patient.report_held(figures)
+        measure_readers(network.nodes[0], folder, files[LENGTH], figures)
+        measure_names(network, folder, figures)
+        measure_text(network.nodes[0], folder, figures)
+        report_troubles("lines in `node status` to confirm the proxy", network.nodes[0], figures, 1)
+        report_troubles("  where that was done", network.nodes[1], figures, 0)
+        figures.title(f"Proxies: readers who take long, behind {server.name}")
+        patient.report(figures)
+        measure_secrets(network.nodes[1], folder, figures)
 
 
 class World:
     """One internet for all networks."""
 
     def __init__(self, program: str, folder: Folder, stack: ExitStack) -> None:
+        if os.geteuid() != 0:
+            raise Skipped("only root can make networks of their own for web servers; run this with sudo")
         self.program = program
         self.folder = folder
         self.stack = stack
@@ -480,6 +469,11 @@ HARMFUL = {
 }
 
 
+def mistakes(program: str, folder: Folder, figures: Figures) -> None:
+    with ExitStack() as stack:
+        measure_mistakes(World(program, folder, stack), secrets.token_bytes(LENGTH), figures)
+
+
 def measure_mistakes(world: World, film: bytes, figures: Figures) -> None:
     figures.title("Proxies: mistakes in configurations")
     servers = {"right": Nginx, **HARMLESS, **{name: server for name, (server, _) in HARMFUL.items()}}
@@ -529,3 +523,11 @@ def post(site: Website, folder: Folder, name: str, content: bytes, replicas: int
     if not link.startswith(f"{site.url}/f/") or target.query or target.fragment:
         raise Broken(f"the link is {link}")
     return target.path
+
+
+SCENES = [
+    single("nginx", partial(measure, Nginx), "nginx", *TOOLS),
+    single("apache", partial(measure, Apache), "apache2", *TOOLS, tier=Tier.ALL),
+    single("caddy", partial(measure, Caddy), "caddy", *TOOLS, tier=Tier.ALL),
+    single("mistakes", mistakes, "nginx", "apache2", *TOOLS, tier=Tier.LONG),
+]

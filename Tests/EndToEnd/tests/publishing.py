@@ -12,6 +12,7 @@ import wave
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from urllib.parse import quote, urlsplit
 
@@ -21,6 +22,7 @@ from harness.browser_window import Window, window
 from harness.clients import download
 from harness.figures import Figures
 from harness.network import WORLD, Folder, Network, Node, sha256, until
+from harness.scenes import Tier, single
 from harness.visitors import PASSWORD, Visitor, account, secure_nodes
 
 LARGE = 300_000_000
@@ -28,17 +30,15 @@ SECONDS = 120
 PROGRESS = "[...document.querySelectorAll('progress')].at(-1).value"
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
+def measure(name: str, program: str, folder: Folder, figures: Figures) -> None:
     figures.title("Publishing from the browser")
-    browsers.install()
     authority = Authority(folder.path)
     with Network(program, WORLD[:2], folder.path, secure_nodes(authority), patience=60) as network:
         node = network.nodes[0]
         owner = account(node, "owner", authority=authority.certificate)
-        for name in browsers.BROWSERS:
-            with window(name, folder.folder(f"{name}-home"), authority.certificate) as browser:
-                figures.heading(browser.version)
-                Day(browser, name, node, owner, folder.folder(name), authority, figures).live()
+        with window(name, folder.folder(f"{name}-home"), authority.certificate) as browser:
+            figures.heading(browser.version)
+            Day(browser, name, node, owner, folder.folder(name), authority, figures).live()
 
 
 class Day:
@@ -208,3 +208,9 @@ def blog(folder: Path, certificate: tuple[Path, Path]) -> Iterator[str]:
     finally:
         server.shutdown()
         server.server_close()
+
+
+SCENES = [
+    single("chromium", partial(measure, "chromium"), *browsers.CHROMIUM),
+    single("firefox", partial(measure, "firefox"), *browsers.FIREFOX, tier=Tier.ALL),
+]

@@ -1,10 +1,11 @@
 """A node loses its disk, and comes back with its recovery key or from an older backup."""
 
+import re
 import shutil
 import subprocess
 import time
 from collections.abc import Callable
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -12,6 +13,7 @@ from urllib.parse import urlsplit
 from harness import shows
 from harness.figures import Broken, Figures
 from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, free_ports, until
+from harness.scenes import ScenePlan, single
 from harness.source_scene import Reading, write
 from harness.visitors import PASSWORD, Visitor, account
 
@@ -22,12 +24,12 @@ PLANS = [Plan(name, "DE", "10GB/month") for name in ("anna", "ben", "carl", "dor
 
 
 class SmallNode(Node):
-    """Reads no table of countries, so that it starts fast."""
+    """Has a share of 8 GB, and lists no proxies."""
 
     @property
     def settings(self) -> list[str]:
         words = super().settings
-        return [*words[: words.index("--geo")], "--share", "8GB"]
+        return [*words[: words.index("--trusted-proxies")], "--share", "8GB"]
 
 
 class Publisher:
@@ -36,16 +38,18 @@ class Publisher:
     def __init__(self, node: Node, folder: Path, *options: str) -> None:
         self.node, self.folder, self.options = node, folder, options
         self.links: dict[str, str] = {}
+        # What each link has to lead to; None once it is withdrawn.
+        self.contents: dict[str, bytes | None] = {}
         self.tokens: dict[str, str] = {}
 
     def post(self, name: str, *options: str) -> None:
-        write(self.folder / name, LENGTH)
+        self.contents[name] = write(self.folder / name, LENGTH)
         self.links[name] = self.node.succeed("post", *self.options, *options, str(self.folder / name)).split()[-1]
 
     def post_tree(self, *names: str) -> None:
         shutil.rmtree(self.folder / "tree", ignore_errors=True)
         for name in names:
-            write(self.folder / "tree" / name, LENGTH)
+            self.contents[name] = write(self.folder / "tree" / name, LENGTH)
             self.links[name] = f"{self.node.url}/project/{name}"
         self.node.succeed("post", *self.options, "--as", "project/", "--delete", "--keep", "0", str(self.folder / "tree"))
 
@@ -56,6 +60,7 @@ class Publisher:
         self.post("withdrawn.bin")
         self.post("one.mp3", "--as", "show/latest.mp3", "--title", "First")
         self.links["stable name"] = f"{self.node.url}/show/latest.mp3"
+        self.contents["stable name"] = self.contents["one.mp3"]
         self.post_tree("1.0/app.tgz", "old.txt")
         self.tokens = {name: self.node.succeed("account", "token", "project") for name in ("kept", "revoked")}
 
@@ -66,23 +71,39 @@ class Publisher:
         self.node.succeed("unpost", self.links["withdrawn.bin"])
         self.node.succeed("account", "token", "project", "--revoke", self.tokens["revoked"])
         self.node.succeed("allowance", "--daily", "3GB")
+        self.contents |= {"stable name": self.contents["two.mp3"], "withdrawn.bin": None, "old.txt": None}
+
+    def outcome(self, name: str) -> str | int:
+        reading = Reading(self.node.url + urlsplit(self.links[name]).path).finish()
+        return "gone" if reading.status in (404, 410) else reading.outcome(self.contents[name])
 
     def token_status(self, name: str) -> int:
         return Visitor(self.node, {"Authorization": "Bearer " + self.tokens[name]}).request("DELETE", "/project/a/none").status
 
     def state(self) -> dict[str, object]:
         """All that readers and publishers can see."""
-        readings = {name: Reading(self.node.url + urlsplit(link).path).finish() for name, link in self.links.items()}
-        found: dict[str, object] = {name: hash(reading.body) if reading.status == 200 else "gone" for name, reading in readings.items()}
+        found: dict[str, object] = {name: self.outcome(name) for name in self.links}
         visitor = Visitor(self.node)
         found["feed"] = visitor.request("GET", "/show/feed.xml").text
+        found["episodes"] = sorted(re.findall(r"(?s)<item>.*?<title>(.*?)<", found["feed"]))
         found["password"] = visitor.submit("/-/sign-in", name="show", password=PASSWORD).status
         found["tokens"] = {name: self.token_status(name) for name in self.tokens}
         found["accounts"] = [(each["name"], each["limits"]) for each in self.node.ask("account", "list")]
+        found["names of accounts"] = sorted(name for name, _ in found["accounts"])
         shown = self.node.ask("show", self.links["plain.bin"])
-        found["terms"] = shown["file"]["expires"], shown["budget"]["limit"]
+        found["expiry"], found["budget"] = shown["file"]["expires"], shown["budget"]["limit"]
         found["daily limit"] = self.node.ask("status").get("today", {}).get("limit")
         return found
+
+    def final_state(self) -> dict[str, object]:
+        """What `state` has to be after `go_on`. Only what the node has chosen itself, such as dates, comes from it."""
+        found = self.state()
+        wanted = found | {name: "right" if content else "gone" for name, content in self.contents.items()}
+        wanted |= {"password": 303, "tokens": {"kept": 404, "revoked": 403}, "daily limit": 3_000_000_000}
+        wanted |= {"episodes": ["First", "Second"], "names of accounts": ["project", "show"], "budget": 1_000_000_000}
+        if wrong := {key: value for key, value in found.items() if value != wanted[key]}:
+            raise Broken(f"the node is wrong before anything has happened to it: {wrong}")
+        return wanted
 
     def expect_state(self, name: str, wanted: dict[str, object], figures: Figures) -> None:
         differences = ["it does not answer"]
@@ -130,12 +151,12 @@ def with_key(nodes: list[Node], folder: Path, figures: Figures) -> None:
     publisher = Publisher(node, folder, "--wait")
     publisher.begin()
     publisher.go_on()
-    figures.aim_at_most("all is saved after", wait_until_saved(node, 3), 60, "s")
+    taken = wait_until_saved(node, 3)
+    figures.promise("all is saved after", f"{taken:.0f} s", "at most 60 s", taken <= 60)
     figures.expect("`status` reminds of the key", "recovery-key" in node.succeed("status"), True)
     key = node.succeed("recovery-key")
     figures.expect("  and then no longer", "recovery-key" in node.succeed("status"), False)
-    wanted = publisher.state()
-    figures.expect("tokens that work", wanted["tokens"], {"kept": 404, "revoked": 403})
+    wanted = publisher.final_state()
     secrets = [b"secret-name", b"allowance:", b"potluck identity", b"account-usage", b"password"]
     held = b"".join(path.read_bytes() for member in members for path in member.data.glob("indexes.sqlite*"))
     figures.expect("words of the vault in the members' files", [word for word in secrets if word in held] if held else "none", [])
@@ -172,7 +193,7 @@ def from_backup(nodes: list[Node], folder: Path, figures: Figures) -> None:
     shutil.copytree(node.data, copy)
     start(node)
     publisher.go_on()
-    wanted = publisher.state()
+    wanted = publisher.final_state()
     wait_until_saved(node, 2)
 
     erase(node)
@@ -223,7 +244,7 @@ def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures)
     publisher.begin()
     publisher.post("shared.bin")
     publisher.post("also-later.bin")
-    write(folder / "manual" / "draft.pdf", LENGTH)
+    publisher.contents["draft.pdf"] = write(folder / "manual" / "draft.pdf", LENGTH)
     node.succeed("post", "--wait", "--as", "docs/drafts/", str(folder / "manual"))
     links["draft.pdf"] = f"{node.url}/docs/drafts/draft.pdf"
     publisher.post("wrong.mp3", "--as", "show/episode.mp3", "--title", "Corrected")
@@ -234,10 +255,13 @@ def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures)
     for name in "shared.bin", "also-later.bin":
         node.succeed("post", "--wait", "--as", f"show/second-{name}", str(folder / name))
         links[f"second-{name}"] = f"{node.url}/show/second-{name}"
+        publisher.contents[f"second-{name}"] = publisher.contents[name]
     wait_until_saved(node, 2)
 
     def served(*names: str) -> list[str]:
-        return [name for name in names if Reading(links[name]).finish().status == 200]
+        """All that are not gone. An error or wrong bytes stand beside the name."""
+        outcomes = {name: publisher.outcome(name) for name in names}
+        return [name if found == "right" else f"{name}: {found}" for name, found in outcomes.items() if found != "gone"]
 
     def feed() -> str:
         # The node starts again when it catches up.
@@ -250,6 +274,7 @@ def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures)
         member.stop()
     node.succeed("restore", "--used", "1GB", backup)
     start(node)
+    publisher.contents["withdrawn.bin"] = (folder / "withdrawn.bin").read_bytes()
     ended = ["plain.bin", "withdrawn.bin", "also-later.bin", "wrong.mp3", "draft.pdf"]
     figures.expect("without members, it serves the backup's files", (served(*ended) == ended, "Corrected" in feed()), (True, True))
     outcomes = [node.command("unpost", *words) for words in ([links[name] for name in ended[:3]], ["show/episode.mp3"], ["docs/drafts/"])]
@@ -294,7 +319,7 @@ def beside_trial(nodes: list[Node], folder: Path, figures: Figures) -> None:
     trial = SmallNode(node.program, Plan("trial", "DE"), folder, free_ports(1)[0])
     trial.succeed("restore", "--used", "1GB", backup)
     publisher.go_on()
-    wanted = publisher.state()
+    wanted = publisher.final_state()
     node.stop()
     trial.start("run", "--listen", f"{trial.host}:{trial.port}")
     try:
@@ -316,7 +341,7 @@ def from_stale_member(nodes: list[Node], folder: Path, figures: Figures) -> None
     stale.stop()
     publisher.options = "--wait", "--replicas", "2"
     publisher.go_on()
-    key, wanted = node.succeed("recovery-key"), publisher.state()
+    key, wanted = node.succeed("recovery-key"), publisher.final_state()
     wait_until_saved(node, 2)
     erase(node)
     for member in others:
@@ -396,23 +421,16 @@ def with_source(nodes: list[Node], folder: Path, figures: Figures) -> None:
     figures.expect("alarms of lost files", node.log.read_text().count("lostFiles"), 0)
 
 
-PARTS: dict[str, tuple[Callable[[list[Node], Path, Figures], None], int]] = {
-    "The recovery key": (with_key, 5),
-    "An older backup": (from_backup, 3),
-    "Withdrawals while the node waits for its vault": (withdrawals_while_waiting, 3),
-    "A backup is tried out": (beside_trial, 3),
-    "Files without copies": (without_copies, 2),
-    "A folder as a source": (with_source, 2),
-    "A member that was away": (from_stale_member, 4),
-}
+def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) -> ScenePlan:
+    def measure(program: str, folder: Folder, figures: Figures) -> None:
+        with Network(program, PLANS[:count], folder.path, SmallNode, TIMEOUT) as network:
+            part(network.nodes, folder.path, figures)
+
+    return single(part.__name__, measure)
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    for title, (part, count) in PARTS.items():
-        figures.title(title)
-        place = folder.folder(part.__name__)
-        with ExitStack() as stack:
-            try:
-                part(stack.enter_context(Network(program, PLANS[:count], place, SmallNode, TIMEOUT)).nodes, place, figures)
-            except Broken as reason:
-                figures.broken(reason)
+SCENES = [
+    with_nodes(5, with_key), with_nodes(3, from_backup), with_nodes(3, withdrawals_while_waiting),
+    with_nodes(3, beside_trial), with_nodes(2, without_copies), with_nodes(2, with_source),
+    with_nodes(4, from_stale_member),
+]  # fmt: skip

@@ -5,19 +5,20 @@ import itertools
 import signal
 import threading
 import time
+from collections.abc import Callable
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import urlsplit
 
-from benchmarks.lines import RELEASED
 from harness import shows
-from harness.figures import Figures
 from harness.members import Messenger, key_of
-from harness.network import Folder, Node, free_ports, until
+from harness.network import Node, free_ports, until
+from harness.releases import Release
+from harness.scenes import named, separate
 from harness.source_scene import Reading
 from harness.visitors import Visitor, account
-from tests.networks import MARKUP, TIMEOUT, Scene, alive, play
+from tests.networks import MARKUP, TIMEOUT, Scene, alive, setup
 from tests.recovery import erase, start
 
 # A node takes a reader who asks again for one who has not reached the holder.
@@ -38,9 +39,13 @@ def supporter_of(publisher: Node) -> dict[str, Any]:
     return views[0] if views else {}
 
 
+def download(link: str) -> Reading:
+    return Reading(link, {"User-Agent": f"reader {next(READERS)}"}).finish()
+
+
 def read(link: str, content: bytes, count: int = 12) -> tuple[set[str | int], set[str]]:
     """The outcomes of some downloads, and the nodes that have answered."""
-    readings = [Reading(link, {"User-Agent": f"reader {next(READERS)}"}).finish() for _ in range(count)]
+    readings = [download(link) for _ in range(count)]
     return {each.outcome(content) for each in readings}, {urlsplit(each.url).netloc for each in readings}
 
 
@@ -110,10 +115,16 @@ def failing(scene: Scene) -> None:
     scene.expect("readers after it has hung for 5 s", read(link, content, 4), ({"right"}, {urlsplit(anna.url).netloc}))
     ben.process.send_signal(signal.SIGCONT)
     until(TIMEOUT, lambda: serves(ben, link, content), "it serves again")
-    ben.succeed("allowance", "--share", str(ben.ask("status")["used"] + 5 * len(content)))
-    scene.expect("readers while its allowance runs out", read(link, content, 30)[0], {"right"})
+    rest = 5 * len(content)
+    ben.succeed("allowance", "--share", str(ben.ask("status")["used"] + rest))
+    readings = [download(link) for _ in range(30)]
+    scene.expect("readers while its allowance runs out", {each.outcome(content) for each in readings}, {"right"})
+    # These come without the publisher, which would spare it.
+    readings += [download(ben.url + urlsplit(link).path) for _ in range(10)]
+    received = sum(len(each.body) for each in readings if each.url.startswith(ben.url + "/"))
+    scene.expect(f"  they have {received:,} bytes from it, of {rest:,} left", len(content) <= received <= rest, True)
     allowance = ben.ask("status")
-    scene.expect("  it has kept to its share", allowance["used"] <= allowance["share"], True)
+    scene.expect("  its own count is within its share", allowance["used"] <= allowance["share"], True)
     ben.succeed("allowance", "--share", "8GB")
     until(TIMEOUT, lambda: serves(ben, link, content), "with a larger share, it serves again")
     ben.succeed("supporters", "--stop", "anna")
@@ -219,9 +230,9 @@ def rescuing(scene: Scene) -> None:
     scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
 
 
-def lying(scene: Scene) -> None:
-    """A supporter's web server changes the bytes."""
-    [anna], [ben], port = scene.network("anna"), scene.network("ben"), free_ports(1)[0]
+def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool]) -> str:
+    """Adds a supporter whose web server can change the bytes. Returns that server's host and port."""
+    [ben], port = scene.network("ben"), free_ports(1)[0]
 
     class Forger(BaseHTTPRequestHandler):
         def forward(self) -> None:
@@ -234,7 +245,7 @@ def lying(scene: Scene) -> None:
             for name, value in response.getheaders():
                 self.send_header(name, value)
             self.end_headers()
-            self.wfile.write(answer[::-1] if self.command == "GET" else answer)
+            self.wfile.write(answer[::-1] if self.command == "GET" and is_lying() else answer)
 
         do_GET = do_POST = forward
 
@@ -247,22 +258,44 @@ def lying(scene: Scene) -> None:
     ben.stop()
     ben.start("run", "--url", f"http://{ben.host}:{port}")
     until(TIMEOUT, ben.is_up, "it answers")
-    link, content = scene.post(anna, "talk.mp3", seconds=60)
-    ben.succeed("join", "--support", anna.succeed("invite", "--supporter"))
+    ben.succeed("join", "--support", publisher.succeed("invite", "--supporter"))
+    return f"{ben.host}:{port}"
+
+
+def read_until_excluded(publisher: Node, link: str, content: bytes) -> set[str | int]:
     outcomes: set[str | int] = set()
 
     def is_excluded() -> bool:
         outcomes.update(read(link, content, 2)[0])
-        return "has sent wrong bytes" in anna.succeed("status")
+        return "has sent wrong bytes" in publisher.succeed("status")
 
     until(TIMEOUT, is_excluded, "`status` says that it has sent wrong bytes")
-    scene.expect("what readers have got meanwhile", outcomes, {"right"})
+    return outcomes
+
+
+def lying(scene: Scene) -> None:
+    """A supporter sends wrong bytes from the start."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    add_forger(scene, anna, lambda: True)
+    scene.expect("what readers have got until it is excluded", read_until_excluded(anna, link, content), {"right"})
+
+
+def lying_later(scene: Scene) -> None:
+    """A supporter passes its first audit, and then sends wrong bytes."""
+    [anna], has_turned = scene.network("anna"), threading.Event()
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    forger = add_forger(scene, anna, has_turned.is_set)
+    until(TIMEOUT, lambda: read(link, content, 1) == ({"right"}, {forger}), "it serves the file")
+    has_turned.set()
+    read_until_excluded(anna, link, content)
+    scene.expect("readers once it is excluded", read(link, content, 30), ({"right"}, {urlsplit(anna.url).netloc}))
 
 
 def trespassing(scene: Scene) -> None:
     """A supporter signs the requests of members."""
     anna, ben = scene.network("anna", "ben")
-    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if RELEASED.exists() else [])
+    nodes = [anna, ben] + ([scene.add("old", anna.succeed("invite"), is_released=True)] if Release.V0_3.exists() else [])
     account(anna, "show")
     link, content = scene.post(anna, "talk.mp3", "--wait", "--as", "show/talk.mp3", seconds=60)
     scene.post(anna, "other.mp3", "--wait")
@@ -278,5 +311,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    play([helping, failing, changing, restoring, forgetting, rescuing, lying, trespassing], program, folder, figures)
+SCENES = separate(setup, named(helping, failing, changing, restoring, forgetting, rescuing, lying, lying_later, trespassing))

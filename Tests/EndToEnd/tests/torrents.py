@@ -1,17 +1,21 @@
 """Real clients fetch by checksum, Metalink, torrent, magnet link and web seed."""
 
 import itertools
-import lzma
 import re
 import subprocess
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
 from harness.figures import Figures
+from harness.installation import python_libraries
 from harness.network import ROOT, Folder, Network, Node, Plan, free_ports, until
+from harness.releases import Release
+from harness.scenes import Tier, single
 from harness.torrent_clients import (
     Client,
     aria2,
@@ -29,24 +33,31 @@ LENGTHS = {
     "piece + a byte.bin": (1 << 18) + 1,
     "夏祭り.mp4": 17_000_000,
 }
-RELEASES = ROOT.parent / "shared/released"
-RELEASED = RELEASES / "6de69eaa/node.xz"
+PLANS = [Plan(name, "DE") for name in ("attic", "barn", "cellar")]
 ADDRESSES = (f"127.0.{number}.1" for number in itertools.count(1))
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("Torrents and Metalink")
-    subprocess.run([ROOT / "deploy/packages", "aria2", "nginx", "rtorrent", "transmission-cli"], check=True)
-    files = [folder.file(name, length) for name, length in LENGTHS.items()]
-    plans = [Plan(name, "DE") for name in ("attic", "barn", "cellar")]
-    with Network(program, plans, folder.folder("direct"), patience=60) as network:
+def make_files(folder: Folder) -> list[Path]:
+    return [folder.file(name, length) for name, length in LENGTHS.items()]
+
+
+def direct(program: str, folder: Folder, figures: Figures) -> None:
+    files = make_files(folder)
+    with Network(program, PLANS, folder.folder("direct"), patience=60) as network:
         links = [post(network.nodes[0], file, 2) for file in files]
         formats(network, files, links, folder, figures)
         seeds(network, files, links, figures)
-    behind_nginx(program, files, folder, figures)
-    if RELEASED.exists():
-        beside_release(program, files[-1], folder, figures)
-        beside_hybrid_seed(program, files[-1], folder, figures)
+
+
+def further_clients(program: str, folder: Folder, figures: Figures) -> None:
+    file = make_files(folder)[-1]
+    with Network(program, PLANS, folder.folder("direct"), patience=60) as network:
+        offered = offers(post(network.nodes[0], file, 2))
+        torrent, magnet = document(offered["Torrent"]), document(offered["Magnet"])
+        trials = [(transmission, torrent), (rtorrent, torrent), (rtorrent, magnet)]
+        with ThreadPoolExecutor(len(trials)) as pool:
+            outcomes = [pool.submit(client, source, file) for client, source in trials]
+        figures.expect("Transmission by the page's torrent; rtorrent by it, and by the magnet link", [each.result() for each in outcomes], [True] * 3)
 
 
 def post(node: Node, file: Path, copies: int) -> str:
@@ -79,6 +90,10 @@ def fetch(sources: list[bytes], files: list[Path]) -> int:
     for client in clients:
         client.leave()
     return count
+
+
+def fetch_one(source: bytes, file: Path) -> bool:
+    return fetch([source], [file]) == 1
 
 
 def fetch_with_aria2(
@@ -201,10 +216,6 @@ def seeds(
     figures.expect("the page's torrents have only the keys of version 1", keys, {b"length", b"name", b"piece length", b"pieces"})
     figures.expect("  libtorrent by them, and by the page's magnet links", fetch(plain + [document(each["Magnet"]) for each in offered], files * 2), 8)
     figures.expect("  aria2 by the page's magnet link", aria2(document(offered[3]["Magnet"]).decode().strip(), files[3]), True)
-    trials = [(transmission, plain[3]), (rtorrent, plain[3]), (rtorrent, document(offered[3]["Magnet"]))]
-    with ThreadPoolExecutor(len(trials)) as pool:
-        outcomes = [pool.submit(client, source, files[3]) for client, source in trials]
-    figures.expect("  Transmission by the torrent; rtorrent by it, and by the magnet link", [each.result() for each in outcomes], [True] * 3)
     figures.expect(
         "aria2 by magnet", aria2(magnets[3].decode().strip(), files[3]), True
     )
@@ -232,9 +243,8 @@ def seeds(
     figures.expect("torrents: false", get(other.url + path + ".torrent")[0], 404)
 
 
-def behind_nginx(
-    program: str, files: list[Path], folder: Folder, figures: Figures
-) -> None:
+def behind_nginx(program: str, folder: Folder, figures: Figures) -> None:
+    files = make_files(folder)
     place, (port, front) = folder.folder("nginx"), free_ports(2)
     location = re.search(
         r"location / \{.*\n    \}", (ROOT / "deploy/nginx").read_text(), re.DOTALL
@@ -308,31 +318,30 @@ def behind_nginx(
         client.leave()
 
 
-def mixed_network(program: str, release: str, folder: Folder) -> Network:
+def mixed_network(program: str, release: Release, folder: Folder) -> Network:
     """A node of this program, and one of a release."""
-    released = folder.path / f"node-{release}"
-    released.write_bytes(lzma.decompress((RELEASES / release / "node.xz").read_bytes()))
-    released.chmod(0o755)
 
     def make(program: str, plan: Plan, *rest) -> Node:
-        return Node(str(released) if plan.name == "old" else program, plan, *rest)
+        return Node(release.program() if plan.name == "old" else program, plan, *rest)
 
-    return Network(program, [Plan("new", "DE"), Plan("old", "DE")], folder.folder(release), make, 60)
+    return Network(program, [Plan("new", "DE"), Plan("old", "DE")], folder.folder("mixed"), make, 60)
 
 
-def beside_hybrid_seed(program: str, file: Path, folder: Folder, figures: Figures) -> None:
+def beside_hybrid_seed(client: Callable[[bytes, Path], bool], program: str, folder: Folder, figures: Figures) -> None:
     """Version 0.3 seeds only the hybrid torrent."""
-    with mixed_network(program, "8e25bc46", folder) as network:
+    file = make_files(folder)[-1]
+    with mixed_network(program, Release.V0_3, folder) as network:
         new, _ = network.nodes
         offered = offers(post(new, file, 1))
         torrent = document(offered["Torrent"])
         figures.expect("the page's magnet link beside a holder of version 0.3", fetch([document(offered["Magnet"])], [file]), 1)
         new.stop()
-        figures.expect("  its torrent from that holder alone: libtorrent, Transmission", (fetch([torrent], [file]), transmission(torrent, file)), (1, True))
+        figures.expect("  its torrent from that holder alone", client(torrent, file), True)
 
 
-def beside_release(program: str, file: Path, folder: Folder, figures: Figures) -> None:
-    with mixed_network(program, "6de69eaa", folder) as network:
+def beside_release(program: str, folder: Folder, figures: Figures) -> None:
+    file = make_files(folder)[-1]
+    with mixed_network(program, Release.V0_2, folder) as network:
         new, old = network.nodes
         torrent = document(post(new, file, 1) + ".torrent")
         fields = libtorrent().bdecode(torrent)
@@ -347,3 +356,13 @@ def beside_release(program: str, file: Path, folder: Folder, figures: Figures) -
             )
         new.stop()
         figures.expect("from the released node alone", fetch([torrent], [file]), 1)
+
+
+SCENES = [
+    single("direct", direct, python_libraries, "aria2"),
+    single("behind_nginx", behind_nginx, python_libraries, "aria2", "nginx"),
+    single("beside_release", beside_release, python_libraries, Release.V0_2.program),
+    single("hybrid_seed", partial(beside_hybrid_seed, fetch_one), python_libraries, Release.V0_3.program),
+    single("hybrid_transmission", partial(beside_hybrid_seed, transmission), python_libraries, "transmission-cli", tier=Tier.ALL),
+    single("further_clients", further_clients, "rtorrent", "transmission-cli", tier=Tier.ALL),
+]

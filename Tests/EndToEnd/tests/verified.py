@@ -22,6 +22,7 @@ from harness.network import (
     sha256,
     until,
 )
+from harness.scenes import single
 from harness.visitors import account, secure_nodes
 
 LONG = False
@@ -30,7 +31,8 @@ MARK = "the right bytes"
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
     figures.title("A verified download in the browser")
-    browsers.install("nginx")
+    if LONG:
+        browsers.install()
     authority, file, (front,) = (
         Authority(folder.path),
         folder.path / "夏祭り.bin",
@@ -179,3 +181,6 @@ def speed(
             "at least 3",
             ratio >= 3,
         )
+
+
+SCENES = [single("download", measure, "nginx", *browsers.CHROMIUM)]

@@ -10,6 +10,7 @@ from contextlib import ExitStack
 
 from harness.figures import Broken, Figures
 from harness.network import ROOT, Folder, until
+from harness.releases import Release
 from harness.s3 import SERVE
 from harness.torrent_clients import libtorrent
 
@@ -18,7 +19,7 @@ from .mishaps import Mishaps
 from .publishers import Publishers
 from .readers import Readers
 from .record import Check, Link, Record
-from .servers import RELEASED, TIMEOUT, World
+from .servers import TIMEOUT, World
 from .watch import Watch
 
 SEED = 1
@@ -30,8 +31,8 @@ WAYS = "link", "private", "listed", "name", "tree", "source", "episode", "feed",
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    if os.geteuid() != 0 or not RELEASED.exists():
-        raise Broken(f"this takes root, and the program of version 0.3.0 in {RELEASED}")
+    if os.geteuid() != 0 or not Release.V0_3.exists():
+        raise Broken(f"this takes root, and the program of version 0.3.0 in {Release.V0_3.archive}")
     subprocess.run([ROOT / "deploy/packages", "gcc", "iproute2", "nginx", "procps"], check=True)
     subprocess.run([SERVE, "--install"], check=True)
     libtorrent()

@@ -1,7 +1,6 @@
 """Eight servers on an internet of their own, whose clocks are shortly before the end of a month."""
 
 import json
-import lzma
 import math
 import os
 import subprocess
@@ -13,11 +12,11 @@ from pathlib import Path
 
 from harness.fast_clock import FastClock
 from harness.figures import Broken
-from harness.network import ENVIRONMENT, ROOT, Folder, Node, Plan, until
+from harness.network import ENVIRONMENT, Folder, Node, Plan, until
+from harness.releases import Release
 from harness.s3 import SERVE
 from harness.websites import Internet, Nginx, run
 
-RELEASED = ROOT.parent / "shared/released/8e25bc46/node.xz"
 MB = 1_000_000
 TIMEOUT = 120
 
@@ -99,9 +98,7 @@ class Server(Node):
 class World:
     def __init__(self, program: str, folder: Folder, stack: ExitStack, seconds_to_midnight: float) -> None:
         self.program, self.folder, self.stack = program, folder, stack
-        self.released = folder.path / "released"
-        self.released.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-        self.released.chmod(0o755)
+        self.released = Path(Release.V0_3.program())
         self.internet = stack.enter_context(Internet(600, folder.path / "hosts"))
         later = datetime.fromtimestamp(time.time() + 86_400, UTC)
         midnight = datetime(later.year + later.month // 12, later.month % 12 + 1, 1, tzinfo=UTC).timestamp()

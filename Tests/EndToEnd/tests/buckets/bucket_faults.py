@@ -26,6 +26,7 @@ CAUSES = {
 }
 # The manual's 3 s, and the download.
 DETOUR_SECONDS = 4
+CHANCE = random.Random(1)
 
 
 def faults_of(scene: Scene) -> list[Fault]:
@@ -229,7 +230,7 @@ def during_part(scene: Scene) -> threading.Event:
 def kill_when(node: BucketNode, is_due: threading.Event) -> None:
     if not is_due.wait(TIMEOUT):
         raise Broken("the node does not write to the bucket")
-    time.sleep(random.uniform(0, 0.02))
+    time.sleep(CHANCE.uniform(0, 0.02))
     node.kill()
 
 

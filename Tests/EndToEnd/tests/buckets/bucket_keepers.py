@@ -121,7 +121,7 @@ def vault(scene: Scene) -> None:
     publisher.begin()
     backup = back_up(scene, node)
     publisher.go_on()
-    key, wanted = node.succeed("recovery-key"), publisher.state()
+    key, wanted = node.succeed("recovery-key"), publisher.final_state()
     recovery.wait_until_saved(node, 0)
     objects = b"".join(scene.bucket.request("GET", name) for name in scene.bucket.objects("store/.potluck.vault"))
     scene.figures.expect("the bucket has a vault, and shows its words", (bool(objects), b"secret-name" in objects), (True, False))

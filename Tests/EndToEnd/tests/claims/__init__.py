@@ -5,11 +5,11 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from copy import deepcopy
-from http.client import HTTPException
 
 from harness.claim_scene import SOURCE, TIMEOUT, ClaimScene, claim_scene
 from harness.figures import Broken, Figures
 from harness.network import Folder
+from harness.scenes import FAILURES, single
 from harness.shows import mp3
 from tests.claims import claim_scenes, released_data
 from tests.claims.claim_checks import Comparison
@@ -24,25 +24,12 @@ from tests.claims.claim_steps import (
 )
 
 LONG = False
-PARTS = ["released", "scenes", "model"]
 SEED: int | None = None
 SEEDS: int | None = None
 STEPS: int | None = None
 # The numbers of seeds, and of steps for each.
 SHORT_SIZE, LONG_SIZE = (1, 50), (20, 120)
 CRASHES = {"": 0.8, "during": 0.13, "after": 0.07}
-FAILURES = (Broken, OSError, HTTPException)
-
-
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("Claims")
-    parts = {"released": released_data.measure, "scenes": claim_scenes.measure, "model": run_seeds}
-    for name in PARTS:
-        figures.heading(name)
-        try:
-            parts[name](program, folder, figures)
-        except Broken as reason:
-            figures.broken(reason)
 
 
 def run_seeds(program: str, folder: Folder, figures: Figures) -> None:
@@ -142,3 +129,6 @@ class Trial:
     def has_unnamed_file(self) -> bool:
         claims = (claim for file in self.scene.posted() for claim in self.scene.claims(file["id"]))
         return any(claim["kind"] == "link" and "account" in claim for claim in claims)
+
+
+SCENES = [single("released", released_data.measure), single("scenes", claim_scenes.measure), single("model", run_seeds)]

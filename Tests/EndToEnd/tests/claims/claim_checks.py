@@ -71,11 +71,11 @@ class Comparison:
             yield f"{view['link']} is posted without a live claim"
 
     def shown(self, file: File) -> Iterator[str]:
-        live, outcome = self.model.live(file), self.scene.node.command("show", "--json", self.model.ids[file])
-        if not live or outcome.returncode != 0:
-            yield from differs(f"`show` knows {file}", outcome.returncode == 0, [bool(live)])
+        live, view = self.model.live(file), self.scene.shown(self.model.ids[file])
+        if not live or not view:
+            yield from differs(f"`show` knows {file}", bool(view), [bool(live)])
             return
-        view, days = json.loads(outcome.stdout), [claim.terms.days for claim in live]
+        days = [claim.terms.days for claim in live]
         latest = None if None in days else max(filter(None, days))
         yield from differs(f"days until {file} expires", days_left(view["file"]), [latest])
         wants_copies = view["file"]["replicasWanted"] > 0

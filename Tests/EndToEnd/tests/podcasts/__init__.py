@@ -2,13 +2,15 @@
 
 import gzip
 import json
-import sys
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from urllib.parse import urlencode
 
-from harness import browsers, shows
-from harness.figures import Broken, Figures
+from harness import shows
+from harness.figures import Figures
+from harness.installation import python_libraries
 from harness.network import WORLD, Folder, Network, until
 from harness.origins import Origin
 from harness.podcast_scene import (
@@ -19,6 +21,8 @@ from harness.podcast_scene import (
     file_id,
     page_of,
 )
+from harness.releases import Release
+from harness.scenes import ScenePlan, Tier, named, separate
 from harness.shows import NOTES, enclosure, mp3
 from harness.visitors import PAGE, account
 from tests.podcasts import podcast_completeness, podcast_imports
@@ -33,10 +37,8 @@ PREVIEW_AGENTS = (
 GZIP = {"Accept-Encoding": "gzip"}
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("Podcasts")
-    browsers.install()
-    sys.path.append(str(browsers.LIBRARIES))
+@contextmanager
+def setup(program: str, folder: Folder, figures: Figures) -> Iterator[PodcastScene]:
     (folder.folder("geo") / "geoip").write_text("16777216,16777471,AU\n")
     with (
         Origin() as host,
@@ -44,14 +46,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             program, WORLD[:1], folder.folder("nodes"), PodcastNode, TIMEOUT
         ) as network,
     ):
-        scene = PodcastScene(network, host, folder, figures, LONG)
-        for name in PARTS:
-            if LONG or list(PARTS) != list(STEPS) or name not in LONG_PARTS:
-                figures.heading(name)
-                try:
-                    STEPS[name](scene)
-                except Broken as reason:
-                    figures.broken(reason)
+        yield PodcastScene(network, host, folder, figures, LONG)
 
 
 def identity(episode: dict) -> list:
@@ -382,7 +377,7 @@ def audits(scene: PodcastScene) -> None:
         scene.expect("complete downloads, and bytes", (complete, sent), (0, 101))
 
 
-STEPS = {
+IMPORTS = {
     "moving_in": podcast_imports.moving_in,
     "odd_feeds": podcast_imports.odd_feeds,
     "awkward": podcast_imports.awkward_hosts,
@@ -392,17 +387,12 @@ STEPS = {
     "attachments": podcast_completeness.attachments,
     "cut_files": podcast_completeness.cut_files,
     "private": podcast_completeness.private_shows,
-    "earlier": podcast_completeness.earlier_release,
     "bounds": podcast_completeness.bounds,
-    "posting": posting,
-    "schedule": schedule,
-    "previews": previews,
-    "replacement": replacement,
-    "audience": audience,
-    "delivery": delivery,
-    "moving_out": moving_out,
-    "large": podcast_imports.large,
-    "audits": audits,
 }
-LONG_PARTS = "large", "audits"
-PARTS = list(STEPS)
+EPISODES = named(posting, schedule, previews, replacement, audience, delivery, moving_out)
+SCENES = [
+    ScenePlan("imports", setup, IMPORTS, (python_libraries,)),
+    ScenePlan("episodes", setup, EPISODES, (python_libraries,)),
+    *separate(setup, {"earlier": podcast_completeness.earlier_release}, python_libraries, Release.V0_3.program),
+    *separate(setup, named(podcast_imports.large, audits), python_libraries, tier=Tier.LONG),
+]

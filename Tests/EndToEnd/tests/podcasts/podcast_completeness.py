@@ -3,15 +3,14 @@
 import base64
 import html
 import json
-import lzma
 import re
 from typing import Any
 
-from benchmarks.lines import RELEASED
 from harness.figures import Broken
 from harness.network import Plan, free_ports, until
 from harness.origins import Origin, Resource
 from harness.podcast_scene import TIMEOUT, PodcastNode, PodcastScene
+from harness.releases import Release
 from harness.shows import Show, mp3, png
 from harness.visitors import account
 from tests.recovery import start
@@ -134,13 +133,7 @@ def private_shows(scene: PodcastScene) -> None:
 
 
 def earlier_release(scene: PodcastScene) -> None:
-    """Needs the program of version 0.3."""
-    if not RELEASED.exists():
-        return
-    released = scene.folder.path / "released"
-    released.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-    released.chmod(0o755)
-    node = PodcastNode(str(released), Plan("earlier", "DE"), scene.node.data.parent, free_ports(1)[0])
+    node = PodcastNode(Release.V0_3.program(), Plan("earlier", "DE"), scene.node.data.parent, free_ports(1)[0])
     show, whole = Show(scene.host, "earlier"), mp3(30)
     show.add(audio=whole[:100_001], link="/episodes/1")
     show.serve("1.vtt", Resource(TRANSCRIPT))

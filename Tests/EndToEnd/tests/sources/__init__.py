@@ -4,13 +4,17 @@ import os
 import time
 import unicodedata
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from urllib.parse import quote
 
 from harness import package
-from harness.figures import Broken, Figures, mebibytes
+from harness.existing_sites import ApacheSite, CaddySite, NginxSite
+from harness.figures import Figures, mebibytes
 from harness.network import Folder, allow_descriptors, until
 from harness.origins import Origin, Resource
+from harness.scenes import ScenePlan, Tier, named, separate, single
 from harness.source_scene import PLANS, SMALL, TIMEOUT, Scene, write
 from tests.proxies import NAMES, PRINTABLE
 from tests.sources import (
@@ -35,20 +39,12 @@ ESCAPES = (
 )  # fmt: skip
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("Sources")
-    if package.is_installed():
-        return source_service.measure(program, folder, figures)
-    is_chosen = list(PARTS) != [*STEPS, "service"]
-    if is_chosen and "service" in PARTS:
-        raise Broken("the part service needs --package")
+@contextmanager
+def setup(program: str, folder: Folder, figures: Figures) -> Iterator[Scene]:
     allow_descriptors(4_096)
     scene = Scene(program, folder, figures, LONG)
     with scene.network:
-        for name, step in STEPS.items():
-            if name in PARTS and (LONG or is_chosen or name not in LONG_PARTS):
-                figures.heading(name)
-                step(scene)
+        yield scene
 
 
 def commands(scene: Scene) -> None:
@@ -158,25 +154,18 @@ def terabyte(scene: Scene) -> None:
         expect_memory()
 
 
-STEPS = {
-    "commands": commands,
-    "folder": source_folders.serving,
-    "changes": source_folders.changes,
-    "absence": source_folders.absence,
-    "paths": paths,
-    "fetch": source_urls.fetching,
-    "faults": source_urls.faults,
-    "limits": source_urls.limits,
-    "servers": source_sites.servers,
-    "spent": source_sites.spent,
-    "clients": source_clients.clients,
-    "controls": source_clients.controls,
-    "race": source_race.race,
-    "crowds": source_sites.crowds,
-    "freshness": source_urls.freshness,
-    "restarts": source_folders.restarts,
-    "terabyte": terabyte,
-}
-PARTS = [*STEPS, "service"]
-# These run only with --long or --part.
-LONG_PARTS = ["race", "crowds", "restarts", "terabyte"]
+FOLDERS = named(commands, source_folders.serving, source_folders.changes, source_folders.absence, paths)
+URLS = named(source_urls.fetching, source_urls.faults, source_urls.limits, source_urls.freshness)
+CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls)
+PACMAN = "nginx", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
+LONG_PARTS = named(source_race.race, source_sites.crowds, source_folders.restarts, terabyte)
+SCENES = [single("service", source_service.measure)] if package.is_installed() else [
+    ScenePlan("folders", setup, FOLDERS),
+    ScenePlan("urls", setup, URLS),
+    ScenePlan("clients", setup, CLIENTS, ("nginx", "zsync")),
+    ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations), ("nginx",)),
+    ScenePlan("apache", setup, source_sites.parts(ApacheSite), ("apache2",), Tier.ALL),
+    ScenePlan("caddy", setup, source_sites.parts(CaddySite), ("caddy",), Tier.ALL),
+    *separate(setup, named(source_clients.pacman), *PACMAN, tier=Tier.ALL),
+    *separate(setup, LONG_PARTS, "nginx", tier=Tier.LONG),
+]

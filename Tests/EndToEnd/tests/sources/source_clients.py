@@ -5,11 +5,13 @@ import hashlib
 import json
 import os
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from secrets import token_bytes
 
 from harness.existing_sites import NginxSite
-from harness.network import ENVIRONMENT, ROOT, until
+from harness.network import ENVIRONMENT, until
 from harness.origins import Origin, Resource
 from harness.source_scene import LARGE, SMALL, TIMEOUT, Reading, Scene, write
 from harness.visitors import Reply, Visitor
@@ -33,16 +35,12 @@ class SiteForLocalhost(NginxSite):
         return "location /admin/ { allow 127.0.0.1; allow ::1; deny all; }"
 
 
-def clients(scene: Scene) -> None:
-    packages = "nginx", "zsync", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
-    subprocess.run([ROOT / "deploy/packages", *packages], check=True)
-    root, work = scene.folder.folder("repository"), scene.folder.folder("clients")
+@contextmanager
+def from_japan(scene: Scene, root: Path) -> Iterator[str]:
+    """The URL of a proxy for the first node."""
     DistantProxy.address = next(scene.addresses["JP"])
-    link = scene.add("mirror", root)
     with DistantProxy(root, scene.node.port) as proxy:
-        for client in zsync, pacman:
-            client(scene, root, work, link, f"{proxy.url}/mirror/")
-    documents(scene, root, link)
+        yield proxy.url
 
 
 def run(script: str, folder: Path) -> subprocess.CompletedProcess:
@@ -58,7 +56,9 @@ def spread(scene: Scene, url: str) -> int:
     return scene.others[1].spent("serving")
 
 
-def zsync(scene: Scene, root: Path, work: Path, link: str, front: str) -> None:
+def zsync(scene: Scene) -> None:
+    root, work = scene.folder.folder("zsync-repository"), scene.folder.folder("zsync")
+    link = scene.add("zsync", root)
     image = write(root / "image.iso", 20_000_000)
     old = bytearray(image)
     for offset in range(0, len(old), 500_000):
@@ -66,16 +66,18 @@ def zsync(scene: Scene, root: Path, work: Path, link: str, front: str) -> None:
     (work / "old.iso").write_bytes(old)
     run("zsyncmake -u image.iso image.iso", root)
     before = spread(scene, link + "image.iso")
-    outcome = run(f"zsync -q -i old.iso -o new.iso {front}image.iso.zsync", work)
+    with from_japan(scene, root) as front:
+        outcome = run(f"zsync -q -i old.iso -o new.iso {front}/zsync/image.iso.zsync", work)
     scene.figures.expect("zsync through a holder", outcome.returncode == 0 and (work / "new.iso").read_bytes() == image, True)
     sent = scene.others[1].spent("serving") - before
     scene.figures.promise("  of the file, for a fifth in 40 places", f"{sent / len(image):.1%}", "20 to 25 %", 4e6 < sent < 5e6)
 
 
-def pacman(scene: Scene, root: Path, work: Path, link: str, front: str) -> None:
+def pacman(scene: Scene) -> None:
+    root, work = scene.folder.folder("pacman-repository"), scene.folder.folder("pacman")
+    link = scene.add("pacman", root)
     write(work / "package/opt/demo", 2_000_000)
     (work / "package/.PKGINFO").write_text("pkgname = demo\npkgbase = demo\npkgver = 1-1\narch = any\nsize = 2000000\n")
-    (work / "conf").write_text(f"[options]\nSigLevel=Required DatabaseOptional TrustAll\n[demo]\nServer={front}\n")
     run(
         f"""mkdir -m 700 keys; trap 'gpgconf --kill gpg-agent' EXIT
         gpg --batch --passphrase '' --quick-gen-key demo@example.org ed25519; gpg --export >keys/pubring.gpg
@@ -83,12 +85,16 @@ def pacman(scene: Scene, root: Path, work: Path, link: str, front: str) -> None:
         work,
     )
     before, as_root = spread(scene, link + PACKAGE), "fakeroot" if os.geteuid() else ""
-    outcome = run(f"{as_root} pacman --config conf -r . -b . --cachedir . --gpgdir keys --logfile log --noconfirm -Syw demo", work)
+    with from_japan(scene, root) as front:
+        (work / "conf").write_text(f"[options]\nSigLevel=Required DatabaseOptional TrustAll\n[demo]\nServer={front}/pacman/\n")
+        outcome = run(f"{as_root} pacman --config conf -r . -b . --cachedir . --gpgdir keys --logfile log --noconfirm -Syw demo", work)
     found = outcome.returncode, scene.others[1].spent("serving") - before > 2_000_000
     scene.figures.expect("pacman with signatures: its status, through a holder", found, (0, True))
 
 
-def documents(scene: Scene, root: Path, link: str) -> None:
+def documents(scene: Scene) -> None:
+    root = scene.folder.folder("documents")
+    link = scene.add("mirror", root)
     expect, app, own = scene.figures.expect, write(root / "app.zip"), write(root / "app.zip.meta4", SMALL)
     first = scene.get(link + "app.zip", Range="bytes=0-9").response.headers
     expect("a checksum at a path", scene.get(link + "app.zip.sha256").body.decode(), f"{hashlib.sha256(app).hexdigest()}  app.zip\n")
@@ -108,7 +114,6 @@ def documents(scene: Scene, root: Path, link: str) -> None:
 
 
 def controls(scene: Scene) -> None:
-    subprocess.run([ROOT / "deploy/packages", "nginx"], check=True)
     expect, node = scene.figures.expect, scene.node
     node.succeed("account", "add", "keeper", "--owner")
     program = Visitor(node, {"Authorization": "Bearer " + node.succeed("account", "token", "keeper")})

@@ -3,14 +3,13 @@
 import asyncio
 import os
 import statistics
-import subprocess
 import time
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from harness.existing_sites import NginxSite
 from harness.figures import Broken
-from harness.network import ROOT, Plan
+from harness.network import Plan
 from harness.source_scene import Scene, write
 
 RUNS = 5
@@ -50,7 +49,6 @@ class SlicingCache(NginxSite):
 
 
 def race(scene: Scene) -> None:
-    subprocess.run([ROOT / "deploy/packages", "nginx"], check=True)
     root, figures = scene.folder.folder("race"), scene.figures
     with (
         CountingOrigin(root, 0) as origin,

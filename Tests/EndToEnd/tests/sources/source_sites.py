@@ -3,16 +3,17 @@
 import http.client
 import os
 import signal
-import subprocess
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from urllib.parse import quote
 
-from harness.existing_sites import ApacheSite, CaddySite, NginxSite, Site
-from harness.network import ROOT, Plan, free_ports, until
+from harness.existing_sites import NginxSite, Site
+from harness.network import Plan, free_ports, until
 from harness.origins import Origin, Resource
+from harness.scenes import Part
 from harness.source_scene import COUNTRIES, SMALL, TIMEOUT, Scene, write
 from harness.visitors import Visitor
 from tests.proxies import NAMES
@@ -21,29 +22,30 @@ READERS = 200
 NEAREST = READERS // len(COUNTRIES)
 
 
-def servers(scene: Scene) -> None:
-    subprocess.run([ROOT / "deploy/packages", "nginx", "apache2", "caddy"], check=True)
-    for kind in NginxSite, ApacheSite, CaddySite:
-        root = scene.folder.folder(kind.name)
-        files = {quote(f"a b/{name}.zip"): write(root / f"files/a b/{name}.zip", SMALL) for name in NAMES}
-        files["film.mp4"] = write(root / "files/film.mp4")
-        # Apache does not read as root.
-        for folder in root.parent, root, root / "files", root / "files/a b":
-            folder.chmod(0o755)
-        for name in "downloads", "second":
-            scene.add(name, root / "files")
-        printed = scene.node.succeed("web-server", kind.name, "--old-links", "second=/v1.0", "downloads")
-        scene.node.succeed("source", "remove", "second")
-        with kind(root, scene.node.port, printed=printed) as site:
-            for name, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
-                scene.add("downloads", place)
-                found = senders(scene, site, files)
-                scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
-            scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
-            hanging(scene, site, files)
-        with Origin() as node, kind(root, node.port) as site:
-            with_mock_node(scene, site, node, root, files)
-    own_locations(scene)
+def parts(kind: type[Site]) -> dict[str, Part]:
+    return {part.__name__: partial(part, kind) for part in (old_links, spent)}
+
+
+def old_links(kind: type[Site], scene: Scene) -> None:
+    root = scene.folder.folder(kind.name)
+    files = {quote(f"a b/{name}.zip"): write(root / f"files/a b/{name}.zip", SMALL) for name in NAMES}
+    files["film.mp4"] = write(root / "files/film.mp4")
+    # Apache does not read as root.
+    for folder in root.parent, root, root / "files", root / "files/a b":
+        folder.chmod(0o755)
+    for name in "downloads", "second":
+        scene.add(name, root / "files")
+    printed = scene.node.succeed("web-server", kind.name, "--old-links", "second=/v1.0", "downloads")
+    scene.node.succeed("source", "remove", "second")
+    with kind(root, scene.node.port, printed=printed) as site:
+        for name, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
+            scene.add("downloads", place)
+            found = senders(scene, site, files)
+            scene.figures.expect(f"{kind.name} with a {name} source: files from", found, {"node": len(files)})
+        scene.figures.expect("  a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+        hanging(scene, site, files)
+    with Origin() as node, kind(root, node.port) as site:
+        with_mock_node(scene, site, node, root, files)
 
 
 def own_locations(scene: Scene) -> None:
@@ -56,6 +58,7 @@ def own_locations(scene: Scene) -> None:
         location /files/members/ {{ if ($arg_key != right) {{ return 403; }} }}
         location ^~ /files/paid/ {{ internal; }}
     """
+    scene.add("downloads", root / "elsewhere")
     printed = scene.node.succeed("web-server", "nginx", "--old-links", "downloads=/files")
     down = printed.replace(f":{scene.node.port}", f":{free_ports(1)[0]}")
     for title, lines, sender in ("nginx with its own locations", printed, "node"), ("  without the node", down, "site"):
@@ -81,8 +84,7 @@ def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
     scene.figures.aim_at_most("    after", time.monotonic() - began, 5, "s")
 
 
-def spent(scene: Scene) -> None:
-    subprocess.run([ROOT / "deploy/packages", "nginx", "apache2", "caddy"], check=True)
+def spent(kind: type[Site], scene: Scene) -> None:
     root, expect = scene.folder.folder("spent"), scene.figures.expect
     files = {"film.mp4": write(root / "files/film.mp4")}
     for folder in root.parent, root, root / "files":
@@ -93,10 +95,9 @@ def spent(scene: Scene) -> None:
         welcome = node.succeed("account", "add", "olga", "--owner")
         node.succeed("allowance", "--provider-shows", "100MB")
         until(TIMEOUT, lambda: not answers(Visitor(node, {"X-Forwarded-For": "192.0.2.1"})), "readers get no answer")
-        for kind in NginxSite, ApacheSite, CaddySite:
-            for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
-                with kind(root, node.port, is_unlimited) as site:
-                    expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
+        for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
+            with kind(root, node.port, is_unlimited) as site:
+                expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
         owner = Visitor(node).enter(welcome)
         expect("the owner's pages on the machine", {owner.page(path).status for path in ("/", "/-/settings")}, {200})
         expect("  through a web server", answers(Visitor(node, owner.fields | {"X-Forwarded-For": "192.0.2.1"})), False)
@@ -151,7 +152,6 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
 
 
 def crowds(scene: Scene) -> None:
-    subprocess.run([ROOT / "deploy/packages", "nginx"], check=True)
     root, figures = scene.folder.folder("site"), scene.figures
     length, spread = (5_000_000, 60) if scene.is_long else (500_000, 3)
     files = {name: write(root / "files" / name, length) for name in ("gradual.zip", "sudden.zip")}

@@ -4,10 +4,14 @@ import csv
 import os
 import time
 import unicodedata
+from collections.abc import Iterator
+from contextlib import contextmanager
 from urllib.parse import quote
 
+from harness import browsers
 from harness.figures import Figures
 from harness.network import Folder, until
+from harness.scenes import ScenePlan, Tier, named, separate
 from harness.source_scene import LARGE, SMALL, TIMEOUT, write
 from harness.tree_scene import TreeScene
 from harness.visitors import account
@@ -20,17 +24,13 @@ MANY_FILES = 10_000
 COPIED = "--wait --replicas 2"
 
 
-def measure(program: str, folder: Folder, figures: Figures) -> None:
-    figures.title("Trees")
-    is_chosen = list(PARTS) != list(STEPS)
+@contextmanager
+def setup(program: str, folder: Folder, figures: Figures) -> Iterator[TreeScene]:
     scene = TreeScene(program, folder, figures, LONG)
     with scene.network:
         # The first account is the owner's.
         scene.node.succeed("account", "add", "olga")
-        for name, step in STEPS.items():
-            if name in PARTS and (LONG or is_chosen or name not in LONG_PARTS):
-                figures.heading(name)
-                step(scene)
+        yield scene
 
 
 def counts(scene: TreeScene) -> None:
@@ -181,20 +181,11 @@ def many(scene: TreeScene) -> None:
 
 
 # Nodes report counts less and less often, so these come first.
-STEPS = {
-    "counts": counts,
-    "paths": paths,
-    "changes": changes,
-    "commands": commands,
-    "apt": tree_clients.apt,
-    "pip": tree_clients.pip,
-    "mirrors": tree_clients.mirrors,
-    "hls": tree_clients.hls,
-    "tokens": tree_uploads.tokens,
-    "browser": tree_uploads.upload_page,
-    "restarts": restarts,
-    "many": many,
-}
-PARTS = list(STEPS)
-# These run only with --long or --part.
-LONG_PARTS = ["many"]
+CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.hls)
+CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget", "rclone", "ffmpeg"
+SCENES = [
+    ScenePlan("posting", setup, named(counts, paths, changes, commands, restarts)),
+    ScenePlan("clients", setup, CLIENTS, CLIENT_PACKAGES),
+    ScenePlan("uploads", setup, named(tree_uploads.tokens, tree_uploads.upload_page), ("nginx", *browsers.CHROMIUM)),
+    *separate(setup, named(many), tier=Tier.LONG),
+]

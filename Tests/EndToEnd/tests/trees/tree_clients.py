@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness.source_scene import LARGE, SMALL, write
-from harness.tree_scene import Proxy, TreeScene, install, recipe
+from harness.tree_scene import Proxy, TreeScene, recipe
 
 
 class Apt:
@@ -53,7 +53,6 @@ def build_package(scene: TreeScene, place: Path, name: str, version: int) -> Non
 
 
 def apt(scene: TreeScene) -> None:
-    install("apt-utils", "gpg", "gpg-agent", "nginx")
     place = scene.folder.folder("apt")
     try:
         scene.run("gpg --batch --passphrase '' --quick-generate-key Anna ed25519; gpg --export >key.gpg", place)
@@ -92,7 +91,6 @@ def republish(scene: TreeScene, place: Path, readers: list[Apt]) -> None:
 
 
 def pip(scene: TreeScene) -> None:
-    install("python3-pip", "nginx")
     root, content = scene.folder.folder("wheels"), secrets.token_bytes(LARGE)
     for version, data in ("1.0", b"old"), ("1.1+local", content):
         with zipfile.ZipFile(root / f"dish-{version}-py3-none-any.whl", "w") as wheel:
@@ -108,7 +106,6 @@ def pip(scene: TreeScene) -> None:
 
 
 def mirrors(scene: TreeScene) -> None:
-    install("wget", "rclone")
     lengths = {"README": SMALL, "empty": 0, "1.0/app.tar.gz": LARGE, "1.0/a b/Grüße & 100% #1+:.bin": LARGE}
     root, files = scene.fill("mirrored", lengths)
     for target in ["mirror/files/", "whole/"] if scene.is_long else ["whole/"]:
@@ -127,7 +124,6 @@ def mirrors(scene: TreeScene) -> None:
 
 
 def hls(scene: TreeScene) -> None:
-    install("ffmpeg")
     place, link = scene.folder.folder("hls"), f"{scene.node.url}/videos/talk/"
     scene.run("ffmpeg -f lavfi -i testsrc2=duration=18:rate=5 -g 5 -preset ultrafast -crf 10 talk.mp4", place)
     scene.run(recipe("-hls_time"), place)

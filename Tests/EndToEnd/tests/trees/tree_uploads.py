@@ -2,10 +2,9 @@
 
 from pathlib import Path
 
-from harness import browsers
 from harness.browser_window import Window, window
 from harness.source_scene import LARGE, SMALL, listed, write
-from harness.tree_scene import EXAMPLE, Proxy, TreeScene, install, recipe
+from harness.tree_scene import EXAMPLE, Proxy, TreeScene, recipe
 from harness.visitors import PASSWORD, Visitor
 
 
@@ -37,7 +36,6 @@ class BuildJob:
 
 
 def tokens(scene: TreeScene) -> None:
-    install("nginx")
     with Proxy(scene) as proxy:
         for name, url in ("direct", scene.node.url), ("proxied", proxy.secure_url):
             job = BuildJob(scene, name, url)
@@ -74,7 +72,6 @@ def publish(scene: TreeScene, job: BuildJob) -> None:
 
 
 def upload_page(scene: TreeScene) -> None:
-    browsers.install()
     with window("chromium", scene.folder.folder("chromium"), scene.authority.certificate) as browser:
         browser.open(scene.node.succeed("account", "add", "ben", "--disk", "5MB"))
         browser.type("[name=password]", PASSWORD)
