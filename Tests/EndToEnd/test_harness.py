@@ -28,6 +28,13 @@ class HarnessTests(unittest.TestCase):
         with mock.patch("harness.network.STOP_TIMEOUT", 0.1):
             self.assertRaisesRegex(Broken, "hangs", self.node("").stop)
 
+    def test_only_a_node_that_is_still_starting_may_lack_its_handler(self):
+        self.node("-").stop()
+        node = self.node("-")
+        with mock.patch("harness.console.value_at", return_value={}):
+            self.assertTrue(node.is_up())
+        self.assertRaisesRegex(Broken, "status -15 ", node.stop)
+
     def test_an_earlier_crash_is_noticed(self):
         for end in Node.stop, Node.kill:
             node = self.node("exit 0", then="kill -ILL $$")

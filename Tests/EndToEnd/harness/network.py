@@ -118,6 +118,8 @@ class Node:
         self.host = "127.0.0.1"
         self.url = f"http://{self.host}:{port}"
         self.process: subprocess.Popen | None = None
+        # The last process that was seen to be up.
+        self.answered: subprocess.Popen | None = None
 
     @property
     def settings(self) -> list[str]:
@@ -162,9 +164,10 @@ class Node:
 
     def stop(self) -> None:
         if self.process is not None:
-            self.end(signal.SIGTERM, 0)
+            # Until a starting node has installed its handler, the signal ends it.
+            self.end(signal.SIGTERM, 0, *([] if self.answered is self.process else [-signal.SIGTERM]))
 
-    def end(self, number: signal.Signals, wanted_status: int) -> None:
+    def end(self, number: signal.Signals, *statuses: int) -> None:
         """Fails if the node hangs or crashes, or has crashed before."""
         process = self.process
         process.send_signal(number)
@@ -176,7 +179,7 @@ class Node:
             process.kill()
             process.wait()
             self.process = None
-        if status != wanted_status:
+        if status not in statuses:
             raise Broken(f"{self.name} has the exit status {status} after {number.name}: {self.last_words()}")
 
     def last_words(self) -> str:
@@ -225,7 +228,10 @@ class Node:
 
     def is_up(self) -> bool:
         self.check_running()
-        return console.value_at("status", self.data) is not None
+        if console.value_at("status", self.data) is None:
+            return False
+        self.answered = self.process
+        return True
 
     def troubles(self, kind: str) -> list[str]:
         """What `node status` says about one kind of problem."""
