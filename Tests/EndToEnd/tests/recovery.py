@@ -74,7 +74,10 @@ class Publisher:
         self.contents |= {"stable name": self.contents["two.mp3"], "withdrawn.bin": None, "old.txt": None}
 
     def outcome(self, name: str) -> str | int:
-        reading = Reading(self.node.url + urlsplit(self.links[name]).path).finish()
+        """Comes back when it is told to: a node calls a file withdrawn only once the file's trackers have answered."""
+        url, deadline = self.node.url + urlsplit(self.links[name]).path, time.monotonic() + 30
+        while (reading := Reading(url).finish()).status == 503 and time.monotonic() < deadline:
+            time.sleep(0.5)
         return "gone" if reading.status in (404, 410) else reading.outcome(self.contents[name])
 
     def token_status(self, name: str) -> int:
