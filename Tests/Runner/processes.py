@@ -2,11 +2,13 @@
 
 import os
 import re
+import secrets
 import select
 import signal
 import subprocess
 import time
 from collections import deque
+from contextlib import suppress
 from pathlib import Path
 
 from costs import Cost
@@ -28,10 +30,11 @@ class Process:
         self.log = logs / (re.sub(r"\W+", "-", job.name).strip("-") + ".log")
         self.started = time.monotonic()
         self.deadline, self.is_stopping = self.started + TIME_LIMIT, False
+        self.mark = secrets.token_hex(16)
         with self.log.open("wb") as output:
             self.child = subprocess.Popen(
                 [*(BACKGROUND if is_background else []), *job.command(self.log)],
-                env=os.environ | {"POTLUCK_PORTS": f"{port}-{port + PORTS.step - 1}"},
+                env=os.environ | {"POTLUCK_PORTS": f"{port}-{port + PORTS.step - 1}", "POTLUCK_JOB": self.mark},
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0,
             )  # fmt: skip
         self.handle = os.pidfd_open(self.child.pid)
@@ -45,12 +48,19 @@ class Process:
         os.killpg(self.child.pid, signal.SIGKILL if self.is_stopping else signal.SIGTERM)
         self.deadline, self.is_stopping = time.monotonic() + STOP_LIMIT, True
 
+    def kill_remains(self) -> None:
+        """A test that has crashed leaves its nodes behind. Those of Swift tests are not in its process group."""
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            with suppress(OSError):
+                if f"POTLUCK_JOB={self.mark}".encode() in Path("/proc", pid, "environ").read_bytes():
+                    os.kill(int(pid), signal.SIGKILL)
+
     def collect(self) -> tuple[list[Result], Cost]:
-        # A test that has crashed leaves its nodes behind, on ports that another job will get.
-        os.killpg(self.child.pid, signal.SIGKILL)
         _, status, usage = os.wait4(self.child.pid, 0)
         os.close(self.handle)
         self.child.returncode = os.waitstatus_to_exitcode(status)
+        if self.child.returncode != 0:
+            self.kill_remains()
         cost = Cost(time.monotonic() - self.started, usage.ru_utime + usage.ru_stime)
         results = self.job.results(self.child.returncode, cost.seconds, self.log)
         if self.is_stopping:

@@ -1,6 +1,7 @@
 """The runner must never report a pass that did not happen."""
 
 import json
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -68,6 +69,12 @@ class RunnerTests(unittest.TestCase):
     def test_a_job_that_hangs_fails_whatever_its_exit_status_is(self):
         with mock.patch("processes.TIME_LIMIT", 0):
             self.assertEqual(self.run_jobs(Job("hung", ["sh", "-c", "trap 'exit 0' TERM; sleep 600"])), {"hung": "failed"})
+
+    def test_a_failed_job_leaves_no_process_behind(self):
+        lock = str(self.folder / "lock")
+        script = """exec 9>"$0"; flock 9; setsid -f sh -c 'echo; kill -STOP $$' | read line; exit 1"""
+        self.run_jobs(Job("crashed", ["sh", "-c", script, lock]))
+        self.assertEqual(subprocess.run(["flock", "--wait", "60", lock, "true"], check=False).returncode, 0)
 
     def test_a_failed_job_is_not_repeated(self):
         self.run_jobs(Job("once", ["sh", "-c", 'echo ran >>"$0"; exit 1', str(self.folder / "runs")]))
