@@ -108,7 +108,9 @@ final class SourceWorld: Sendable {
                 }
             let handle = FileHandle(fileDescriptor: part.descriptor, closeOnDealloc: true)
             try handle.seek(toOffset: UInt64(offset - part.start))
-            bytes += try #require(try handle.read(upToCount: Int(part.end - offset)))
+            // A fetch that fails takes its last, incomplete piece back. The node then breaks the download off.
+            guard let block = try handle.read(upToCount: Int(part.end - offset)) else { throw OriginFailure.cutShort }
+            bytes += block
         }
         return bytes
     }
