@@ -3,7 +3,7 @@ import IOTestSupport
 import Testing
 
 extension NetworkTests {
-    @Suite("A holder whose TCP port is closed while its datagrams arrive") struct ClosedPort {
+    @Suite("A holder whose TCP port is closed while its datagrams arrive", .tags(.timingSensitive)) struct ClosedPort {
         private static let plans = [("hub", "ZA"), ("boston", "US"), ("tokyo", "JP"), ("berlin", "DE")].map {
             NodePlan(name: $0, country: $1)
         }
