@@ -163,8 +163,10 @@ public struct OverlayNode: Sendable {
                     .redirected(to: holder.node, holder.size, perSecond: holder.perSecond), at: now,
                     into: &membershipActions)
             }
+            // A holder counts as busy for a while after its last reader. Checking it then would only use up the checks.
+            let used = holders.filter { $0.size > .zero }
             checkRedirectTargets(
-                at: holders.map(\.node), for: holders.reduce(.zero) { $0 + $1.size }, at: now, into: &actions)
+                at: used.map(\.node), for: used.reduce(.zero) { $0 + $1.size }, at: now, into: &actions)
         case .redirecting(let holders, let size):
             checkRedirectTargets(at: holders, for: size, at: now, into: &actions)
         case .datagram(let envelope, let sender):

@@ -3,7 +3,7 @@ import IOTestSupport
 import Testing
 
 extension NetworkTests {
-    @Suite("A holder whose TCP port is closed while its datagrams arrive", .tags(.timingSensitive)) struct ClosedPort {
+    @Suite("A holder whose TCP port is closed while its datagrams arrive") struct ClosedPort {
         private static let plans = [("hub", "ZA"), ("boston", "US"), ("tokyo", "JP"), ("berlin", "DE")].map {
             NodePlan(name: $0, country: $1)
         }
@@ -44,8 +44,8 @@ extension NetworkTests {
                 for number in 0..<8 { #expect(try read(link, "before \(number)", in: village).status == "200") }
 
                 // After a pause without readers, holders have to prove again that they answer before readers are sent
-                // there.
-                try await Task.sleep(for: .seconds(12))
+                // there. The last check follows the last reader by a second, may take two, and holds for ten.
+                try await Task.sleep(for: .seconds(15))
                 let victim = village.houses[3]
                 try village.block(.tcp, nodes[3].port, of: victim)
                 let answers = try (0..<20).map { try read(link, "reader \($0)", in: village) }

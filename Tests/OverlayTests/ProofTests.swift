@@ -55,6 +55,19 @@ import Testing
         #expect(network.askEverywhere(for: file).allSatisfy { $0.isServed }, "others have it")
     }
 
+    @Test(arguments: [ByteCount.zero, .megabytes(1)])
+    func `a busy holder is checked only while readers are still sent there`(requested: ByteCount) throws {
+        var network = network(2, lying: [], seed: 1)
+        network.post(.mebibytes(1), on: 0, replicas: 1)
+        network.run(for: .seconds(60))
+        var overlay = try #require(network.nodes[0].process?.overlay)
+        let holder = try #require(network.nodes[1].process?.overlay.membership.own.id)
+        var actions: [OverlayNode.Action] = []
+        let traffic = RedirectTraffic(node: holder, size: requested, perSecond: ByteCount(300_000))
+        overlay.handle(.redirected([traffic]), at: network.now, into: &actions)
+        #expect(actions.contains(.prove(holder)) == (requested > .zero))
+    }
+
     @Test func `who asks first for a file waits for its holder's proof, and is served`() {
         for seed in 1...12 as ClosedRange<UInt64> {
             var network = network(8, lying: [], seed: seed)
