@@ -82,11 +82,52 @@ import Testing
         #expect(SourceWorld.id(of: try await world.take(nil, of: try #require(file))) == id)
     }
 
+    @Test(arguments: [false, true], [false, true])
+    func `tells a reader who resumes the right length`(isChunked: Bool, followsLinkChecker: Bool) async throws {
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000, fields: isChunked ? Self.chunked : [:])
+        world.server.state.withLock { $0.hasRanges = !isChunked }
+        answerHead(fields: ["Content-Length": "400000"])
+        if followsLinkChecker { _ = try await world.find("a.zip", wantsBytes: false) }
+        let file = try await world.paths.file(for: SourcePaths.Wish(key: "blog/a.zip", wantsLaterPart: true))
+        #expect(SourceWorld.id(of: try await world.take(nil, of: try #require(file))) == id)
+    }
+
+    @Test(arguments: [400_000, 500_000]) func `has a file that 0.4.0 has posted measured once`(kept: Int) async throws {
+        let tag: [String: String?] = ["ETag": "\"same\""]
+        world.server.state.withLock { $0.hasRanges = false }
+        try world.write(sample(kept), to: "a.zip", age: 1000, fields: tag)
+        answerHead(fields: tag)
+        _ = try await world.read("a.zip")
+        await world.paths.forgetThatLengthsAreSure()
+
+        let id = try world.write(sample(500_000), to: "a.zip", age: 1000, fields: Self.chunked.merging(tag) { $1 })
+        #expect(try await world.read("a.zip") == id && world.posted == ["blog/a.zip": id])
+        let requests = world.requests
+        #expect(try await world.read("a.zip") == id && world.requests == requests)
+        #expect(world.claims.ended.count == (kept == 500_000 ? 0 : 1))
+    }
+
+    @Test(arguments: [2_000_000, 3_000_000]) func `gives a first range only under the right length`(stated: Int)
+        async throws
+    {
+        try world.write(sample(3_000_000), to: "a.zip", age: 1000, fields: Self.chunked)
+        world.server.state.withLock { $0.hasRanges = false }
+        answerHead(fields: ["Content-Length": "\(stated)"])
+        let bytes = try? await world.take(0..<100, of: world.find("a.zip"))
+        #expect(bytes == (stated == 3_000_000 ? sample(100) : nil))
+    }
+
     @Test func `lacks a file that only HEAD finds`() async throws {
         try world.write(sample(500_000), to: "a.zip", age: 1000)
         answerHead()
         try world.delete("a.zip")
         try await expectOneRefusal()
         #expect(await world.status(of: "a.zip") == .notFound)
+    }
+}
+
+extension SourcePaths {
+    fileprivate func forgetThatLengthsAreSure() {
+        for key in paths.keys { paths[key]?.posted?.record.isLengthSure = nil }
     }
 }

@@ -43,7 +43,8 @@ extension SourcePaths {
                 source: name, place: place, file: id, length: found.length, modified: version.modified,
                 readAt: clock.wallTime(), origin: found, tag: found.version, wantsCopies: false,
                 presentation: path.presentation,
-                allowsStale: path.allowsStale, device: version.reading.inPlace?.device), demand: version.demand)
+                allowsStale: path.allowsStale, device: version.reading.inPlace?.device, isLengthSure: true),
+            demand: version.demand)
         if let earlier = path.posted, earlier.record.file == id {
             posted.record.succeed(earlier.record)
             posted.demand = earlier.demand

@@ -94,6 +94,8 @@ actor SourcePaths {
             // A file may have been withdrawn, or have turned out wrong, since it was found.
             for _ in 0..<3 {
                 guard case .send(let isCurrent) = try await step(for: wish) else { return try lack(of: wish) }
+                // The answer that this reader has waited for may have been to another reader's question.
+                if isCurrent, lacksSureLength(paths[wish.key], for: wish) { continue }
                 if let file = await current(for: wish, isCurrent: isCurrent) { return file }
                 paths[wish.key]?.phase.forgetFile()
             }
@@ -135,6 +137,8 @@ actor SourcePaths {
         {
             path.phase.doubtFile()
         }
+        let needsSureLength = lacksSureLength(path, for: wish)
+        if needsSureLength { path.phase.doubtFile() }
         let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, habits.timing, at: now)
         if case .ask = step, habits.isRemote { try wish.admit() }
         path.usedAt = now
@@ -142,10 +146,20 @@ actor SourcePaths {
         switch step {
         case .send, .refuse: return step
         case .ask(let deadline):
-            Task { await ask(key, wantsBytes: wish.wantsBytes, wantsLaterPart: wish.wantsLaterPart) }
+            Task { await ask(key, wantsBytes: wish.wantsBytes, needsSureLength: needsSureLength) }
             return try await wait(for: wish, until: deadline)
         case .wait(let deadline): return try await wait(for: wish, until: deadline)
         }
+    }
+
+    /// Whether the reader's answer would rest on a length that only a website's answer to `HEAD` has stated, and that no
+    /// download would correct: the file is posted already, or the length may rule the reader's range out.
+    private func lacksSureLength(_ path: Path?, for wish: Wish) -> Bool {
+        guard pieces.source.url != nil, wish.wantsBytes else { return false }
+        if let version = path?.version {
+            return wish.wantsLaterPart && version.outcome == nil && !version.reading.state.withLock(\.isLengthSure)
+        }
+        return path?.posted.map { $0.record.isLengthSure != true && $0.record.validators == nil } ?? wish.wantsLaterPart
     }
 
     /// Whether ranges of the known file would have to be fetched.
@@ -199,14 +213,14 @@ actor SourcePaths {
         await ask(key, wantsBytes: paths[key]?.isDistrusted == true)
     }
 
-    private func ask(_ key: String, wantsBytes: Bool, wantsLaterPart: Bool = false) async {
+    private func ask(_ key: String, wantsBytes: Bool, needsSureLength: Bool = false) async {
         let (origin, record, isDistrusted) = (
             pieces.origin, paths[key]?.posted?.record, paths[key]?.isDistrusted == true
         )
         let question = OriginQuestion(
             segments: Self.segments(of: key), encoded: String(key.drop { $0 != "/" }.dropFirst()),
             known: isDistrusted ? nil : paths[key]?.version?.reading.file ?? record?.origin, device: record?.device,
-            wantsBytes: wantsBytes, wantsLaterPart: wantsLaterPart,
+            wantsBytes: wantsBytes, needsSureLength: needsSureLength,
             isContinued: origin.habits.isEager && isPartlyCached(paths[key]))
         var result: Result<Finding, OriginFailure>
         do {
@@ -271,6 +285,13 @@ actor SourcePaths {
                 isDistrusted ? reading.salted() : reading, at: key, modified: modified ?? found.modified)
             (path.last, path.postableAt) = ((modified ?? found.modified, found.mark), .zero)
             if isDistrusted { path.isDistrusted = false }
+        }
+        if reading.state.withLock(\.isLengthSure) {
+            path.version?.reading.state.withLock { $0.isLengthSure = true }
+            if let record = path.posted?.record, record.isLengthSure != true, record.length == found.length {
+                path.posted?.record.isLengthSure = true
+                changes.records[key] = path.posted?.record
+            }
         }
         paths[key] = path
         if let record = path.posted?.record, record.length != found.length {

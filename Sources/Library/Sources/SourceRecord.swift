@@ -34,6 +34,8 @@ struct SourceRecord: Codable, Sendable {
     var allowsStale: Bool?
     /// Of a file in a folder.
     var device: UInt64?
+    /// Nil in records up to version 0.4.0, which may have cut a website's file to the length that `HEAD` stated.
+    var isLengthSure: Bool?
 
     /// Whether the origin says that it still has these bytes.
     func describes(_ found: OriginFile) -> Bool {

@@ -1,6 +1,7 @@
 import Catalogue
 import Dispatch
 import Edge
+import Glibc
 import Operations
 import Overlay
 import Primitives
@@ -74,15 +75,23 @@ final class SourceVersion: FileBody {
         guard let cached else { throw OriginFailure.changed }
         if offset >= sendableEnd(of: wanted) { _ = try await content() }
         let end = sendableEnd(of: wanted)
-        return taken(try await cached.part(at: offset, of: wanted), until: end)
+        let part = try await cached.part(at: offset, of: wanted)
+        guard outcome?.isFailure ?? true, needsInspection(before: wanted) else { return taken(part, until: end) }
+        close(part.descriptor)
+        return try await self.part(at: offset, of: wanted)
     }
 
     private func sendableEnd(of wanted: Range<Int64>) -> Int64 {
         switch outcome {
         case .success: length
         case .failure: 0
-        case nil: length <= origin.habits.inspectedFirst.bytes ? 0 : wanted == 0..<length ? length - 1 : length
+        case nil: needsInspection(before: wanted) ? 0 : wanted == 0..<length ? length - 1 : length
         }
+    }
+
+    /// The response to a range names the length of the whole file, and ends before a wrong one would show.
+    private func needsInspection(before wanted: Range<Int64>) -> Bool {
+        length <= origin.habits.inspectedFirst.bytes || wanted != 0..<length && reading.isOpenEnded
     }
 
     private func taken(_ part: OpenPart, until end: Int64) -> OpenPart {

@@ -26,6 +26,8 @@ struct CacheFields: Sendable {
     /// Reproducible builds give all versions the same date, from which servers also make their tags.
     var hasStrongValidator: Bool { validator?.hasPrefix("W/") == false && modified ?? .max > Self.lastFixedDate }
     var hasRanges: Bool { head.status == 206 || items("accept-ranges").contains("bytes") }
+    /// Whether the ranges of several responses fit together.
+    var hasSafeRanges: Bool { hasRanges && hasStrongValidator }
     var isChunked: Bool { items("transfer-encoding").contains("chunked") }
     var coding: String? { short("content-encoding").flatMap { ["", "identity"].contains($0.lowercased()) ? nil : $0 } }
 

@@ -47,8 +47,8 @@ struct OriginQuestion: Sendable {
     var device: UInt64?
     /// False if nobody needs more than the head.
     var wantsBytes = true
-    /// Whether the reader asks for a range after the first byte. If the length rules that out, nothing will be fetched.
-    var wantsLaterPart = false
+    /// Whether a reader will rely on the length although no download confirms it.
+    var needsSureLength = false
     /// Whether the known file is only partly cached, and would be lost by an answer with another validator.
     var isContinued = false
 }
@@ -123,6 +123,8 @@ final class OriginReading: Sendable {
         /// The validator of the first response that had bytes.
         var validator: String??
         var responses = 0
+        /// Whether a response to `GET` has shown the length.
+        var isLengthSure = false
         var ignoresRanges = false
         /// Whether the server has turned out to make up a validator for each response.
         var isUnsteady = false
@@ -149,6 +151,9 @@ final class OriginReading: Sendable {
     }
 
     var isWhole: Bool { file.isWhole == true || state.withLock(\.ignoresRanges) }
+
+    /// Whether its bytes arrive without a length, so that only their end will confirm the expected one.
+    var isOpenEnded: Bool { state.withLock { $0.responses > 0 && !$0.isLengthSure } }
 
     /// Call this after each response.
     func keep(_ witness: Witness) {

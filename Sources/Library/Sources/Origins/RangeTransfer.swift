@@ -60,6 +60,7 @@ final class RangeTransfer: Sendable {
                 return false
             }
             (known.validator, known.responses) = (.some(answer.fields.validator), known.responses + 1)
+            if answer.fields.extent?.length != nil { known.isLengthSure = true }
             if answer.status == 200, wanted.count < reading.file.length.bytes { known.ignoresRanges = true }
             return true
         }

@@ -50,9 +50,14 @@ final class WebOrigin: Origin {
 
     func lookUp(_ question: OriginQuestion) async throws -> Finding {
         let url = source.place + question.encoded
-        var answer = try await settledHead(of: url, knownLength: question.known?.length)
-        if question.known == nil, answer.status == 200, question.wantsLaterPart || isTooLarge(answer) {
-            // The reader may be refused for this length, and then no download would correct it.
+        var answer = try await settledHead {
+            try await question.needsSureLength
+                ? client.headOfDownload(of: url) : head(of: url, knownLength: question.known?.length)
+        }
+        if answer.status == 200,
+            answer.fields.extent?.length ?? 0 > lengthLimit(inRanges: answer.fields.hasSafeRanges).bytes
+        {
+            // Readers would be refused for this length, and then no download would correct it.
             answer = try await client.headOfDownload(of: url)
         }
         if let status = try absence(in: answer, to: question) { return .missing(status) }
@@ -62,7 +67,8 @@ final class WebOrigin: Origin {
             answer = try await head(of: url, with: known.tag) ?? answer
         }
         var (length, spool) = (answer.fields.extent?.length, Spool?.none)
-        if length == nil, let known = question.known, known.length > .zero, known.tag == answer.fields.validator,
+        if length == nil, !question.needsSureLength, let known = question.known, known.length > .zero,
+            known.tag == answer.fields.validator,
             known.length != state.withLock({ $0.contradicted[url] })
         {
             length = known.length.bytes
@@ -75,13 +81,13 @@ final class WebOrigin: Origin {
             length = spool?.length ?? answer.fields.extent?.length
         }
         let (fields, isUnsteady) = (answer.fields, state.withLock { $0.unsteady.contains(url) })
-        let (validator, limit) = (isUnsteady ? nil : fields.validator, source.cache ?? Source.usualCache)
+        let validator = isUnsteady ? nil : fields.validator
         var file = OriginFile(
             key: url, tag: validator ?? Secret.make(), length: ByteCount(length ?? 0),
             modified: min(fields.modified ?? .max, clock.second))
         (file.mediaType, file.coding) = (fields.mediaType, fields.coding)
-        file.isWhole = validator == nil || !fields.hasStrongValidator || !fields.hasRanges || spool != nil ? true : nil
-        guard file.length <= (file.isWhole == true ? limit : PieceGeometry.lengthLimit) else { throw spools.tooLarge }
+        file.isWhole = validator == nil || !fields.hasSafeRanges || spool != nil ? true : nil
+        guard file.length <= lengthLimit(inRanges: file.isWhole != true) else { throw spools.tooLarge }
         var (terms, presentation) = (fields.terms, fields.presentation)
         terms.hasValidator = validator != nil
         if let redirects = answer.lifetimeOfRedirects {
@@ -89,22 +95,21 @@ final class WebOrigin: Origin {
             presentation.lifetime = presentation.lifetime.map { min($0, redirects.components.seconds) }
         }
         let reading = OriginReading(file, at: clock.now(), spool: spool)
+        reading.state.withLock { $0.isLengthSure = question.needsSureLength || spool != nil }
         if spool != nil { reading.state.withLock { ($0.validator, $0.responses) = (.some(validator), 1) } }
         return .file(reading, terms, presentation)
     }
 
-    private func isTooLarge(_ answer: WebClient.Answer) -> Bool {
-        let hasSafeRanges = answer.fields.hasRanges && answer.fields.hasStrongValidator
-        let limit = hasSafeRanges ? PieceGeometry.lengthLimit : source.cache ?? Source.usualCache
-        return answer.fields.extent?.length ?? 0 > limit.bytes
+    private func lengthLimit(inRanges: Bool) -> ByteCount {
+        inRanges ? PieceGeometry.lengthLimit : source.cache ?? Source.usualCache
     }
 
     /// Waits for the end of the second in which the file has changed.
-    private func settledHead(of url: String, knownLength: ByteCount?) async throws -> WebClient.Answer {
-        let first = try await head(of: url, knownLength: knownLength)
+    private func settledHead(_ ask: () async throws -> WebClient.Answer) async throws -> WebClient.Answer {
+        let first = try await ask()
         guard first.fields.isFromThisSecond, state.withLock({ $0.stampsUntil <= clock.now() }) else { return first }
         try await clock.sleep(for: .seconds(1))
-        let second = try await head(of: url, knownLength: knownLength)
+        let second = try await ask()
         if second.fields.isFromThisSecond { state.withLock { $0.stampsUntil = clock.now() + .seconds(600) } }
         return second
     }
