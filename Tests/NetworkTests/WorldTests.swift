@@ -100,8 +100,10 @@ extension NetworkTests {
             #expect(table.output.hasPrefix("Small, 3 seeds."), "\(table.output)")
         }
 
+        /// It computes for many seconds, and may get only a small part of a busy processor.
         private static func simulate(_ arguments: String...) async throws -> Outcome {
-            try await Outcome.of(Program.path, ["simulate"] + arguments, environment: Program.environment)
+            try await Outcome.of(
+                Program.path, ["simulate"] + arguments, environment: Program.environment, limit: .seconds(600))
         }
 
         // MARK: Virtual
