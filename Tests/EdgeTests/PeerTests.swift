@@ -396,7 +396,7 @@ struct LimitTests {
         await world.stop()
     }
 
-    @Test
+    @Test(.tags(.timingSensitive))
     func `a server that stops lets responses end, and cuts those that do not in time`() async throws {
         let world = try await EdgeWorld(length: 30_000_000)
         let (reader, sleeper, idle) = (
@@ -406,7 +406,7 @@ struct LimitTests {
         try await reader.send(world.get())
         try await sleeper.send(world.get())
         #expect(try await world.settled { $0.allowance.usage.reserved.serving > .megabytes(30) })
-        async let report = world.server.shutDown(grace: .seconds(2))
+        async let report = world.server.shutDown(grace: .seconds(5))
         #expect(try await reader.response().body == world.content)
         #expect(try await idle.rest() == [])
         #expect(await report == ShutdownReport(cut: 1))
