@@ -5,7 +5,7 @@ public import Primitives
 import Storage
 import Synchronization
 
-/// A node's vault in its store: one object for each block, and one for the pointer. Its folder follows from the node's ID,
+/// A node's vault in its store: one object for each block, and one for the pointers. Its folder follows from the node's ID,
 /// so the recovery key finds it in any copy of the bucket.
 public struct BucketVault: Sendable {
     private static let pointerName = "pointer"
@@ -18,10 +18,11 @@ public struct BucketVault: Sendable {
         (self.bucket, folder) = (bucket, ".potluck.vault-\(mark)/")
     }
 
-    /// Its signature is not checked.
-    public func pointer() async throws -> IndexPointer? {
+    /// Their signatures are not checked. Nil if there are none, or if the object is damaged.
+    public func versions() async throws -> KeptVersions? {
         guard let length = try await bucket.object(folder + Self.pointerName)?.length else { return nil }
-        return try IndexPointer(wireBytes: await read(Self.pointerName, length))
+        let bytes = try await read(Self.pointerName, length)
+        return try? KeptVersions(wireBytes: bytes)
     }
 
     /// The lengths of all blocks.
@@ -44,9 +45,9 @@ public struct BucketVault: Sendable {
         try await send(block, as: Self.name(of: IndexBlock.id(of: block)))
     }
 
-    /// - Parameter pointer: nil to remove it.
-    public func write(_ pointer: IndexPointer?) async throws {
-        try await send(pointer?.wireBytes, as: Self.pointerName)
+    /// - Parameter versions: nil to remove them.
+    public func write(_ versions: KeptVersions?) async throws {
+        try await send(versions?.wireBytes, as: Self.pointerName)
     }
 
     public func remove(_ id: IndexBlock.ID) async throws { try await send(nil, as: Self.name(of: id)) }

@@ -51,11 +51,13 @@ public enum IndexReceipt: WireCodable, Equatable, Sendable {
     /// - Parameter taken: those of its names that belong to another publisher.
     case complete(taken: [String])
     case missing([IndexBlock.ID])
-    /// The member has this later version.
+    /// The member stays with this version. If the offered vault is the other side of a fork, it keeps that too.
     case superseded(by: IndexPointer)
     /// It does not answer for that name of a network, or not for that publisher.
     case unwanted
     case noRoom
+    /// The offered names do not descend from those that the member has.
+    case diverged(LineageEntry)
 
     public func encode(into writer: inout WireWriter) {
         writer.writeVersion()
@@ -72,6 +74,9 @@ public enum IndexReceipt: WireCodable, Equatable, Sendable {
             writer.write(pointer)
         case .unwanted: writer.write(UInt8(4))
         case .noRoom: writer.write(UInt8(5))
+        case .diverged(let entry):
+            writer.write(UInt8(6))
+            writer.write(entry)
         }
     }
 
@@ -86,6 +91,7 @@ public enum IndexReceipt: WireCodable, Equatable, Sendable {
         case 3: self = .superseded(by: try reader.value())
         case 4: self = .unwanted
         case 5: self = .noRoom
+        case 6: self = .diverged(try reader.value())
         default: throw .malformed("an unknown answer")
         }
     }
@@ -96,11 +102,17 @@ public enum VaultRequest: WireCodable, Equatable, Sendable {
     /// - Parameter withReferrals: whether to name the members that should hold the vault too.
     case pointer(withReferrals: Bool)
     case blocks([IndexBlock.ID])
+    /// Members of version 0.4.0 refuse this, and know only `pointer`.
+    case versions(withReferrals: Bool, withEarlier: Bool)
 
     public func encode(into writer: inout WireWriter) {
         writer.writeVersion()
         switch self {
         case .pointer(let withReferrals): writer.write(UInt8(withReferrals ? 2 : 1))
+        case .versions(let withReferrals, let withEarlier):
+            writer.write(UInt8(4))
+            writer.write(withReferrals)
+            writer.write(withEarlier)
         case .blocks(let ids):
             writer.write(UInt8(3))
             writer.write(ids: ids)
@@ -113,6 +125,7 @@ public enum VaultRequest: WireCodable, Equatable, Sendable {
         case 1: self = .pointer(withReferrals: false)
         case 2: self = .pointer(withReferrals: true)
         case 3: self = .blocks(try reader.ids())
+        case 4: self = try .versions(withReferrals: reader.bool(), withEarlier: reader.bool())
         default: throw .malformed("an unknown request")
         }
     }
@@ -145,6 +158,8 @@ public struct VaultAnswer: WireCodable, Equatable, Sendable {
     public var referrals: [Referral] = []
     /// The first of those that were asked for.
     public var blocks: [[UInt8]] = []
+    /// In place of `pointer`, if they were asked for.
+    public var versions: KeptVersions?
 
     public init(of member: NodeID) { self.member = member }
 
@@ -154,12 +169,14 @@ public struct VaultAnswer: WireCodable, Equatable, Sendable {
         writer.write(optional: pointer)
         writer.write(shortList: referrals)
         writer.write(blocks: blocks)
+        if let versions { writer.write(versions) }
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         try reader.checkVersion()
         (member, pointer) = try (reader.nodeID(), reader.optional())
         (referrals, blocks) = try (reader.shortList(limit: Self.referralLimit, what: "members"), reader.blocks())
+        if reader.remaining > 0 { versions = try KeptVersions(from: &reader) }
     }
 }
 

@@ -21,12 +21,12 @@ public struct IndexPointer: Statement, StatementContainer {
     }
 
     public let key: Key
-    /// Later versions have a later time, whatever the clock has said.
+    /// Of two versions with the same lineage, the later one counts.
     public let time: WallTime
     public let root: IndexBlock.ID
     /// Of all blocks.
     public let size: ByteCount
-    /// For names, the host at which they are valid. For a vault, the sealed `VaultNote`.
+    /// For names, the host at which they are valid. For a vault, the sealed `VaultNote` and its `Lineage`.
     public let note: [UInt8]
     public var signature = Signature.none
 

@@ -91,7 +91,10 @@ public final class Library: Sendable {
         changingPaths: Bool = false, _ body: @escaping @Sendable (inout Transaction) throws -> Value
     ) async throws -> Value {
         do { try await gate.pass() } catch  where gate.isClosed {
-            return try await store.transact(changingPaths: changingPaths, isHeld: true, body).value
+            // It becomes a step of the lineage only after catching up, since it would otherwise be a fork.
+            return try await OwnersChange.perform(if: false) {
+                try await store.transact(changingPaths: changingPaths, isHeld: true, body).value
+            }
         }
         return try await transact(changingPaths: changingPaths, body)
     }
@@ -108,7 +111,9 @@ public final class Library: Sendable {
         await endChangedSourceFiles()
         beginKeepingMemberCopies()
         await releaseScheduled()
-        await background.attempt("delete replaced files of folders") { try await expireTreeFiles(at: now()) }
+        if !gate.defersDeletions {
+            await background.attempt("delete replaced files of folders") { try await expireTreeFiles(at: now()) }
+        }
         await background.attempt("read the durations of episodes") { try await examineRemaining() }
     }
 

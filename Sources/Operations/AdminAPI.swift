@@ -49,6 +49,10 @@ public enum AdminAPI {
         public static let leave = "/v1/leave"
         public static let restart = "/v1/restart"
         public static let takeovers = "/v1/takeovers"
+        /// A takeover with the other side of a fork. It is separate, since an older daemon would ignore a parameter, and do the opposite.
+        public static let otherRecords = "/v1/other-records"
+        public static let recoveryChecks = "/v1/recovery-checks"
+        public static let used = "/v1/used"
         /// POST: returns a `RecoveryKeyView`.
         public static let recoveryKey = "/v1/recovery-key"
         public static let testNotifications = "/v1/test-notifications"

@@ -10,9 +10,9 @@ extension Database {
         let budgets = FileBudgets(own: NodeID(.zero), stored: try storedBudgets()).posted
         try ClaimRecovery(
             of: self, budgets: Dictionary(uniqueKeysWithValues: budgets.map { ($0.file, $0.limit) }),
-            linkNames: FileNameHistory(setting(FileNameHistory.posted)).all
+            linkNames: FileNameHistory(setting(.postedNames)).all
         ).run()
     }
 
-    func storedBudgets() throws -> [UInt8] { try setting(FileBudgetService.key).flatMap { Base32.decode($0) } ?? [] }
+    func storedBudgets() throws -> [UInt8] { try setting(.budgets).flatMap { Base32.decode($0) } ?? [] }
 }

@@ -28,7 +28,7 @@ struct DiskReconciliation {
         guard try database.membership() == nil, try !folder.files().isEmpty else { return }
         throw SettingsError(
             data.databasePath,
-            "this database is new, but \(data.filesPath) holds files; restore the old database, or move the files away"
+            "this database is new, but \(data.filesPath) holds files; restore the old database, or \(StorageError.wayBack)"
         )
     }
 

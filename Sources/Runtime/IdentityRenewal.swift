@@ -58,7 +58,7 @@ struct IdentityRenewal: Sendable {
                     + "hand over to a member with `\(program) network --founder <member>`. Without members, `\(program) leave` "
                     + "gives this node a new key.")
         }
-        guard try database.setting(LeavingGate.key) == nil else {
+        guard try database.setting(.leaving) == nil else {
             throw AdminError(
                 .conflict, "This node is leaving its network; to stay and renew its identity, join the network again.")
         }

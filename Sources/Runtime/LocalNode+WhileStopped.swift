@@ -82,7 +82,30 @@ extension LocalNode {
         return wishes.map(\.0).compactMap(launchOptions.advice).sorted()
     }
 
+    /// Corrects what the node counts as sent in this period.
+    public static func correct(_ request: UsedRequest, _ settings: Settings) throws {
+        try changeLedger(settings) { ledger, database, _ in
+            let correction = try UsedCorrection(
+                to: request.amount(), from: ledger.state.leased, in: ledger.state.period)
+            try database.write([.ledger(ledger.state)])
+            try correction.save(in: database)
+            try UsedCorrection.apply(in: database)
+        }
+    }
+
     private static func enter(_ figures: OwnersFigures, _ settings: Settings) throws {
+        try changeLedger(settings) { ledger, database, now in
+            var bill = try Bill(in: database, limiting: &ledger, settings, at: now)
+            figures.enter(into: &bill, at: now)
+            try database.write([.ledger(ledger.state)])
+            try database.hold(.bill)
+            try bill.save(in: database)
+        }
+    }
+
+    private static func changeLedger(_ settings: Settings, _ change: (inout Ledger, Database, WallTime) throws -> Void)
+        throws
+    {
         let directory = try DataDirectory(existing: settings.data)
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
@@ -92,9 +115,6 @@ extension LocalNode {
             throw AdminError(
                 .conflict, "The node has not begun this period yet; start it, and then enter the figure again.")
         }
-        var bill = try Bill(in: database, limiting: &ledger, settings, at: now)
-        figures.enter(into: &bill, at: now)
-        try database.write([.ledger(ledger.state)])
-        try bill.save(in: database)
+        try change(&ledger, database, now)
     }
 }

@@ -1,3 +1,4 @@
+import Indexes
 import Library
 import Membership
 import Operations
@@ -43,7 +44,7 @@ extension NetworkMembership {
         let hasFounded = try certificate == nil || EarlierNetwork.all(in: database).haveFounder(identity.nodeID)
         try LeftNetwork.note(founder, isOwn: certificate == nil, in: database)
         try EarlierNetwork.noteLeaving(in: database)
-        try database.set("yes", for: NetworkName.doubtKey)
+        try database.set("yes", for: .doubtfulNetworkName)
         let renewal = hasFounded ? IdentityRenewal(old: identity) : nil
         let renewed = try renewal?.fileChanges(in: database.load(), at: SystemClock.wallTime)
         if let renewal { try directory.prepare(successor: IdentityKeys(renewal.new)) }
@@ -51,9 +52,11 @@ extension NetworkMembership {
         let own = NetworkMembership(foundedBy: renewal?.new ?? identity, cardVersion: cardVersion)
         try EarlierCircle([own.founder] + members, leftAt: SystemClock.wallTime).save(in: database)
         let earlier = try LeftNetwork.all(in: database).filter { $0.isOwn == true }.map(\.founder)
+        try database.addStep()
         let files = try database.leaveNetwork(founding: own, renewed: renewed ?? [], after: earlier + [identity.nodeID])
         if renewal != nil { try directory.succeed(keepingOldAs: identity.nodeID.short.description) }
-        try VaultState.noteLeaving(in: database, keepsStore: renewal == nil)
+        // Members remove the vault of a node that has left, and a new key does not open the one in the store.
+        try VaultState.change(in: database) { $0.isKeptElsewhere = renewal == nil && $0.store != nil }
         for file in files { try folder.discard(file) }
     }
 }

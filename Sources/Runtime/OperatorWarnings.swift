@@ -63,7 +63,8 @@ extension TrustedClock.Doubt {
 
 extension DamageReport {
     /// Says which records were lost and what to do; nil if no records were lost.
-    func sentence(path: String) -> String? {
+    /// - Parameter isRepaired: whether the records of the vault have taken their place.
+    func sentence(path: String, isRepaired: Bool = false) -> String? {
         guard !isNone else { return nil }
         let parts = [
             part(holdings.count, "record of a file", "records of files"),
@@ -76,8 +77,10 @@ extension DamageReport {
             part(others, "other record", "other records"),
         ]
         return "\(path) was damaged, and these records were set aside: "
-            + "\(parts.compactMap(\.self).joined(separator: ", ")); check the disk, and repeat the posts, invites and "
-            + "denials that are missing."
+            + "\(parts.compactMap(\.self).joined(separator: ", ")); check the disk"
+            + (isRepaired
+                ? ". The node has got its own records back from its vault."
+                : ". The node gets its own records back from its vault, if it has one. After that, repeat the posts, invites and denials that are missing.")
     }
 
     private func part(_ count: Int, _ one: String, _ many: String) -> String? {

@@ -111,7 +111,7 @@ import Transport
         func refusal() throws -> String {
             try #require(throws: AdminError.self) { try LocalNode.renewIdentity(in: directory.path) }.sentence
         }
-        try database.set(LeavingGate.text(now), for: LeavingGate.key)
+        try database.set(LeavingGate.text(now), for: .leaving)
         #expect(try refusal().hasPrefix("This node is leaving its network;"))
         try database.write(NetworkMembership(foundedBy: old))
         #expect(try refusal().hasPrefix("This node founded its network,"))

@@ -121,14 +121,14 @@ private typealias Database = Storage::Database
             InviteRecord(secretHash: .zero, expires: WallTime(milliseconds: 9000), usesLeft: 2),
             at: WallTime(milliseconds: 1000))
         try database.write([Verified(checked: certificate(by: 9))])
-        try database.set("no", for: "open")
-        try database.set("yes", for: "gone")
+        try database.set("no", for: .signedOpen)
+        try database.set("yes", for: .leaving)
         let new = NetworkMembership(
             founder: node(5), networkKey: Bytes32(1, 2, 3, 4), certificate: certificate(by: 5), cardVersion: 4)
         func enter() throws {
             try database.enter(
                 new, certificates: [Verified(checked: certificate(by: 5))], table: [card(5), card(6)],
-                settings: ["open": "yes", "gone": nil])
+                settings: [.signedOpen: "yes", .leaving: nil])
         }
         // Interrupts the transaction at each of its steps.
         let steps = [
@@ -145,16 +145,16 @@ private typealias Database = Storage::Database
             #expect(try Set(found.load().news.map(\.value)) == Set([card(1), card(2)].map(\.value)))
             #expect(try found.certificates().map(\.value) == [certificate(by: 9)])
             #expect(try found.invites(at: WallTime(milliseconds: 1000)).map(\.usesLeft) == [2])
-            #expect(try found.setting("open") == "no")
-            #expect(try found.setting("gone") == "yes")
+            #expect(try found.setting(.signedOpen) == "no")
+            #expect(try found.setting(.leaving) == "yes")
         }
         try enter()
         #expect(try database.membership() == new)
         #expect(Set(try database.load().news.map(\.value)) == Set([card(5), card(6)].map(\.value)))
         #expect(try database.certificates().map(\.value) == [certificate(by: 5), certificate(by: 9)])
         #expect(try database.invites(at: WallTime(milliseconds: 1000)) == [])
-        #expect(try database.setting("open") == "yes")
-        #expect(try database.setting("gone") == nil)
+        #expect(try database.setting(.signedOpen) == "yes")
+        #expect(try database.setting(.leaving) == nil)
         // Joining the same network again, as after a lost answer, forgets no members.
         try database.enter(new, certificates: [], table: [card(7)], settings: [:])
         #expect(try database.load().news.count == 3)

@@ -69,8 +69,8 @@ import Testing
         try database.write(
             InviteRecord(secretHash: .zero, expires: WallTime(milliseconds: 9), usesLeft: 1),
             at: WallTime(milliseconds: 0))
-        try database.set("yes", for: "network.isOpen")
-        try database.set("kept", for: "other")
+        try database.set("yes", for: .joinedOpenNetwork)
+        try database.set("kept", for: .leftNetworks)
         let (own, others) = (holding(of: [1], isOwn: true), holding(of: [2]))
         try database.write([
             .member(.news(card(3))), .member(.ownVersion(7)), .holding(.holding(own)), .holding(.holding(others)),
@@ -85,8 +85,8 @@ import Testing
             #expect(try database.membership() == alone)
             #expect(try database.certificates() == [])
             #expect(try database.invites(at: WallTime(milliseconds: 0)) == [])
-            #expect(try database.setting("network.isOpen") == nil)
-            #expect(try database.setting("other") == "kept")
+            #expect(try database.setting(.joinedOpenNetwork) == nil)
+            #expect(try database.setting(.leftNetworks) == "kept")
             let restored = try database.load()
             #expect(restored.news == [] && restored.holdings == [own] && restored.lastVersion == 7)
             #expect(restored.denials == [.publisher(node(5)): .unwanted] && restored.ledger == ledger(100))
@@ -94,13 +94,13 @@ import Testing
     }
 
     @Test func `settings are kept replaced and forgotten`() throws {
-        #expect(try database.setting("url") == nil)
-        try database.set("http://a", for: "url")
-        try database.set("http://b", for: "url")
-        try database.set("x", for: "other")
-        #expect(try database.setting("url") == "http://b")
-        try database.set(nil, for: "url")
-        #expect(try database.setting("url") == nil)
-        #expect(try database.setting("other") == "x")
+        #expect(try database.setting(.seenAs) == nil)
+        try database.set("http://a", for: .seenAs)
+        try database.set("http://b", for: .seenAs)
+        try database.set("x", for: .leftNetworks)
+        #expect(try database.setting(.seenAs) == "http://b")
+        try database.set(nil, for: .seenAs)
+        #expect(try database.setting(.seenAs) == nil)
+        #expect(try database.setting(.leftNetworks) == "x")
     }
 }

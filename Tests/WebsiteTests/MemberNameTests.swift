@@ -147,7 +147,7 @@ import Transport
         let times = Dictionary(uniqueKeysWithValues: names.names(after: []).map { ($0, WallTime(milliseconds: since)) })
         let (root, size, _) = try store.build(key) { try names.write(since: times, into: &$0) }
         let time = (try store.pointer(of: key)?.time ?? NodeInMemory.now) + .seconds(1)
-        _ = try store.take(IndexPointer(key, time: time, root: root, size: size, note: Array(Self.host.utf8)))
+        try store.adopt(IndexPointer(key, time: time, root: root, size: size, note: Array(Self.host.utf8)))
         member.library.names.reload(key.publisher)
         return key
     }

@@ -37,6 +37,7 @@ struct AdminRoutes: Sendable {
             router.post(RouterPath(path)) { request, _ in try await answer(change(question(request))) }
         }
         router.middlewares.add(ErrorMiddleware(logger: logger))
+        router.middlewares.add(ChangeMiddleware(node: node))
         router.get(RouterPath(AdminAPI.Path.status)) { request, _ in
             if try QueryParameters(request).optionalText(AdminAPI.repeatFailedChecks) != nil {
                 await node.status.repeatFailedChecks()
@@ -99,7 +100,16 @@ struct AdminRoutes: Sendable {
             try await node.sendTestNotification()
             return try await answer(node.reading().status())
         }
-        router.post(RouterPath(AdminAPI.Path.takeovers)) { _, _ in try await answer(node.recovery.takeOver()) }
+        for path in [AdminAPI.Path.takeovers, AdminAPI.Path.otherRecords] {
+            router.post(RouterPath(path)) { _, _ in
+                try await answer(node.recovery.takeOver(keepingRecords: path == AdminAPI.Path.takeovers))
+            }
+        }
+        accept(AdminAPI.Path.recoveryChecks) { try await node.recovery.check($0) }
+        accept(AdminAPI.Path.used) { (request: UsedRequest) in
+            try await node.recovery.correct(request)
+            return request
+        }
         router.post(RouterPath(AdminAPI.Path.recoveryKey)) { _, _ in try await answer(node.recovery.recoveryKey()) }
         router.post(RouterPath(AdminAPI.Path.identity)) { _, _ in try await answer(node.lifecycle.renewIdentity()) }
         if let statistics {

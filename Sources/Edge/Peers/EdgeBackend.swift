@@ -38,6 +38,8 @@ extension EdgeBackend {
 public protocol IndexBackend: Sendable {
     /// - Parameter name: `PeerProtocol.indexName` or `vaultName`.
     func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8]
+    /// Whether this node holds the vault, or knows who should. Its owner is answered even if the network has moved without it.
+    func knowsOfVault(of node: NodeID) -> Bool
 }
 
 /// Takes the requests of strangers to be admitted.

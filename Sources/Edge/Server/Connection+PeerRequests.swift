@@ -249,7 +249,9 @@ extension Connection {
             return PeerResponse(status: .ok, body: buckets.answer(proofs: bytes, of: signer))
         }
         if [PeerProtocol.indexName, PeerProtocol.vaultName].contains(body.name), let indexes = services.indexes {
-            try checkMembership(of: signer, services)
+            if body.name != PeerProtocol.vaultName || !indexes.knowsOfVault(of: signer) {
+                try checkMembership(of: signer, services)
+            }
             return PeerResponse(
                 status: .ok, body: try await indexes.answer(body.name, bytes, from: signer), isCopy: true)
         }

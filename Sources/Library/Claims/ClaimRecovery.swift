@@ -23,7 +23,7 @@ public struct ClaimRecovery {
     }
 
     public func run() throws {
-        guard try database.setting(Database.incompleteClaimsKey) != nil else { return }
+        guard try database.setting(.incompleteClaims) != nil else { return }
         try database.atomically {
             var links: [FileID: Claim] = [:]
             try database.visitHoldings { holding in
@@ -45,7 +45,7 @@ public struct ClaimRecovery {
                     try database.mark([link.file], asReconciled: false)
                 }
             }
-            try database.set(nil, for: Database.incompleteClaimsKey)
+            try database.set(nil, for: .incompleteClaims)
         }
     }
 

@@ -40,7 +40,7 @@ struct HeldWithdrawal: Codable {
 
 extension Database {
     private func heldWithdrawals() throws -> [HeldWithdrawal] {
-        try setting(Self.heldWithdrawalsKey).flatMap {
+        try setting(.heldWithdrawals).flatMap {
             try? JSONDecoder().decode([HeldWithdrawal].self, from: Data($0.utf8))
         } ?? []
     }
@@ -48,7 +48,7 @@ extension Database {
     func add(_ withdrawals: [HeldWithdrawal]) throws {
         guard !withdrawals.isEmpty else { return }
         let all = try JSONEncoder().encode(heldWithdrawals() + withdrawals)
-        try set(String(decoding: all, as: UTF8.self), for: Self.heldWithdrawalsKey)
+        try set(String(decoding: all, as: UTF8.self), for: .heldWithdrawals)
     }
 
     /// Call this in the transaction that takes over newer records.

@@ -7,8 +7,6 @@ public import Storage
 /// The members of a network that this node has left. Holders can read a private file, so the files that were posted among
 /// these must not spread to the next network.
 public struct EarlierCircle: Codable, Sendable {
-    private static let key = "left.circle"
-
     fileprivate let nodes: [NodeID]
     fileprivate let leftAt: Int64
 
@@ -19,15 +17,15 @@ public struct EarlierCircle: Codable, Sendable {
 
     /// `Library.confinePrivateFiles` applies it.
     public func save(in database: Database) throws {
-        try database.set(String(decoding: JSONEncoder().encode(self), as: UTF8.self), for: Self.key)
+        try database.set(String(decoding: JSONEncoder().encode(self), as: UTF8.self), for: .earlierCircle)
     }
 
     fileprivate init?(in database: Database) throws {
-        guard let text = try database.setting(Self.key) else { return nil }
+        guard let text = try database.setting(.earlierCircle) else { return nil }
         self = try JSONDecoder().decode(Self.self, from: Data(text.utf8))
     }
 
-    fileprivate static func remove(from database: Database) throws { try database.set(nil, for: key) }
+    fileprivate static func remove(from database: Database) throws { try database.set(nil, for: .earlierCircle) }
 }
 
 extension Library {

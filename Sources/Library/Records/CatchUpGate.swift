@@ -16,19 +16,25 @@ public final class CatchUpGate: Sendable {
 
     private static let patience = Duration.seconds(15)
 
-    private let current = Mutex(State.open)
+    private let current = Watched(State.open)
+    private let isDeferring = Mutex(false)
 
     public var state: State {
-        get { current.withLock(\.self) }
+        get { current.value }
         set { current.withLock { $0 = newValue } }
+    }
+
+    /// Whether replaced files stay beyond their time, although the gate may be open.
+    public var defersDeletions: Bool {
+        get { isDeferring.withLock(\.self) }
+        set { isDeferring.withLock { $0 = newValue } }
     }
 
     public var isOpen: Bool { state == .open }
     var isClosed: Bool { if case .closed = state { true } else { false } }
 
     public func pass() async throws {
-        let end = ContinuousClock.now + Self.patience
-        while state == .asking, .now < end { try await Task.sleep(for: .milliseconds(50)) }
+        await current.wait(atMost: Self.patience) { $0 != .asking }
         switch state {
         case .open: return
         case .asking, .outdated: throw AdminError.catchingUp

@@ -27,7 +27,6 @@ final class RecordStore: Sendable {
     private let records: Mutex<Records>
     private let index: Mutex<ClaimIndex>
     private let marks: Mutex<Marks>
-    private let hasHeldWithdrawals: Mutex<Bool>
 
     init(
         reading stored: Database, through database: any DatabaseAccess, trees: Trees,
@@ -41,7 +40,6 @@ final class RecordStore: Sendable {
         self.records = Mutex(records)
         self.index = Mutex(index)
         marks = Mutex(Marks(open: Dictionary(uniqueKeysWithValues: unreconciled.map { ($0, 0) })))
-        hasHeldWithdrawals = Mutex(try stored.setting(Database.heldWithdrawalsKey) != nil)
     }
 
     var current: Records { records.withLock { $0 } }
@@ -89,11 +87,7 @@ final class RecordStore: Sendable {
         let (value, entries) = try database.atomically {
             let value = try body(&transaction)
             try transaction.writeRecords()
-            if let held = transaction.heldWithdrawals {
-                try database.add(held)
-            } else if hasHeldWithdrawals.withLock(\.self) {
-                try database.set(nil, for: Database.heldWithdrawalsKey)
-            }
+            try database.add(transaction.heldWithdrawals ?? [])
             try database.mark(done, asReconciled: true)
             try database.mark(transaction.files, asReconciled: false)
             return (
@@ -103,7 +97,6 @@ final class RecordStore: Sendable {
                 }
             )
         }
-        hasHeldWithdrawals.withLock { $0 = isHeld }
         let files = transaction.files
         marks.withLock { marks in
             marks.changeCount += 1

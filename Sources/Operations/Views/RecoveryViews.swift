@@ -12,7 +12,7 @@ public struct RecoveryView: Codable, Equatable, Sendable {
     public var wasSaved = false
     /// If some changes are nowhere else yet: since when.
     public var unsavedSince: WallTime?
-    /// The posted files that no member, bucket or source has, and their length.
+    /// The posted files that no source has, nor a member or bucket that answers, and their length.
     public var filesOnlyHere = 0
     public var bytesOnlyHere = ByteCount.zero
 
@@ -48,6 +48,20 @@ public struct RecoveryKeyView: Codable, Equatable, Sendable {
     public let recovery: RecoveryView
 
     public init(key: String, recovery: RecoveryView) { (self.key, self.recovery) = (key, recovery) }
+}
+
+/// What the recovery key would restore now.
+public struct RecoveryCheckView: Codable, Equatable, Sendable {
+    public let savedAt: WallTime
+    /// How many members and stores have this version.
+    public let places: Int
+    /// False if the owner has changed something since.
+    public let hasAllChanges: Bool
+    public var recovery = RecoveryView()
+
+    public init(savedAt: WallTime, places: Int, hasAllChanges: Bool) {
+        (self.savedAt, self.places, self.hasAllChanges) = (savedAt, places, hasAllChanges)
+    }
 }
 
 /// How this node's accounts and sources fare at the network's name.

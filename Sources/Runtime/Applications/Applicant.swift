@@ -1,4 +1,5 @@
 import Foundation
+import Library
 import Logging
 import Membership
 import Operations
@@ -10,12 +11,11 @@ import Transport
 
 /// Asks another node's operator to admit this node, goes on asking across restarts, and joins when it is accepted.
 final class Applicant: Service {
-    private static let key = "network.ownRequest"
     /// The pause between two questions is a twentieth of the time since the first, within these bounds. A node takes ten
     /// requests a minute from a stranger.
     static let pauses = Duration.seconds(10)...Duration.seconds(900)
 
-    let timer = CheckTimer(shortest: .seconds(8))
+    let worker = Worker(spacing: .seconds(8))
     private let joiner: Joiner
     private let logger: Logger
     private let current: Mutex<OwnApplicationView?>
@@ -23,9 +23,13 @@ final class Applicant: Service {
     init(_ joiner: Joiner, _ database: Database, logger: Logger) throws {
         (self.joiner, self.logger) = (joiner, logger)
         current = Mutex(
-            try database.setting(Self.key).flatMap {
+            try database.setting(.ownRequest).flatMap {
                 try? JSONDecoder().decode(OwnApplicationView.self, from: Data($0.utf8))
             })
+    }
+
+    static func pause(afterWaiting time: Duration) -> Duration {
+        min(max(time / 20, pauses.lowerBound), pauses.upperBound)
     }
 
     private var sender: ApplicationSender { ApplicationSender(joiner: joiner) }
@@ -54,25 +58,23 @@ final class Applicant: Service {
         let earlier = self.view
         try await replace(with: view)
         if let earlier, earlier.node.id != view.node.id { await withdraw(earlier) }
-        if view.state == .waiting { timer.checked() }
-        timer.wake()
+        if view.state == .waiting { worker.noteStep() }
+        worker.wake()
         return view
     }
 
     func run() async throws {
         await cancelWhenGracefulShutdown { [self] in
-            var pause = Duration.zero
-            while await timer.next(after: pause) != nil {
-                pause = Self.pauses.upperBound
+            await worker.run(
+                "save its request to join", in: joiner.library.background, retryingWithin: Self.pauses.upperBound
+            ) {
                 if let before = view, !before.hasEnded, !joiner.card.isProvisional {
                     let after = await follow(before)
                     // A request that is cut off by the node's end has not failed.
-                    if !Task.isCancelled || after == nil, after != before { try? await replace(before, with: after) }
+                    if !Task.isCancelled || after == nil, after != before { try await replace(before, with: after) }
                 }
-                if let view, !view.hasEnded {
-                    pause = min(max((SystemClock.wallTime - view.askedAt) / 20, Self.pauses.lowerBound), pause)
-                }
-                timer.checked()
+                guard let view, !view.hasEnded else { return Self.pauses.upperBound }
+                return Self.pause(afterWaiting: SystemClock.wallTime - view.askedAt)
             }
         }
     }
@@ -122,7 +124,8 @@ final class Applicant: Service {
     private func replace(_ expected: OwnApplicationView? = nil, with new: OwnApplicationView?) async throws {
         try await joiner.writeQueue.perform { [self] database in
             guard expected == nil || expected == view else { return }
-            try database.set(new.map { String(decoding: try JSONEncoder().encode($0), as: UTF8.self) }, for: Self.key)
+            try database.set(
+                new.map { String(decoding: try JSONEncoder().encode($0), as: UTF8.self) }, for: .ownRequest)
             current.withLock { $0 = new }
         }
     }

@@ -11,7 +11,6 @@ import Transport
 
 /// Keeps the requests of strangers to join, and tells them what the operator has decided.
 final class ApplicationInbox: ApplicationBackend {
-    private static let keys = (isOn: "owner.takesRequests", list: "network.requests")
 
     private let inbox: Inbox
     private let card: OwnContactCard
@@ -26,11 +25,11 @@ final class ApplicationInbox: ApplicationBackend {
         (inbox, card, currentNetwork) = (runner.inbox, runner.card, runner.currentNetwork)
         (writeQueue, locator, settings) = (runner.writeQueue, runner.locator, runner.settings)
         supporters = SupporterAdmission(of: runner)
-        var saved = try runner.database.setting(Self.keys.list).flatMap {
+        var saved = try runner.database.setting(.requests).flatMap {
             try? JSONDecoder().decode(ApplicationList.self, from: Data($0.utf8))
         }
         saved?.noteStart(at: SystemClock.wallTime)
-        let isOn = try runner.database.setting(Self.keys.isOn) != nil && settings.admitsNewcomers
+        let isOn = try runner.database.setting(.takesRequests) != nil && settings.admitsNewcomers
         state = Mutex((isOn, saved ?? ApplicationList(in: currentNetwork.membership.founder)))
     }
 
@@ -60,7 +59,7 @@ final class ApplicationInbox: ApplicationBackend {
         }
         do {
             if let isOn = change.isOn {
-                try await writeQueue.perform { try $0.set(isOn ? "yes" : nil, for: Self.keys.isOn) }
+                try await writeQueue.perform { try $0.set(isOn ? "yes" : nil, for: .takesRequests) }
                 state.withLock { $0.isOn = isOn }
             }
             try await save()
@@ -183,7 +182,7 @@ final class ApplicationInbox: ApplicationBackend {
 
     private func save() async throws {
         try await writeQueue.perform { [self] in
-            try $0.set(String(decoding: JSONEncoder().encode(withList { $0 }), as: UTF8.self), for: Self.keys.list)
+            try $0.set(String(decoding: JSONEncoder().encode(withList { $0 }), as: UTF8.self), for: .requests)
         }
     }
 }

@@ -11,10 +11,19 @@ import Transport
 
 extension LocalNode {
     /// Where a node's vault is looked for.
-    public enum VaultPlace: Sendable {
+    public enum VaultOrigin: Sendable {
         /// The URL of any member.
         case member(String)
         case bucket(BucketSettings)
+    }
+
+    public struct SavedVersion: Sendable {
+        public enum Standing: String, Sendable { case current, earlier, fork }
+
+        public let id: String
+        public let savedAt: WallTime
+        public let size: ByteCount
+        public let standing: Standing
     }
 
     /// The most missing files that are named.
@@ -22,27 +31,25 @@ extension LocalNode {
 
     /// Creates a node from its vault. The node fetches its files when it runs.
     /// - Parameters:
+    ///   - id: that of a `SavedVersion`; nil for the newest.
     ///   - used: counts if it is more than the vault says.
     ///   - authority: the path of a file with further certificate authorities.
     ///   - progress: gets the bytes so far, and those of all.
     /// - Returns: also the time of the records.
     public static func restore(
-        from place: VaultPlace, with key: RecoveryKey, to data: String, used: ByteCount?, authority: String?,
+        from place: VaultOrigin, with key: RecoveryKey, choosing id: String? = nil, to data: String, used: ByteCount?,
+        authority: String?,
         environment: [String: String], progress: (ByteCount, ByteCount) -> Void
     ) async throws -> (node: RestoredNode, savedAt: WallTime) {
         try refuseNode(in: data)
-        // The other key is in the vault, and no request needs it.
-        let identity = Identity(signingSecret: key.seed, agreementSecret: key.seed)
-        let allowance = LockedAllowance(
-            AllowanceMeter(limits: AllowanceLimits(share: .zero), spent: .zero, durable: .zero)
-        ) { _ in }
-        var client = PeerClient(
-            httpClient: try HTTPClient(), identity: identity,
-            statementVerifier: StatementVerifier(founder: identity.nodeID),
-            allowance: allowance, authority: authority, now: { SystemClock.wallTime })
-        client.paysForRequests = false
+        let (identity, client) = try signer(with: key, authority: authority)
         defer { client.httpClient.stop() }
-        let search = try await search(place, for: identity, client, environment)
+        let (search, best) = try await search(place, for: identity, client, environment)
+        guard let wanted = id == nil ? best : ([best] + search.versions).first(where: { $0.id == id?.lowercased() })
+        else {
+            throw AdminError(
+                .unknown, "No place that answers has the version “\((id ?? "").excerpt)”; --list shows them.")
+        }
 
         let rollback = InitRollback(at: data)
         let folder = try DataDirectory(creating: data).path + "/fetching"
@@ -51,10 +58,12 @@ extension LocalNode {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         do {
             let store = IndexStore(at: DataDirectory(named: folder).indexesPath)
-            let found = try await search.fetch(into: store, progress: progress)
+            let found = try await search.fetch(wanted, orSuccessor: id == nil, into: store, progress: progress)
             // The provider may bill what arrives too.
             let traffic = found.pointer.size.percent(150) + .kibibytes(200)
-            var node = try restore(.vault(found.note, traffic: traffic), to: data, used: used, environment) {
+            var node = try restore(
+                .vault(found, newest: id == nil ? found : best, traffic: traffic), to: data, used: used, environment
+            ) {
                 unpacked in
                 let files = try store.read(found.pointer.key, sealedWith: key, atMost: .max) { index, _ in
                     try Database.make(at: DataDirectory(named: unpacked).databasePath, from: index).filter {
@@ -64,7 +73,12 @@ extension LocalNode {
                 for (name, bytes) in files ?? [:] { try VaultFiles.write(bytes, to: "\(unpacked)/\(name)") }
                 return ["potluck.sqlite"] + (files ?? [:]).keys
             }
-            if !search.isConclusive {
+            if id == nil, search.places.heads.contains(where: { !found.lineage.hasChanges(of: $0.lineage) }) {
+                node.gaps.append(
+                    "Its records have forked, and these are of the side that was in service; `\(program) status` says how to decide."
+                )
+            }
+            if wanted == best, !search.places.isConclusive {
                 node.gaps.append(
                     "Most of the members that should have its records do not answer. The node takes no changes until they do, since theirs may be newer."
                 )
@@ -77,17 +91,48 @@ extension LocalNode {
         }
     }
 
+    /// The versions of a node's vault, the newest first.
+    public static func versions(
+        at place: VaultOrigin, with key: RecoveryKey, authority: String?, environment: [String: String]
+    ) async throws -> [SavedVersion] {
+        let (identity, client) = try signer(with: key, authority: authority)
+        defer { client.httpClient.stop() }
+        let (search, best) = try await search(place, for: identity, client, environment)
+        var listed: Set<String> = []
+        return search.versions.filter { listed.insert($0.id).inserted }.map { version in
+            let standing: SavedVersion.Standing =
+                version.id == best.id ? .current : best.lineage.hasChanges(of: version.lineage) ? .earlier : .fork
+            return SavedVersion(
+                id: version.id, savedAt: version.note.readAt, size: version.pointer.size, standing: standing)
+        }
+    }
+
+    private static func signer(with key: RecoveryKey, authority: String?) throws -> (Identity, PeerClient) {
+        // The other key is in the vault, and no request needs it.
+        let identity = Identity(signingSecret: key.seed, agreementSecret: key.seed)
+        let allowance = LockedAllowance(
+            AllowanceMeter(limits: AllowanceLimits(share: .zero), spent: .zero, durable: .zero)
+        ) { _ in }
+        var client = PeerClient(
+            httpClient: try HTTPClient(), identity: identity,
+            statementVerifier: StatementVerifier(founder: identity.nodeID),
+            allowance: allowance, authority: authority, now: { SystemClock.wallTime })
+        client.paysForRequests = false
+        return (identity, client)
+    }
+
     private static func search(
-        _ place: VaultPlace, for identity: Identity, _ client: PeerClient, _ environment: [String: String]
+        _ place: VaultOrigin, for identity: Identity, _ client: PeerClient, _ environment: [String: String]
     )
-        async throws -> VaultSearch
+        async throws -> (VaultSearch, best: VaultVersion)
     {
         var search = VaultSearch(for: identity, client: client, patience: .seconds(15))
+        search.includesEarlier = true
         let (name, advice): (String, String)
         switch place {
         case .member(let url):
             do { try await search.ask(at: url) } catch { throw AdminError(.failed, sentence(on: error, at: url)) }
-            let silent = search.answers.count { !$0.value }
+            let silent = search.places.silentCount
             name = "Neither \(url) nor the members that it knows have"
             advice =
                 silent == 0
@@ -113,7 +158,7 @@ extension LocalNode {
                 "give the bucket and the folder as the setting “store” had them, and the node's latest key"
             )
         }
-        guard search.findings.isEmpty else { return search }
+        if let best = search.best { return (search, best) }
         throw AdminError(
             .unknown, "\(name) the records of the node with this key (\(identity.nodeID.short)); \(advice).")
     }
@@ -145,4 +190,8 @@ extension LocalNode {
                 + "`\(program) status` names those that have not come back."
         ]
     }
+}
+
+extension VaultVersion {
+    fileprivate var id: String { String(FileID(pointer.root).description.prefix(8)) }
 }

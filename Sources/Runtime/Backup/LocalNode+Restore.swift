@@ -26,8 +26,10 @@ extension LocalNode {
     enum Origin {
         /// - Parameter catchesUp: false if the backup counts even if a vault is newer.
         case backup(catchesUp: Bool)
-        /// - Parameter traffic: what fetching it has cost.
-        case vault(VaultNote, traffic: ByteCount)
+        /// - Parameters:
+        ///   - newest: differs if the owner has chosen another version.
+        ///   - traffic: what fetching it has cost.
+        case vault(VaultVersion, newest: VaultVersion, traffic: ByteCount)
     }
 
     /// Creates a node from a backup.
@@ -90,24 +92,28 @@ extension LocalNode {
         let identity = try Identity(draft.identity())
         let settings = try settings(of: draft, for: directory, environment)
         let database = try Database(at: draft.databasePath)
-        var gaps = try database.setDamagedAside().sentence(path: directory.databasePath).map { [$0] } ?? []
+        var gaps = try database.repair().sentence(path: directory.databasePath).map { [$0] } ?? []
         let missing = try placeFiles(from: unpacked, in: directory, database)
         var (vault, used, beforeToday) = (try VaultState(in: database), used, ByteCount.zero)
         switch origin {
         case .backup(let catchesUp):
             gaps += missing.map { $0.gap + " The node fetches it if a member has a copy; otherwise post it again." }
-            vault.isRestored = catchesUp
-            if !catchesUp { vault.readAt = max(vault.readAt, SystemClock.wallTime.milliseconds) }
-        case .vault(let note, let traffic):
+            vault.noteRestore(writer: VaultState.newWriter())
+            if !catchesUp { vault.goBack(at: SystemClock.wallTime) }
+        case .vault(let version, let newest, let traffic):
+            let note = newest.note
             gaps += sentences(onMissing: missing.map(\.posting), of: identity.nodeID)
-            (vault.readAt, vault.isRestored, vault.isKeptElsewhere) = (note.readAt.milliseconds, true, true)
-            try database.set("\(identity.nodeID)", for: Recovery.shownKey)
+            vault = VaultState(recovering: newest, writer: VaultState.newWriter(), at: SystemClock.wallTime)
+            if version != newest { vault.goBack(at: max(SystemClock.wallTime, note.readAt)) }
+            try database.merge(version.lineage.steps)
+            try database.set("\(identity.nodeID)", for: .shownRecoveryKey)
             let bound = note.bound.spent(
                 inPeriodUntil: settings.period(containing: SystemClock.wallTime).ends, of: settings.strictestLimit)
             used = max(used ?? .zero, min(bound, settings.share)) + traffic
             beforeToday = note.bound.spent(beforeDayOf: SystemClock.wallTime)
         }
-        (vault.home, vault.writer) = (nil, .random(in: 0 ... .max))
+        if !vault.isRestored { try database.addStep() }
+        try database.set(nil, for: .usedCorrection)
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
         let ledger = try count(used, beforeToday: beforeToday, in: database, settings)

@@ -6,15 +6,13 @@ import Storage
 
 /// Connects the bill with the database, the settings and the kernel.
 extension Bill {
-    private static let key = "bill"
-
     /// Reads the stored bill, brings it up to date, and passes its limits to a ledger that has not begun to lease.
     /// - Parameter warn: called if the stored bill is damaged.
     init(
         in database: Database, limiting ledger: inout Ledger, _ settings: Settings, at now: WallTime,
         warn: (String) -> Void = { _ in }
     ) throws {
-        let text = try database.setting(Self.key)
+        let text = try database.setting(.bill)
         let stored = text.flatMap { Base32.decode($0) }.flatMap { try? Bill(wireBytes: $0) }
         if text != nil, stored == nil {
             warn(
@@ -29,7 +27,7 @@ extension Bill {
             restored: ledger.state)
     }
 
-    func save(in database: Database) throws { try database.set(Base32.encode(wireBytes), for: Self.key) }
+    func save(in database: Database) throws { try database.set(Base32.encode(wireBytes), for: .bill) }
 
     mutating func update(
         _ settings: Settings, in period: Period, own: ClassTotals, received: ByteCount = .zero, connections: Int = 0,

@@ -49,14 +49,15 @@ final class BillService: Service {
     func run() async throws {
         await cancelWhenGracefulShutdown {
             var saved: (bill: Bill, at: ContinuousClock.Instant)?
-            repeat {
+            await Worker().run {
                 await self.update()
                 guard saved.map({ self.isWorthSaving(after: $0.bill) || .now - $0.at > Self.savingInterval }) ?? true
-                else { continue }
+                else { return Self.interval }
                 saved = (self.bill, .now)
                 // The disk has its own checks and alerts.
                 try? await self.save()
-            } while (try? await Task.sleep(for: Self.interval)) != nil
+                return Self.interval
+            }
         }
         await update()
         try? await save()

@@ -31,7 +31,7 @@ struct OwnersFigures {
         if let shown { bill.show(shown, at: now) }
     }
 
-    private static func amount(_ text: String, of flag: String, examples: String) throws(AdminError) -> ByteCount {
+    static func amount(_ text: String, of flag: String, examples: String) throws(AdminError) -> ByteCount {
         let typed = SettingValueParser.typed(text)
         let ambiguity = ByteCount.ambiguity(of: typed)
         guard ambiguity == nil, let amount = ByteCount(typed), !(1..<1000).contains(amount.bytes) else {

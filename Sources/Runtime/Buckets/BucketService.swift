@@ -17,6 +17,16 @@ final class BucketService: Service, BucketBackend {
     private static let interval = Duration.seconds(6 * 3600)
     private static let lockedTogether = 64
 
+    /// Work that is repeated after an interval if it has succeeded, after growing pauses if not, and at once when its trigger changes.
+    private struct Job {
+        let every: Duration
+        var longestPause = Duration.zero
+        var trigger: @Sendable () -> [String] = { [] }
+        /// It reports its own faults.
+        let work: @Sendable () async -> Bool
+        let worker = Worker()
+    }
+
     let store: OwnStore
     let sources: SourceRegistry
     let origins: OriginAccess
@@ -90,42 +100,55 @@ final class BucketService: Service, BucketBackend {
         let storeState: @Sendable () -> [String] = { [self] in
             [settings.current.store?.url ?? ""] + identities(withHealth: false)
         }
-        let chores = [
-            Chore(every: .seconds(600)) {
+        let jobs = [
+            Job(every: .seconds(600)) {
                 for cache in sources.caches + [store.cache] { cache.removeStrays() }
                 return true
             },
-            Chore(every: Self.tick) {
+            Job(every: Self.tick) {
                 await sources.followSettings()
                 await origins.siblings.update(sources.buckets)
                 return true
             },
-            Chore(every: Self.tick, longestPause: .seconds(600), trigger: storeState) { [self] in await deleteUnwanted()
+            Job(every: Self.tick, longestPause: .seconds(600), trigger: storeState) { [self] in await deleteUnwanted()
             },
-            Chore(every: Self.interval, longestPause: .seconds(60), trigger: { ["\(store.faulty.hashValue)"] }) {
+            Job(every: Self.interval, longestPause: .seconds(60), trigger: { ["\(store.faulty.hashValue)"] }) {
                 await store.saveLosses()
             },
-            Chore(
+            Job(
                 every: Self.interval, longestPause: .seconds(60), trigger: { [self] in identities(withHealth: true) },
                 work: { [self] in await checkBuckets() }),
-            Chore(
+            Job(
                 every: Self.interval, longestPause: .seconds(1800),
                 trigger: { [self] in identities(withHealth: false) },
                 work: { [self] in await inspectStores() }),
-            Chore(
+            Job(
                 every: Self.interval, longestPause: .seconds(3600),
                 trigger: { storeState() + ["\(store.changes) \(settings.current.share)"] },
                 work: { await mover.moveAll() }),
         ]
         await cancelWhenGracefulShutdown { [self] in
-            repeat {
-                guard !context.isReplaced() else { continue }
+            var tasks: [Task<Void, Never>] = []
+            await Worker().run {
+                guard !context.isReplaced() else { return Self.tick }
                 _ = try? await store.target()
-                for chore in chores { chore.beginIfDue() }
+                for job in jobs { job.worker.wake(ifChanged: job.trigger()) }
+                if tasks.isEmpty { tasks = jobs.map { job in Task { await self.run(job) } } }
                 report()
-            } while (try? await Task.sleep(for: Self.tick)) != nil
+                return Self.tick
+            }
+            for task in tasks { task.cancel() }
         }
-        for chore in chores { chore.cancel() }
+    }
+
+    private func run(_ job: Job) async {
+        var backoff = Backoff()
+        await job.worker.run {
+            guard !context.isReplaced() else { return Self.tick }
+            guard await job.work() else { return backoff.next(upTo: job.longestPause) }
+            backoff.reset()
+            return job.every
+        }
     }
 
     /// Ends all transfers, unless downloads go on beside a new process.
@@ -176,9 +199,11 @@ final class BucketService: Service, BucketBackend {
         return failure == nil
     }
 
+    var storesToTakeOver: [String] { keeper.foreign.union(storesInUse.map(\.bucket.settings.url)).sorted() }
+
     /// - Returns: the URLs of the stores.
     func takeOver() async throws -> [String] {
-        let urls = keeper.foreign.union(storesInUse.map(\.bucket.settings.url)).sorted()
+        let urls = storesToTakeOver
         for url in urls {
             do {
                 guard let bucket = try await store.located(store.stores[url]),

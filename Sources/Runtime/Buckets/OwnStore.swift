@@ -19,7 +19,6 @@ import Transport
 final class OwnStore: Sendable {
     /// No source can have this name.
     static let cacheName = "_store"
-    private static let key = "store"
     static let filesAtOnce = 4
     /// For this long after wrong or missing bytes, a file's readers are sent elsewhere at once.
     private static let faultPause = Duration.seconds(5)
@@ -56,12 +55,13 @@ final class OwnStore: Sendable {
     private let state: Mutex<State>
 
     init(_ context: BucketContext, _ database: Database) throws {
-        let found = try database.setting(Self.key).flatMap {
+        let found = try database.setting(.store).flatMap {
             try? JSONDecoder().decode(Saved.self, from: Data($0.utf8))
         }
         guard let saved = found ?? (context.remote.storedCount == 0 ? Saved() : nil) else {
             throw SettingsError(
-                sentence: "The database has lost the name of this node's folder in its bucket; restore a backup.")
+                sentence: "The database has lost the name of this node's folder in its bucket; \(StorageError.wayBack)."
+            )
         }
         var buckets = saved.buckets
         if let settings = context.settings.current.store, buckets[settings.url] != nil {
@@ -112,7 +112,7 @@ final class OwnStore: Sendable {
         try await context.writeQueue.perform { [self] database in
             var saved = state.withLock(\.saved)
             change(&saved)
-            try database.set(String(decoding: JSONEncoder().encode(saved), as: UTF8.self), for: Self.key)
+            try database.set(String(decoding: JSONEncoder().encode(saved), as: UTF8.self), for: .store)
             let store = saved.store(in: bucket)
             state.withLock { ($0.saved, $0.stores[bucket.settings.url]) = (saved, store) }
             return store

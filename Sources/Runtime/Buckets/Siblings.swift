@@ -37,7 +37,7 @@ final class Siblings: Sendable {
     private struct State {
         /// Changes with the sources and their keys.
         var ownProofs: [String: Bytes32] = [:]
-        var asked: [NodeID: (pause: Duration, next: ContinuousClock.Instant?)] = [:]
+        var asked: [NodeID: (backoff: Backoff, next: ContinuousClock.Instant?)] = [:]
         var sources: [NodeID: Set<String>] = [:]
         var alive: [ContactCard] = []
         var failedAt: [NodeID: ContinuousClock.Instant] = [:]
@@ -92,8 +92,9 @@ final class Siblings: Sendable {
             let isSettled =
                 (try? learn(result.get(), of: card.nodeID, buckets)) != nil || result == .failure(.refused(status: 400))
             state.withLock {
-                let pause = min($0.asked[card.nodeID].map { $0.pause * 2 } ?? .milliseconds(500), .seconds(3600))
-                $0.asked[card.nodeID] = (pause, isSettled ? nil : .now + pause)
+                var backoff = $0.asked[card.nodeID]?.backoff ?? Backoff(from: .milliseconds(500))
+                let pause = backoff.next(upTo: .seconds(3600))
+                $0.asked[card.nodeID] = (backoff, isSettled ? nil : .now + pause)
             }
         }
         state.withLock { state in state.alive = members.filter { state.sources[$0.nodeID] != nil } }

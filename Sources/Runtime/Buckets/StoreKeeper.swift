@@ -11,8 +11,6 @@ import Synchronization
 /// Decides whether this data directory is the one that may delete in a store. A backup or a copy of it knows the same
 /// objects, but not which of them the node in service still needs. See Sources/Decisions/0061-Stores.md.
 final class StoreKeeper: Sendable {
-    private static let key = "storeKeeper"
-
     private struct Record: Codable {
         /// The inode of the database, which a copy does not have; zero after a restore.
         var home: UInt64
@@ -36,7 +34,9 @@ final class StoreKeeper: Sendable {
         let home =
             stat(DataDirectory(named: context.settings.current.data).databasePath, &facts) == 0 ? facts.st_ino : 1
         let fresh = Record(home: UInt64(home))
-        let found = try database.setting(Self.key).map { try? JSONDecoder().decode(Record.self, from: Data($0.utf8)) }
+        let found = try database.setting(.storeKeeper).map {
+            try? JSONDecoder().decode(Record.self, from: Data($0.utf8))
+        }
         var record = (found ?? fresh) ?? Record(home: 0)
         if record.home != fresh.home {
             record = Record(home: fresh.home, inherited: Set(store.stores.values.map(\.folder)))
@@ -89,6 +89,6 @@ final class StoreKeeper: Sendable {
     }
 
     private static func save(_ record: Record, in database: Database) throws {
-        try database.set(String(decoding: JSONEncoder().encode(record), as: UTF8.self), for: key)
+        try database.set(String(decoding: JSONEncoder().encode(record), as: UTF8.self), for: .storeKeeper)
     }
 }

@@ -1,5 +1,6 @@
 import Allowance
 import Dispatch
+import Operations
 import Overlay
 import Storage
 import Synchronization
@@ -52,7 +53,9 @@ final class DurableWriteQueue: Sendable {
 
     /// Runs `work` with the database on this object's queue. The calling task waits without blocking a thread.
     func perform<Value: Sendable>(_ work: @escaping @Sendable (Database) throws -> Value) async throws -> Value {
-        try await queue.perform { [database] in try work(database) }
+        try await queue.perform { [database, isByOwner = OwnersChange.isUnderWay] in
+            try OwnersChange.$isUnderWay.withValue(isByOwner) { try work(database) }
+        }
     }
 
     /// Waits until everything queued so far is durable, even if the task is cancelled. Returns false if that takes

@@ -43,7 +43,7 @@ struct CertificateUpdates: Service {
             async let issued: Void = renew()
             _ = await (own, issued)
             // This service must not end by itself, since the node would then stop.
-            while (try? await Task.sleep(for: .seconds(86_400))) != nil {}
+            await Worker().run { .seconds(86_400) }
         }
     }
 
@@ -57,7 +57,11 @@ struct CertificateUpdates: Service {
 
     private func followFiles(after read: ReadFiles) async {
         var read = read
-        while settings.tls != nil, (try? await Task.sleep(for: Self.interval)) != nil { await readFiles(&read) }
+        guard settings.tls != nil else { return }
+        await Worker().run(after: Self.interval) {
+            await readFiles(&read)
+            return Self.interval
+        }
     }
 
     private func readFiles(_ read: inout ReadFiles) async {
@@ -155,7 +159,7 @@ struct CertificateUpdates: Service {
         var earlier: (hosts: [CertificateSubject], until: ContinuousClock.Instant, beside: CertificateSubject?) = (
             [], .now, nil
         )
-        repeat {
+        await Worker().run {
             if earlier.until <= .now || earlier.beside != ownHost {
                 earlier = ([], .now + Self.earlierHosts.checkedEvery, ownHost)
                 for host in requests.folder.subjects().filter({ hosts(for: .earlier($0)) != nil }).prefix(
@@ -185,7 +189,8 @@ struct CertificateUpdates: Service {
                 await renew(&renewal, for: purpose)
                 renewals[purpose] = renewal
             }
-        } while (try? await Task.sleep(for: Self.interval)) != nil
+            return Self.interval
+        }
     }
 
     private func renew(_ renewal: inout CertificateRenewal, for purpose: CertificatesInUse.Purpose) async {

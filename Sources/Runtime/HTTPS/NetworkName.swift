@@ -11,10 +11,6 @@ import Transport
 /// The host name that several members share (`Settings.networkName`). Also records which members answer at the name's
 /// addresses.
 final class NetworkName: Sendable {
-    /// The key of a setting that is stored from when the node has left a network, or has found a stranger at the name, until
-    /// all addresses of the name are those of members.
-    static let doubtKey = "name.isDoubtful"
-
     let host: String
     private let isDoubtful: Atomic<Bool>
     private let writeQueue: DurableWriteQueue
@@ -61,7 +57,9 @@ final class NetworkName: Sendable {
         isDoubtful.store(after, ordering: .relaxed)
         check.isForeign = after ? true : nil
         report = check
-        if after != before { try? await writeQueue.perform { try $0.set(after ? "yes" : nil, for: Self.doubtKey) } }
+        if after != before {
+            try? await writeQueue.perform { try $0.set(after ? "yes" : nil, for: .doubtfulNetworkName) }
+        }
         return check
     }
 

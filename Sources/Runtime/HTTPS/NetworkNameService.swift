@@ -18,7 +18,7 @@ struct NetworkNameService: Service {
     let ports: ExtraPorts
     let mark: OwnRequestToken
     let alerts: ActiveAlerts
-    let timer: CheckTimer
+    let worker: Worker
     let allowance: LockedAllowance
 
     private static let firstPause = Duration.seconds(5)
@@ -50,7 +50,7 @@ struct NetworkNameService: Service {
     private func answerForName() async {
         var server: NameServer?
         var addresses: Set<IPAddress> = []
-        repeat {
+        await Worker().run {
             let current = AdvertisedAddresses.interfaceAddresses()
             if addresses != Set(current) {
                 await server?.close()
@@ -61,8 +61,9 @@ struct NetworkNameService: Service {
                 }
                 addresses = Set(current)
             }
-            if await !name.refresh() { await timer.hasten(within: .zero) }
-        } while (try? await Task.sleep(for: Self.refreshPause)) != nil
+            if await !name.refresh() { worker.wake() }
+            return Self.refreshPause
+        }
         await server?.close()
     }
 
@@ -70,7 +71,7 @@ struct NetworkNameService: Service {
         var pause = Self.firstPause
         // The time since which the name has had fewer than two addresses in the DNS.
         var fewSince: ContinuousClock.Instant?
-        while await timer.next(after: pause) != nil {
+        await worker.run(after: pause) {
             let obstacle = await ports.openKept()
             if let found = await check() {
                 let report = await name.note(found)
@@ -84,7 +85,7 @@ struct NetworkNameService: Service {
                 let next = pause == Self.longPause ? Self.firstPause : min(pause * 2, Self.troubledPause)
                 pause = advice.isInOrder ? Self.longPause : next
             }
-            timer.checked()
+            return pause
         }
     }
 

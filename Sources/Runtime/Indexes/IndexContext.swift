@@ -1,3 +1,4 @@
+import Dispatch
 import Indexes
 import Library
 import Membership
@@ -13,7 +14,10 @@ final class IndexContext: Sendable {
     static let sizeLimit = ByteCount.megabytes(400)
 
     let identity: Identity
+    let key: RecoveryKey
     let store: IndexStore
+    /// For work with the whole vault.
+    let building = DispatchQueue(label: "potluck.vault", qos: .utility)
     let sender: IndexSender
     let changes: ChangeCounts
     let library: Library
@@ -27,7 +31,7 @@ final class IndexContext: Sendable {
     let alerts: ActiveAlerts
     /// The network's name.
     let host: String?
-    private let pointers: Mutex<[IndexPointer.Key: IndexPointer]>
+    private let pointers: Mutex<[IndexPointer.Key: KeptVersions]>
     private let followedLosses = Mutex(0)
     private let problems = Mutex<[IndexPointer.Kind: String]>([:])
 
@@ -35,20 +39,27 @@ final class IndexContext: Sendable {
         (identity, store, library, self.client) = (runner.identity, runner.indexes, runner.library, client)
         (inbox, statementVerifier, writeQueue) = (runner.inbox, runner.statementVerifier, runner.writeQueue)
         (allowance, settings, folder, alerts) = (runner.allowance, runner.limits, runner.folder, runner.alerts)
-        (sender, changes) = (IndexSender(store, client: client), try ChangeCounts(in: runner.database))
+        (sender, key) = (IndexSender(store, client: client), RecoveryKey(seed: identity.signingSecret))
+        changes = try ChangeCounts(in: runner.database) { OwnersChange.isUnderWay }
         host = runner.settings.networkName?.lowercased()
         try? store.removeAll { $1 == nil }
-        pointers = Mutex(Dictionary(uniqueKeysWithValues: ((try? store.pointers()) ?? []).map { ($0.key, $0) }))
+        pointers = Mutex(
+            Dictionary(
+                uniqueKeysWithValues: ((try? store.allVersions()) ?? []).map { ($0.current.key, $0.withoutEarlier) }))
     }
 
     var own: NodeID { identity.nodeID }
     /// Whether another copy of this node runs. It may have given members its indexes, so these are made again.
     var hasTwin: Bool { allowance.isSuspended(for: .twin) }
     /// The indexes that are complete here.
-    var held: [IndexPointer.Key: IndexPointer] { pointers.withLock(\.self) }
+    var versions: [IndexPointer.Key: KeptVersions] { pointers.withLock(\.self) }
+    /// Their current versions.
+    var held: [IndexPointer.Key: IndexPointer] { versions.mapValues(\.current) }
 
-    func noteHeld(_ pointer: IndexPointer) {
-        pointers.withLock { if $0[pointer.key].map({ $0.time < pointer.time }) ?? true { $0[pointer.key] = pointer } }
+    /// Call this within `store.perform`.
+    func noteChange(of key: IndexPointer.Key) throws {
+        let versions = try store.versions(of: key)?.withoutEarlier
+        pointers.withLock { $0[key] = versions }
     }
 
     /// How often the store has been made anew, as far as `held` shows that.
@@ -79,8 +90,10 @@ final class IndexContext: Sendable {
         let pointer = identity.sign(
             IndexPointer(key, time: times.reduce(SystemClock.wallTime, max), root: root, size: size, note: note)
         ).value
-        guard case .complete = try await store.perform({ try $0.take(pointer) }) else { throw CancellationError() }
-        noteHeld(pointer)
+        try await store.perform { [self] in
+            guard try $0.adopt(pointer).isEmpty else { throw CancellationError() }
+            try noteChange(of: key)
+        }
         return pointer
     }
 
@@ -109,45 +122,5 @@ final class IndexContext: Sendable {
                 ? nil : error.map { "This node cannot \(what), and keeps trying: \($0)" }
             alerts.update(.indexes, problems.isEmpty ? nil : problems.values.sorted().joined(separator: " "))
         }
-    }
-}
-
-/// Decides when an index is made again. That reads all its records, so it waits for a burst of changes to end, and rests
-/// after it has taken long.
-struct RebuildTimer {
-    /// While a large folder is posted, each version would replace most blocks. So after a large change, the next version waits
-    /// for a longer pause.
-    private static let afterLargeChange = (pause: Duration.seconds(10), longestWait: Duration.seconds(900))
-
-    var wasLarge = false
-    private let longestWait: Duration
-    private let rests: ClosedRange<Duration>
-    private var seen = 0
-    private var seenAt = ContinuousClock.now
-    private var built: Int?
-    private var restsUntil = ContinuousClock.now
-    private var waitsSince: ContinuousClock.Instant?
-
-    init(waitingAtMost longestWait: Duration, resting rests: ClosedRange<Duration>) {
-        (self.longestWait, self.rests) = (longestWait, rests)
-    }
-
-    /// - Parameter changes: differs after each change.
-    mutating func isDue(after changes: Int) -> Bool {
-        let isQuiet = exchange(&seen, with: changes) == changes
-        if !isQuiet { seenAt = .now }
-        guard built != changes else { return false }
-        let since = waitsSince ?? .now
-        waitsSince = since
-        let (pause, longest) = wasLarge ? Self.afterLargeChange : (.zero, longestWait)
-        return restsUntil <= .now && (isQuiet && .now - seenAt >= pause || built == nil || .now - since >= longest)
-    }
-
-    mutating func force() { built = nil }
-
-    /// - Parameter changes: nil after a failure.
-    mutating func note(built changes: Int?, since start: ContinuousClock.Instant) {
-        let rest = changes == nil ? .seconds(10) : min(max((.now - start) * 10, rests.lowerBound), rests.upperBound)
-        (built, waitsSince, restsUntil) = (changes, nil, .now + rest)
     }
 }

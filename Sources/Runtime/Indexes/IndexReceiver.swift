@@ -2,6 +2,7 @@ import Edge
 import Indexes
 import Library
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Storage
@@ -16,9 +17,17 @@ final class IndexReceiver: IndexBackend {
     private static let fetchesPerHour: Int64 = 3
 
     private let context: IndexContext
+    private let catchUp: CatchUpService
+    private let moves: MoveDesk
     private let fetched = Mutex<(since: ContinuousClock.Instant, bytes: [NodeID: ByteCount])>((.now, [:]))
 
-    init(_ context: IndexContext) { self.context = context }
+    init(_ catchUp: CatchUpService, moves: MoveDesk) {
+        (context, self.catchUp, self.moves) = (catchUp.context, catchUp, moves)
+    }
+
+    func knowsOfVault(of node: NodeID) -> Bool {
+        context.versions[IndexPointer.Key(.vault, of: node)] != nil || !earlierFellows(of: node).isEmpty
+    }
 
     func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8] {
         do {
@@ -37,20 +46,24 @@ final class IndexReceiver: IndexBackend {
     private func take(_ offer: IndexOffer, from sender: NodeID) async throws -> IndexReceipt {
         let (pointer, names) = (try context.statementVerifier.verify(offer.pointer).value, context.library.names)
         let (key, own) = (pointer.key, context.own)
-        if let versions = offer.greeting { context.sender.noteStart(of: sender, with: versions) }
+        if let versions = offer.greeting {
+            context.sender.noteStart(of: sender, with: versions)
+            catchUp.handle(.heard(.member(sender)))
+        }
+        if key == IndexPointer.Key(.vault, of: own) { catchUp.handle(.doubted(.member(sender))) }
         let isWanted =
             key.kind == .vault ? key.publisher == sender : context.host.map { pointer.note == Array($0.utf8) } == true
         guard isWanted, key.publisher != own, let membership = await context.inbox.ask({ $0.membership }),
             context.isMember(key.publisher, in: membership)
         else { return .unwanted }
-        let receipt = try await context.store.perform { [room = room(for: key.kind)] store in
-            let receipt = try store.take(pointer, blocks: offer.blocks, room: room, beside: own)
+        return try await context.store.perform { [context, room = room(for: key.kind)] store in
+            let receipt = try store.take(
+                pointer, blocks: offer.blocks, room: room, beside: own, at: SystemClock.wallTime)
+            try context.noteChange(of: key)
             guard key.kind == .names, case .complete = receipt else { return receipt }
             names.reload(key.publisher)
             return .complete(taken: names.taken(from: key.publisher))
         }
-        if case .complete = receipt { context.noteHeld(pointer) }
-        return receipt
     }
 
     /// A fifth of the setting `disk`. Vaults leave a quarter of that for names, which readers depend on.
@@ -60,19 +73,39 @@ final class IndexReceiver: IndexBackend {
         return (kind == .vault ? all.percent(75) : all, min(all / 2, IndexContext.sizeLimit))
     }
 
+    private func referrals(for member: NodeID) async -> [VaultAnswer.Referral] {
+        guard let membership = await context.inbox.ask({ $0.membership }) else { return [] }
+        // A node that has died before a merge has chosen its holders among the members of that time.
+        let (all, fellows) = ([membership.own] + membership.members, earlierFellows(of: member))
+        let earlier = context.ranked(forVaultOf: member, among: all.filter { fellows.contains($0.id) }).prefix(
+            VaultAnswer.referralLimit / 2)
+        let present = context.statementVerifier.isAdmitted(member) ? context.ranked(forVaultOf: member, among: all) : []
+        return (earlier + present.filter { !earlier.map(\.id).contains($0.id) }).prefix(VaultAnswer.referralLimit).map {
+            VaultAnswer.Referral($0.id, at: $0.card.value.url)
+        }
+    }
+
+    /// The members of the networks that have moved without the node.
+    private func earlierFellows(of node: NodeID) -> Set<NodeID> {
+        let networks = moves.earlier.filter {
+            !$0.isOver && ($0.founder == node || $0.leftBehind.contains { $0.node.id == node })
+        }
+        return Set(networks.flatMap(\.members).map(\.node.id))
+    }
+
     private func answer(_ request: VaultRequest, of member: NodeID) async throws -> VaultAnswer {
         let key = IndexPointer.Key(.vault, of: member)
         var answer = VaultAnswer(of: context.own)
-        let pointer = try await context.store.perform { try $0.pointer(of: key) }
+        let versions = try await context.store.perform { try $0.versions(of: key) }
         switch request {
         case .pointer(let withReferrals):
-            answer.pointer = pointer
-            guard withReferrals, let membership = await context.inbox.ask({ $0.membership }) else { break }
-            answer.referrals = context.ranked(forVaultOf: member, among: [membership.own] + membership.members).map {
-                VaultAnswer.Referral($0.id, at: $0.card.value.url)
-            }
+            answer.pointer = versions?.current
+            if withReferrals { answer.referrals = await referrals(for: member) }
+        case .versions(let withReferrals, let withEarlier):
+            answer.versions = withEarlier ? versions : versions?.withoutEarlier
+            if withReferrals { answer.referrals = await referrals(for: member) }
         case .blocks(let ids):
-            guard pointer != nil else { break }
+            guard versions != nil else { break }
             answer.blocks = try await context.store.perform { try $0.blocks(ids, of: key) }
         }
         let total = fetched.withLock { [size = ByteCount(2000 + answer.wireCount)] fetched in
@@ -80,7 +113,7 @@ final class IndexReceiver: IndexBackend {
             fetched.bytes[member, default: .zero] += size
             return fetched.bytes[member] ?? size
         }
-        guard total <= (pointer?.size ?? .zero) * Self.fetchesPerHour + .megabytes(2) else {
+        guard total <= (versions?.all.map(\.size).max() ?? .zero) * Self.fetchesPerHour + .megabytes(2) else {
             throw HTTPError(.tooManyRequests, "Your node has asked for its vault too often in this hour.")
         }
         return answer

@@ -14,6 +14,7 @@ final class IndexSender: Sendable {
         /// It has the version of this time.
         case has(WallTime, taken: [String])
         case superseded(by: WallTime)
+        case diverged(LineageEntry)
         /// It is too old, does not want the index, or has no room for it.
         case declined
         case failing
@@ -41,6 +42,7 @@ final class IndexSender: Sendable {
         var outcome = Outcome.unknown
         var offered = WallTime(milliseconds: 0)
         var failures = 0
+        var backoff = Backoff()
         var endedAt = ContinuousClock.now
     }
 
@@ -70,7 +72,8 @@ final class IndexSender: Sendable {
         let member = card.nodeID
         return state.withLock { state in
             var delivery = state.deliveries[member]?[pointer.key] ?? Delivery(card: card.version)
-            guard state.tasks[member] == nil, delivery.card != card.version || isDue(delivery, pointer) else {
+            guard state.tasks[member] == nil, delivery.card != card.version || isDue(delivery, pointer, at: member)
+            else {
                 return delivery.outcome
             }
             let isFollowing = if case .has(let time, _) = delivery.outcome { time < pointer.time } else { false }
@@ -123,18 +126,16 @@ final class IndexSender: Sendable {
 
     func cancel() { for task in state.withLock(\.tasks).values { task.cancel() } }
 
-    private func isDue(_ delivery: Delivery, _ pointer: IndexPointer) -> Bool {
+    private func isDue(_ delivery: Delivery, _ pointer: IndexPointer, at member: NodeID) -> Bool {
         let (waited, isNew) = (ContinuousClock.now - delivery.endedAt, delivery.offered != pointer.time)
         if delivery.failures > 0 {
-            let pause = min(
-                .milliseconds(500 << min(delivery.failures, 12)), isNew ? Self.pauseBeforeNew : Self.longestPause)
-            return waited >= pause
+            return waited >= delivery.backoff.pause || isNew && waited >= Self.pauseBeforeNew
         }
         switch delivery.outcome {
         case .unknown, .failing: return true
         case .has: return isNew || pointer.key.kind == .vault && waited >= Self.recheck
-        case .superseded: return isNew
-        case .declined: return waited >= Self.recheck
+        case .superseded, .diverged: return isNew
+        case .declined: return isNew && pointer.key.publisher == member || waited >= Self.recheck
         }
     }
 
@@ -144,6 +145,7 @@ final class IndexSender: Sendable {
             if outcome != .failing { state.greeted[key.kind, default: []].insert(member) }
             guard var delivery = state.deliveries[member]?[key] else { return }
             (delivery.failures, delivery.endedAt) = (outcome == .failing ? delivery.failures + 1 : 0, .now)
+            if outcome == .failing { delivery.backoff.next(upTo: Self.longestPause) } else { delivery.backoff.reset() }
             if outcome != .failing || delivery.failures >= Self.attemptLimit { delivery.outcome = outcome }
             state.deliveries[member]?[key] = delivery
         }
@@ -180,6 +182,7 @@ final class IndexSender: Sendable {
             case .complete(let taken): return .has(offer.pointer.time, taken: taken)
             case .superseded(let later):
                 return later.key == offer.pointer.key && later.isSigned ? .superseded(by: later.time) : .declined
+            case .diverged(let entry): return .diverged(entry)
             case .unwanted, .noRoom: return .declined
             case .missing(let ids) where !ids.isEmpty: (wanted, offer.greeting) = (ids, nil)
             case .missing, nil: return .failing

@@ -20,7 +20,6 @@ final class NameService: Service {
     private static let receiverLimit = 32
     /// How long a change may take before the operator is told.
     private static let patience = Duration.seconds(10)
-    private static let sinceKey = "owner.names"
     /// About what a small change costs for each member, and how many that readers cause may come at once.
     private static let lazyChanges = (cost: ByteCount(15_000), burst: 20)
 
@@ -32,28 +31,29 @@ final class NameService: Service {
     }
 
     private struct Progress {
-        var timer = RebuildTimer(waitingAtMost: .seconds(2), resting: .zero ... .seconds(3))
+        var schedule = RebuildSchedule(waitingAtMost: .seconds(2), resting: .zero ... .seconds(3))
         var pointer: IndexPointer?
         var new: [IndexBlock.ID] = []
         /// The latest time of a version that only members have.
         var superseded = WallTime(milliseconds: 0)
         /// The count of the changes that readers have caused, as far as they are followed.
         var sourceChanges = 0
-        var nextLazy = ContinuousClock.now - .seconds(86_400)
+        var nextLazy = Instant.zero - .seconds(86_400)
         var hasTwin = false
         /// Since when a node at the name's addresses has lacked the newest version.
-        var behindSince: ContinuousClock.Instant?
+        var behindSince: Instant?
         var loaded: [NodeID: Bool] = [:]
     }
 
     private let context: IndexContext
     private let name: NetworkName
-    private let vault: VaultService
+    private let catchUp: CatchUpService
+    private let worker = Worker()
     private let shown = Mutex(NamesView())
     private let building = DispatchQueue(label: "potluck.names", qos: .utility)
 
-    init(_ context: IndexContext, name: NetworkName, vault: VaultService, host: any NameHost) {
-        (self.context, self.name, self.vault) = (context, name, vault)
+    init(_ context: IndexContext, name: NetworkName, catchUp: CatchUpService, host: any NameHost) {
+        (self.context, self.name, self.catchUp) = (context, name, catchUp)
         context.library.names.attach(context.store, at: name.host, host)
         for key in context.held.keys where key.kind == .names {
             context.library.names.reload(
@@ -71,15 +71,16 @@ final class NameService: Service {
     func run() async throws {
         await cancelWhenGracefulShutdown { [self] in
             var progress = Progress()
-            repeat {
+            await worker.run {
                 guard let (membership, denials) = await context.inbox.ask({ ($0.membership, $0.catalogue.denials) })
-                else { continue }
+                else { return Self.tick }
                 await follow(membership, denials, &progress)
-                guard vault.mayPublish else { continue }
+                guard catchUp.current.gate == .open, !catchUp.current.state.isRestored else { return Self.tick }
                 let receivers = receivers(among: membership)
                 await rebuildIfDue(&progress, for: receivers.count)
                 offer(to: receivers, &progress, membership)
-            } while (try? await Task.sleep(for: Self.tick)) != nil
+                return Self.tick
+            }
         }
         context.library.names.detach()
     }
@@ -109,17 +110,18 @@ final class NameService: Service {
 
     private func rebuildIfDue(_ progress: inout Progress, for receivers: Int) async {
         // Readers of sources may cause a hundredth of the share.
-        let isLazy = progress.nextLazy <= .now && progress.sourceChanges != context.changes.sources
+        let isLazy = progress.nextLazy <= worker.now && progress.sourceChanges != context.changes.sources
         if isLazy { progress.sourceChanges = context.changes.sources }
         var hasher = Hasher()
         hasher.combine([context.changes.published, context.losses, progress.sourceChanges])
         hasher.combine(context.library.sources.settings.mapValues { $0.embed == nil })
         hasher.combine(context.statementVerifier.founder)
+        hasher.combine(catchUp.current.state.term)
         if exchange(&progress.hasTwin, with: context.hasTwin) != progress.hasTwin {
             progress.superseded = max(progress.superseded, progress.pointer?.time ?? progress.superseded)
-            progress.timer.force()
+            progress.schedule.force()
         }
-        let (changes, start) = (hasher.finalize(), ContinuousClock.now)
+        let (changes, start) = (hasher.finalize(), worker.now)
         if isLazy {
             let share = max(context.settings.current.share, .megabytes(1))
             let pause =
@@ -127,25 +129,28 @@ final class NameService: Service {
             progress.nextLazy = max(progress.nextLazy, start - pause * Self.lazyChanges.burst) + pause
             progress.nextLazy = max(progress.nextLazy, start + .seconds(5))
         }
-        guard progress.timer.isDue(after: changes) else { return }
+        guard progress.schedule.isDue(after: changes, at: start) else { return }
         do {
             try await rebuild(&progress)
             context.report(nil, making: .names)
-            progress.timer.note(built: changes, since: start)
+            progress.schedule.note(built: changes, from: start, until: worker.now)
         } catch {
             context.report(error, making: .names)
-            progress.timer.note(built: nil, since: start)
+            progress.schedule.note(built: nil, from: start, until: worker.now)
         }
     }
 
     private func rebuild(_ progress: inout Progress) async throws {
         let (key, own) = (IndexPointer.Key(.names, of: context.own), context.own)
-        // This also waits for the transactions that have been counted.
-        let saved = try await context.writeQueue.perform { try $0.setting(Self.sinceKey) }
+        let lineage = LineageEntry(try await catchUp.save().lineage, context.key)
+        let saved = try await context.writeQueue.perform { try $0.setting(.nameSeniority) }
         let (content, names) = (try await context.library.ownNames(), context.library.names)
         let since = try await seniority(of: content, after: saved)
         let (root, size, new) = try await building.perform { [store = context.store] in
-            try store.build(key) { try content.write(since: since, into: &$0) }
+            try store.build(key) {
+                try content.write(since: since, into: &$0)
+                try $0.add(lineage.wireBytes, at: LineageEntry.key)
+            }
         }
         let note = Array(name.host.lowercased().utf8)
         if let last = context.held[key], last.root == root, last.note == note, new.isEmpty,
@@ -171,7 +176,7 @@ final class NameService: Service {
         }
         if next != earlier {
             let text = String(decoding: try JSONEncoder().encode(next), as: UTF8.self)
-            try await context.writeQueue.perform { try $0.set(text, for: Self.sinceKey) }
+            try await context.writeQueue.perform { try $0.set(text, for: .nameSeniority) }
         }
         return next.milliseconds.mapValues(WallTime.init(milliseconds:))
     }
@@ -188,9 +193,12 @@ final class NameService: Service {
         let versions = Dictionary(others.map { ($0.key.publisher.short, $0.time) }, uniquingKeysWith: min)
         let isAway = others.map { membership[$0.key.publisher].map { !$0.isPresent || $0.hasStopped } ?? true }
         var (view, behind) = (NamesView(), [NodeReference]())
+        let isInService = catchUp.current.isInService
         for member in receivers {
             let card = member.card.value
-            let outcome = context.sender.deliver(pointer, new: progress.new, greeting: versions, to: card)
+            let outcome =
+                isInService
+                ? context.sender.deliver(pointer, new: progress.new, greeting: versions, to: card) : .unknown
             let isCurrent = if case .has(pointer.time, _) = outcome { true } else { outcome == .declined }
             if !isCurrent, answering.contains(member.id), !member.hasStopped {
                 behind.append(NodeReference(id: member.id, name: card.name))
@@ -204,14 +212,16 @@ final class NameService: Service {
                 }
             case .superseded(let time) where time >= pointer.time && time > progress.superseded:
                 progress.superseded = time
-                progress.timer.force()
+                progress.schedule.force()
+            case .diverged(let entry):
+                if entry.isMade(with: context.key) { catchUp.handle(.namesDiverged(entry.lineage)) }
             case .declined where answering.contains(member.id):
                 view.notAnswering.append(NodeReference(id: member.id, name: card.name))
             case .unknown, .superseded, .declined, .failing: break
             }
         }
-        progress.behindSince = behind.isEmpty ? nil : progress.behindSince ?? .now
-        if progress.behindSince.map({ .now - $0 > Self.patience }) == true { view.behind = behind }
+        progress.behindSince = behind.isEmpty ? nil : progress.behindSince ?? worker.now
+        if progress.behindSince.map({ worker.now - $0 > Self.patience }) == true { view.behind = behind }
         shown.withLock { $0 = view }
     }
 }

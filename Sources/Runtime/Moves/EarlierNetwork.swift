@@ -6,8 +6,6 @@ import Storage
 
 /// A network with which this node has moved into another one.
 struct EarlierNetwork: Codable, Equatable, Sendable {
-    /// It stays when the node leaves, since private files are still confined to these members.
-    static let key = "left.moves"
     /// Beyond this many, the earliest is forgotten.
     static let limit = 16
     /// After this time, a member that has not followed needs an invite, like any member that was away for so long.
@@ -46,13 +44,15 @@ struct EarlierNetwork: Codable, Equatable, Sendable {
         !isOver && now - movedAt < Self.patience && members.contains { $0.node.id == node }
     }
 
-    static func all(in database: Database) throws -> [EarlierNetwork] { try database.setting(decoding: key) ?? [] }
+    static func all(in database: Database) throws -> [EarlierNetwork] {
+        try database.setting(decoding: .earlierNetworks) ?? []
+    }
 
     static func noteLeaving(in database: Database) throws {
         var all = try all(in: database)
         guard !all.isEmpty else { return }
         for index in all.indices { all[index].isOver = true }
-        try database.set(encoding: all, for: key)
+        try database.set(encoding: all, for: .earlierNetworks)
     }
 }
 

@@ -102,7 +102,7 @@ struct Follower: Sendable {
                 case .success = await ask([inviter], among: membership)[0],
                 !hasGone(inviter)
             else { break }
-            try await Task.sleep(for: .milliseconds(250))
+            try await desk.worker.pause(for: .milliseconds(250))
         }
         func rank(_ member: Member) -> Int { member.id == inviter?.id ? 0 : member.id == vote.destination ? 1 : 2 }
         var failure: (any Error)?

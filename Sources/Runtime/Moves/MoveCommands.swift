@@ -62,7 +62,7 @@ struct MoveCommands: MoveOperations {
             return MoveReport(sentences + consequencesOfMerge(membership), members: await outlooks(membership))
         }
         try await follower.change.merge(with: invite)
-        desk.timer.wake()
+        desk.worker.wake()
         return await outcome()
     }
 
@@ -179,7 +179,7 @@ struct MoveCommands: MoveOperations {
         try await desk.keep([joiner.card.identity.sign(draft).value])
         await follower.ask(told.filter(\.isPresent), among: membership, hasNews: true)
         desk.state.withLock { _ = $0.informants.insert(desk.own) }
-        desk.timer.wake()
+        desk.worker.wake()
     }
 
     private func outlooks(_ membership: MembershipProtocol) async -> [MoveReport.Member] {

@@ -10,7 +10,6 @@ import Transport
 
 /// Keeps the votes about moving and the earlier networks, and answers other nodes' questions about them.
 final class MoveDesk: MoveBackend {
-    static let votesKey = "network.votes"
     /// For so long after the last sign of a move, readers wait for a holder.
     private static let settlingTime = Duration.seconds(20)
 
@@ -31,7 +30,7 @@ final class MoveDesk: MoveBackend {
 
     let own: NodeID
     let follows: Bool
-    let timer = CheckTimer(shortest: .milliseconds(50))
+    let worker = Worker(spacing: .milliseconds(50))
     let state: Mutex<State>
     private let inbox: Inbox
     private let currentNetwork: CurrentNetwork
@@ -44,7 +43,7 @@ final class MoveDesk: MoveBackend {
     init(of runner: NodeRunner) throws {
         (own, follows, inbox) = (runner.identity.nodeID, runner.settings.followsBans, runner.inbox)
         (currentNetwork, verifier, writeQueue) = (runner.currentNetwork, runner.statementVerifier, runner.writeQueue)
-        let votes: [String] = try runner.database.setting(decoding: Self.votesKey) ?? []
+        let votes: [String] = try runner.database.setting(decoding: .votes) ?? []
         let earlier = try EarlierNetwork.all(in: runner.database)
         state = Mutex(
             State(
@@ -56,6 +55,8 @@ final class MoveDesk: MoveBackend {
     var network: NodeID { currentNetwork.membership.founder }
     var votes: [MoveVote] { state.withLock(\.votes).filter { [network] in $0.network == network } }
     var earlier: [EarlierNetwork] { state.withLock(\.earlier) }
+    /// Whether this node has come into its network together with an earlier one.
+    var hasMoved: Bool { earlier.last?.isOver == false }
     var isSettling: Bool { state.withLock { $0.isUnsure || .now < $0.settlesAt } }
 
     func beginSettling() { state.withLock { $0.settlesAt = .now + Self.settlingTime } }
@@ -93,7 +94,7 @@ final class MoveDesk: MoveBackend {
                 $0.max { $0.version < $1.version }
             }
             .sorted { $0.voter < $1.voter }
-            try database.set(encoding: latest.map(\.text), for: Self.votesKey)
+            try database.set(encoding: latest.map(\.text), for: .votes)
             state.withLock { $0.votes = latest }
         }
     }
@@ -103,7 +104,7 @@ final class MoveDesk: MoveBackend {
             var all = earlier
             guard let last = all.indices.last else { return }
             change(&all[last])
-            try database.set(encoding: all, for: EarlierNetwork.key)
+            try database.set(encoding: all, for: .earlierNetworks)
             state.withLock { $0.earlier = all }
         }
     }
@@ -124,7 +125,7 @@ final class MoveDesk: MoveBackend {
             told = votes
             if question.hasNews {
                 state.withLock { _ = $0.informants.insert(signer) }
-                timer.wake()
+                worker.wake()
             }
         } else if let index = earlier.lastIndex(where: { $0.founder == question.network }),
             earlier[index].admits(signer, at: SystemClock.wallTime)

@@ -1,4 +1,5 @@
 import Catalogue
+import Library
 import Logging
 import Membership
 import Operations
@@ -15,26 +16,13 @@ struct MoveService: Service {
     private var desk: MoveDesk { follower.change.desk }
     private var joiner: Joiner { follower.change.joiner }
 
-    /// Pauses that grow while something stays as it is.
-    private struct Backoff {
-        private var pause = Duration.zero
-        private var due = ContinuousClock.now
-
-        mutating func isDue(atLeastEvery longest: Duration) -> Bool {
-            guard due <= .now else { return false }
-            pause = min(max(pause * 2, .seconds(2)), longest)
-            due = .now + pause
-            return true
-        }
-    }
-
     /// What this run of the node has done in one network.
     private struct Progress {
         let network: NodeID
         let began = ContinuousClock.now
-        var asking = Backoff()
-        var calling = Backoff()
-        var telling = Backoff()
+        var asking = Backoff(from: .seconds(2))
+        var calling = Backoff(from: .seconds(2))
+        var telling = Backoff(from: .seconds(2))
         /// The members that were present when the pauses last began anew.
         var present = 0
         var isMoveExpected = false
@@ -45,14 +33,16 @@ struct MoveService: Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            var (progress, pause) = (Progress(network: desk.network), Duration.seconds(1))
-            while await desk.timer.next(after: pause) != nil {
+            var progress = Progress(network: desk.network)
+            await desk.worker.run(
+                "record the move of its network", in: joiner.library.background, after: .seconds(1),
+                retryingWithin: .seconds(3)
+            ) {
                 await watch(&progress)
                 desk.state.withLock { $0.isUnsure = false }
                 if progress.network != desk.network { progress = Progress(network: desk.network) }
-                await finish(&progress)
-                pause = desk.isSettling ? .milliseconds(500) : .seconds(3)
-                desk.timer.checked()
+                try await finish(&progress)
+                return desk.isSettling ? .milliseconds(500) : .seconds(3)
             }
         }
     }
@@ -70,9 +60,10 @@ struct MoveService: Service {
         guard let signs else { return }
         let isWorried = signs.isWorrying || progress.isMoveExpected || desk.state.withLock { $0.obstacle != nil }
         if !isWorried || signs.present < progress.present / 2 + progress.present % 2 {
-            (progress.asking, progress.present) = (Backoff(), signs.present)
+            progress.asking.reset()
+            progress.present = signs.present
         }
-        let isDue = isWorried && progress.asking.isDue(atLeastEvery: .seconds(6 * 3600))
+        let isDue = isWorried && progress.asking.takeTurn(atLeastEvery: .seconds(6 * 3600), at: desk.worker.now)
         guard isDue || !informants.isEmpty, let membership = await joiner.inbox.ask({ $0.membership }) else { return }
         let (fellows, founder) = (membership.fellows, membership.rules.founder)
         let chosen = informants.union(
@@ -89,7 +80,7 @@ struct MoveService: Service {
 
     // MARK: After a move
 
-    private func finish(_ progress: inout Progress) async {
+    private func finish(_ progress: inout Progress) async throws {
         guard let last = desk.earlier.last, !last.isOver else { return }
         let age = SystemClock.wallTime - last.movedAt
         if last.isLeader, age < .seconds(90 * 86_400) { await lead(last, isRecent: age < .seconds(600), &progress) }
@@ -105,7 +96,7 @@ struct MoveService: Service {
             } catch {
                 follower.change.logger.error("The list “\(name)” of the earlier members was not saved: \(error)")
             }
-            try? await desk.changeLatest { $0.missingList = nil }
+            try await desk.changeLatest { $0.missingList = nil }
         }
         let behind = last.leftBehind.map(\.node.id)
         guard !behind.isEmpty,
@@ -115,7 +106,7 @@ struct MoveService: Service {
                 return arrived
             }), !arrived.isEmpty
         else { return }
-        try? await desk.changeLatest { network in
+        try await desk.changeLatest { network in
             for index in network.members.indices where arrived.contains(network.members[index].node.id) {
                 network.members[index].hasFollowed = true
             }
@@ -126,12 +117,13 @@ struct MoveService: Service {
     private func lead(_ last: EarlierNetwork, isRecent: Bool, _ progress: inout Progress) async {
         let (behind, client) = (last.leftBehind, joiner.client)
         guard !behind.isEmpty || isRecent else { return }
-        if progress.calling.isDue(atLeastEvery: .seconds(6 * 3600)) {
+        if progress.calling.takeTurn(atLeastEvery: .seconds(6 * 3600), at: desk.worker.now) {
             let question = MoveQuestion(about: last.founder, hasNews: true)
             // The answers do not matter, and those who are away would make this service wait.
             Task { await behind.mapConcurrently { await client.ask(question, of: $0.node.id, at: $0.url) } }
         }
-        guard last.isMerge, desk.isSettling || progress.telling.isDue(atLeastEvery: .seconds(600)),
+        guard last.isMerge,
+            desk.isSettling || progress.telling.takeTurn(atLeastEvery: .seconds(600), at: desk.worker.now),
             let members = await joiner.inbox.ask({ $0.membership.members.filter { $0.condition == .alive } })
         else { return }
         let circle = Set(last.members.map(\.node.id))

@@ -66,7 +66,7 @@ struct NetworkChange: Sendable {
         let (formerly, members) = (desk.earlier, record.members.map(\.node.id))
         let earlier = Array((formerly + [record]).suffix(EarlierNetwork.limit))
         entry.settings = [
-            EarlierNetwork.key: try Database.text(of: earlier), MoveDesk.votesKey: nil, CertificateTerms.key: nil,
+            .earlierNetworks: try Database.text(of: earlier), .votes: nil, .certificateTerms: nil,
         ]
         entry.statements = bans(in: old, for: network, areForAll: isMerge || leads, at: now)
         if leads {
@@ -111,6 +111,6 @@ struct NetworkChange: Sendable {
             deputies: old.rules.deputies.filter { $0 != identity.nodeID },
             at: now)
         entry.statements += charter.map { [identity.sign($0).part(NetworkStatement.charter)] } ?? []
-        entry.settings[NodeRunner.signedSetting] = settings.current.isOpen ? "yes" : "no"
+        entry.settings[.signedOpen] = settings.current.isOpen ? "yes" : "no"
     }
 }

@@ -9,7 +9,6 @@ struct Notifier: Service {
     static let usualInterval = Duration.seconds(15)
     /// After each failure, twice as many checks pass before the next attempt, up to this number.
     private static let longestPause = 240
-    private static let key = "notified"
 
     let status: any StatusOperations
     let sender: NotificationSender
@@ -18,17 +17,17 @@ struct Notifier: Service {
     let interval: Duration
 
     func run() async throws {
-        let stored = try? await writeQueue.perform { try $0.setting(Self.key) }
+        let stored = try? await writeQueue.perform { try $0.setting(.notified) }
         await cancelWhenGracefulShutdown {
             var problems = ToldProblems(
                 stored.flatMap { try? JSONDecoder().decode([Problem].self, from: Data($0.utf8)) } ?? [])
             var failure: (target: String, pause: Int, left: Int)?
-            while (try? await Task.sleep(for: interval)) != nil {
+            await Worker().run(after: interval) {
                 let target = sender.settings.current.notify
                 if failure?.target != target { failure = nil }
                 if failure == nil { alerts.clear(.notify) }
                 failure?.left -= 1
-                guard let target, failure?.left ?? 0 <= 0 else { continue }
+                guard let target, failure?.left ?? 0 <= 0 else { return interval }
                 do {
                     try await check(&problems, target)
                     failure = nil
@@ -37,6 +36,7 @@ struct Notifier: Service {
                     failure = (target, pause, pause)
                     alerts.raise(.notify, NotificationSender.advice(after: error))
                 }
+                return interval
             }
         }
     }
@@ -49,7 +49,7 @@ struct Notifier: Service {
                 message.text, to: target, problem: message.problem.key, state: message.isOver ? "over" : "new")
             problems.delivered(message)
             let told = String(decoding: try JSONEncoder().encode(problems.told), as: UTF8.self)
-            try? await writeQueue.perform { try $0.set(told, for: Self.key) }
+            try? await writeQueue.perform { try $0.set(told, for: .notified) }
         }
     }
 }

@@ -13,13 +13,6 @@ final class FileNameHistory: Sendable {
     /// The number of names to keep; the oldest are dropped. This is a guess: people rarely look for older names.
     static let limit = 256
 
-    /// The database key for the names of withdrawn files. The names are stored because a withdrawal contains only the
-    /// file's ID. If a withdrawn file is posted again with an expiry time, that time is stored too.
-    static let withdrawn = "withdrawn.names"
-    /// The database key for the names of files that were posted here under several names. All names of such a file are
-    /// kept: a node has only one posting of a file, with one name, but earlier links contain the other names.
-    static let posted = "posted.linkNames"
-
     /// The recorded names, the newest last.
     private let entries: Mutex<[Entry]>
 

@@ -109,7 +109,7 @@ struct FilePublisher: PostingHost {
         let catalogue = try await catalogue()
         let again = expiring.filter { catalogue.hasWithdrawn($0.file) }
         for posting in again { withdrawnNames.set(posting.name, of: posting.file, until: posting.expires) }
-        if !again.isEmpty { try await save(withdrawnNames, as: FileNameHistory.withdrawn) }
+        if !again.isEmpty { try await save(withdrawnNames, as: .withdrawnNames) }
     }
 
     func withdraw(_ files: [FileID], names: [FileID: String]) async throws {
@@ -118,7 +118,7 @@ struct FilePublisher: PostingHost {
         }
         if !files.isEmpty { await fetchAnew(try await files.filter(catalogue().holds)) }
         for (file, name) in names { withdrawnNames.set(name, of: file) }
-        if !names.isEmpty { try await save(withdrawnNames, as: FileNameHistory.withdrawn) }
+        if !names.isEmpty { try await save(withdrawnNames, as: .withdrawnNames) }
     }
 
     /// These files stay as copies for members, which must not depend on a source's folder.
@@ -129,10 +129,10 @@ struct FilePublisher: PostingHost {
     }
 
     func note(names: [FileID: [String]]) async throws {
-        if postedFileNames.set(names) { try await save(postedFileNames, as: FileNameHistory.posted) }
+        if postedFileNames.set(names) { try await save(postedFileNames, as: .postedNames) }
     }
 
-    private func save(_ names: FileNameHistory, as key: String) async throws {
+    private func save(_ names: FileNameHistory, as key: StoredValue) async throws {
         try await writeQueue.perform { try $0.set(names.text, for: key) }
     }
 

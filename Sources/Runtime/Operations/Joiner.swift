@@ -201,7 +201,7 @@ struct Joiner: Sendable {
         /// This node's own.
         var statements: [Verified<NetworkStatement>] = []
         /// Those without a value are deleted.
-        var settings: [String: String?] = [:]
+        var settings: [StoredValue: String?] = [:]
 
         init(_ joined: AcceptedJoin, for own: NodeID, after before: NetworkMembership) {
             membership = NetworkMembership(
@@ -223,8 +223,8 @@ struct Joiner: Sendable {
         membership.cardVersion = own.value.version
         // If the node was still leaving a network, joining cancels that.
         let settings = entry.settings.merging([
-            Self.joinedOpenNetwork: entry.isOpen ? "yes" : nil, Self.seenAs: entry.seenAs?.description,
-            LeavingGate.key: nil,
+            .joinedOpenNetwork: entry.isOpen ? "yes" : nil, .seenAs: entry.seenAs?.description,
+            .leaving: nil,
         ]) { $1 }
         try await writeQueue.perform { [membership] database in
             try database.enter(
@@ -245,11 +245,6 @@ struct Joiner: Sendable {
         if !entry.statements.isEmpty { inbox.post(.rules(entry.statements)) }
     }
 
-    /// The key of a setting that is stored if this node joined an open network, which needs no invite.
-    static let joinedOpenNetwork = "network.isOpen"
-    /// The key of the setting that stores the source address of this node's join request, as the admitting member saw
-    /// it.
-    static let seenAs = "network.seenAs"
 }
 
 extension PeerClient.JoinTarget {

@@ -32,7 +32,7 @@ struct Leaver: Sendable {
     /// Saves the deadline, so that the node continues to leave after a restart or a crash.
     private func remember(_ deadline: WallTime?) async throws {
         do {
-            try await writeQueue.perform { try $0.set(deadline.map(LeavingGate.text), for: LeavingGate.key) }
+            try await writeQueue.perform { try $0.set(deadline.map(LeavingGate.text), for: .leaving) }
         } catch {
             throw AdminError(.failed, "The node cannot leave now: \(error)")
         }

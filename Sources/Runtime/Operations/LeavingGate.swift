@@ -17,9 +17,6 @@ final class LeavingGate: Sendable {
     let left: AsyncStream<Void>
     private let end: AsyncStream<Void>.Continuation
 
-    /// The database key of the deadline for leaving. The deadline is deleted with the records of the network that the
-    /// node leaves.
-    static let key = "network.leaving"
     /// The minimum and maximum time that a restarted node gets to finish leaving. The minimum is enough to hand over
     /// some files. The maximum is the longest time that an operator may ask for.
     static let leastTime = Duration.seconds(60)

@@ -43,7 +43,7 @@ struct MemberAdmission: MemberOperations {
                 let usable = Set(try database.invites(at: now).map(\.id))
                 var purposes = try Self.purposes(in: database).filter { usable.contains($0.key) }
                 purposes[record.id] = purpose
-                try database.set(encoding: purposes, for: Self.purposesKey)
+                try database.set(encoding: purposes, for: .invitePurposes)
             }
         } catch {
             throw AdminError(.failed, "The invite could not be saved: \(error)")
@@ -86,11 +86,9 @@ struct MemberAdmission: MemberOperations {
         }
     }
 
-    private static let purposesKey = "network.invitePurposes"
-
     /// Only for showing them, by the IDs of the invites.
     @Sendable private static func purposes(in database: Database) throws -> [String: InvitePurpose] {
-        try database.setting(decoding: purposesKey) ?? [:]
+        try database.setting(decoding: .invitePurposes) ?? [:]
     }
 
     func join(_ peer: String) async throws -> JoinResult { try await joiner.join(peer) }

@@ -30,7 +30,7 @@ struct StatusReader: StatusOperations {
     let library: Library
     let leftNetworks: [LeftNetwork]
     let budgets: FileBudgetService
-    let checks: CheckTimers
+    let checks: RepeatableChecks
     let bill: BillService
     let savings: @Sendable () -> SavingsView?
     let buckets: BucketService
@@ -101,7 +101,7 @@ struct StatusReader: StatusOperations {
         if alerts.current.contains(where: { [.portBlocked, .datagramsBlocked].contains($0.kind) }) {
             await checks.reachability.hasten(within: Self.checkPatience)
         }
-        if applicant.view?.hasEnded == false { await applicant.timer.hasten(within: Self.checkPatience) }
+        if applicant.view?.hasEnded == false { await applicant.worker.hasten(within: Self.checkPatience) }
         await nameCheck
     }
 

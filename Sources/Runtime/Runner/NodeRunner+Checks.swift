@@ -15,7 +15,7 @@ extension NodeRunner {
         [
             ProxySetupCheck(
                 httpClient: network.httpClient, advertised: advertised, mark: ownRequestToken, alerts: alerts,
-                timer: checkTimers.proxy),
+                worker: repeatableChecks.proxy),
             AddressWatch(
                 settings: settings, locator: locator, card: card, statementVerifier: statementVerifier,
                 cardUpdater: cardUpdater, alerts: alerts, logger: logger),
@@ -34,7 +34,8 @@ extension NodeRunner {
         [
             ReachabilityCheck(
                 inbox: inbox, client: network.client, statementVerifier: statementVerifier, node: identity.nodeID,
-                currentNetwork: currentNetwork, advertised: advertised, alerts: alerts, timer: checkTimers.reachability,
+                currentNetwork: currentNetwork, advertised: advertised, alerts: alerts,
+                worker: repeatableChecks.reachability,
                 selfRequest: LocalProxyCheck(
                     httpClient: network.httpClient, node: identity.nodeID, advertised: advertised, mark: ownRequestToken
                 ), clock: clock),
@@ -44,7 +45,7 @@ extension NodeRunner {
                 pulse: settings.pulse ?? DuplicateIdentityDetector.usualPulse),
             ExpiredMemberBans(
                 inbox: inbox, identity: identity, currentNetwork: currentNetwork, writeQueue: writeQueue,
-                saved: CertificateTerms(try database.setting(CertificateTerms.key)),
+                saved: CertificateTerms(try database.setting(.certificateTerms)),
                 interval: settings.pulse ?? ExpiredMemberBans.usualInterval, logger: logger),
             network.budgets,
         ]
@@ -63,11 +64,11 @@ extension NodeRunner {
                 }, client: network.client, ports: ports, certificates: serverCertificates,
                 networkName: network.networkName, logger: logger), alerts: alerts, logger: logger,
             publish: { [identity, routing] url in routing.apply(.secureURL(identity.nodeID, url)) },
-            checkNetworkName: { [checkTimers] in await checkTimers.networkName.hasten(within: .zero) })
+            checkNetworkName: { [repeatableChecks] in repeatableChecks.networkName.wake() })
         let nameCheck = network.networkName.map {
             NetworkNameService(
                 name: $0, client: network.client, inbox: inbox, card: card, settings: settings, ports: ports,
-                mark: ownRequestToken, alerts: alerts, timer: checkTimers.networkName, allowance: allowance)
+                mark: ownRequestToken, alerts: alerts, worker: repeatableChecks.networkName, allowance: allowance)
         }
         return [updates] + (nameCheck.map { [$0] } ?? [])
     }

@@ -30,7 +30,8 @@ extension NodeRunner {
         let support: SupportService
 
         var services: [any Service] {
-            [buckets, vault, applicant, MoveService(follower: follower), support] + (names.map { [$0] } ?? [])
+            [buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
+                + (names.map { [$0] } ?? [])
         }
     }
 
@@ -52,8 +53,9 @@ extension NodeRunner {
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,
             fileStore: fileStore, writeQueue: writeQueue, archive: try WithdrawalArchive(database), dialBack: dialBack,
-            reports: FileReportInbox(try database.setting(FileReportInbox.key)),
+            reports: FileReportInbox(try database.setting(.reports)),
             applications: try ApplicationInbox(of: self), moves: try MoveDesk(of: self), supporters: roster,
+            gate: library.gate,
             routing: routing, clock: clock,
             refusesPrivate: !settings.isPrivate,
             admitsNewcomers: settings.admitsNewcomers)
@@ -62,15 +64,17 @@ extension NodeRunner {
         let networkName = try settings.networkName.map {
             NetworkName(
                 $0, certificates, client: client, inbox: inbox, writeQueue,
-                isDoubtful: try database.setting(NetworkName.doubtKey) != nil)
+                isDoubtful: try database.setting(.doubtfulNetworkName) != nil)
         }
-        let vault = VaultService(indexes, vaultState, in: database, data, buckets: buckets)
+        let catchUp = try CatchUpService(indexes, of: self, buckets: buckets)
+        let vault = VaultService(catchUp, held: HeldIndexes(context: indexes, moves: peerRequests.moves))
         let names = networkName.map {
             NameService(
-                indexes, name: $0, vault: vault, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
+                indexes, name: $0, catchUp: catchUp, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
         let support = SupportDesk(of: self)
-        let server = try await server(peerRequests, client, buckets, IndexReceiver(indexes), support)
+        let server = try await server(
+            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -107,7 +111,7 @@ extension NodeRunner {
                 alerts: alerts, clock: clock),
             bill: bill,
             liveSettings: liveSettings, vault: vault, names: names,
-            recovery: try Recovery(vault, buckets, database), joiner: joiner,
+            recovery: try Recovery(vault, buckets, database, innerRestart), joiner: joiner,
             applicant: try Applicant(joiner, database, logger: logger),
             follower: Follower(
                 change: NetworkChange(desk: peerRequests.moves, joiner: joiner, settings: liveSettings, logger: logger)),

@@ -47,7 +47,7 @@ extension NodeRunner {
             serverCounts: { network.server.counts }, datagrams: network.datagrams,
             reports: network.peerRequests.reports, secureAddress: secureAddress, networkName: network.networkName,
             withdrawnNames: withdrawnNames, postedFileNames: postedFileNames, library: library,
-            leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: checkTimers,
+            leftNetworks: try LeftNetwork.all(in: database), budgets: network.budgets, checks: repeatableChecks,
             bill: network.bill, savings: { [website] in website.savings },
             buckets: network.buckets, recovery: network.recovery, names: network.names,
             applications: network.peerRequests.applications, applicant: network.applicant,

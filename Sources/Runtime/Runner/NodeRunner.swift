@@ -5,6 +5,7 @@ import Console
 import Edge
 import Foundation
 import Geography
+import Indexes
 import Library
 import Logging
 import Membership
@@ -46,6 +47,7 @@ struct NodeRunner {
     let goal: JoinAtStart?
     let replacement: ProcessReplacement
     let pendingRenewal = PendingIdentityRenewal()
+    let innerRestart = InnerRestart()
     let ownRequestToken = OwnRequestToken()
     let serverCertificates = ServerCertificates()
     let certificates: CertificatesInUse
@@ -59,7 +61,7 @@ struct NodeRunner {
     let withdrawnNames: FileNameHistory
     let library: Library
     let routing: Edge.RoutingTable
-    let checkTimers = CheckTimers()
+    let repeatableChecks = RepeatableChecks()
     let suspensions: SuspensionWatch
 
     init(
@@ -81,17 +83,21 @@ struct NodeRunner {
         alerts.warn(settings.warnings)
         let survey = FolderSurvey(PieceFolder(reading: data.filesPath))
         database = try Database(at: data.databasePath)
-        let damage = try database.setDamagedAside()
-        if let sentence = damage.sentence(path: data.databasePath) { alerts.raise(.database, sentence) }
+        let damage = try database.repair()
+        try UsedCorrection.apply(in: database)
+        identity = try Identity(in: data, database)
+        indexes = IndexStore(at: data.indexesPath)
+        let opened = try LocalVault(of: identity, in: indexes, data).open(for: database, settings, logger: logger)
+        vaultState = opened.state
+        if let sentence = damage.sentence(path: data.databasePath, isRepaired: opened.hasCaughtUp) {
+            alerts.raise(.database, sentence)
+        }
         if database.isBehind {
             alerts.raise(
                 .database,
                 "\(data.databasePath) lacks the latest records, but the allowance record is complete; check the disk, "
                     + "and post again the files that '\(program) list' does not show.")
         }
-        identity = try Identity(in: data, database)
-        indexes = IndexStore(at: data.indexesPath)
-        vaultState = try VaultState.opened(of: identity, in: database, data, indexes, settings, logger: logger)
         let restored = try database.load(withHoldings: false)
         let remote = try RemoteFiles(in: database)
         var samples: [FileID] = []
@@ -103,7 +109,7 @@ struct NodeRunner {
         do throws(StorageError) { try folder.checkMounted() } catch { alerts.raise(error) }
         let reconciliation = DiskReconciliation(
             folder: folder, database: database, logger: logger, survey: survey, remote: remote,
-            sourcePaths: vaultState.isRestored ? try database.pathsInSourceFolders() : [:])
+            sourcePaths: vaultState.isRestored || opened.hasCaughtUp ? try database.pathsInSourceFolders() : [:])
         try reconciliation.refuseFilesWithoutRecords(at: data)
         var membership = try NetworkMembership(of: identity, in: database)
         let (files, incomplete) = try reconciliation.restoreFiles(of: identity.nodeID)
@@ -124,9 +130,9 @@ struct NodeRunner {
         // Other members learn this from the charter. A member that joined without an invite assumes an open network
         // until it has the charter.
         let isOpen =
-            try membership.certificate == nil ? settings.isOpen : database.setting(Joiner.joinedOpenNetwork) != nil
+            try membership.certificate == nil ? settings.isOpen : database.setting(.joinedOpenNetwork) != nil
         currentNetwork = CurrentNetwork(
-            membership, isOpen: isOpen, seenAs: try database.setting(Joiner.seenAs).flatMap { IPAddress($0) })
+            membership, isOpen: isOpen, seenAs: try database.setting(.seenAs).flatMap { IPAddress($0) })
 
         statementVerifier = Transport.StatementVerifier(founder: membership.founder)
         // Certificates of an earlier network stay, and its cards may have been on their way to the disk during the move.
@@ -180,14 +186,13 @@ struct NodeRunner {
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,
             uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime },
             report: { [alerts] in alerts.update(.background, $0) })
-        if vaultState.isRestored || vaultState.isKeptElsewhere { library.gate.state = .asking }
         fileStore = FileStore(
             folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,
             logger: logger,
             alerts: alerts, sourceChanged: library.noteChangedAtSource)
         fileStore.manifests.follow(files.entries)
-        postedFileNames = FileNameHistory(try database.setting(FileNameHistory.posted))
-        withdrawnNames = FileNameHistory(try database.setting(FileNameHistory.withdrawn))
+        postedFileNames = FileNameHistory(try database.setting(.postedNames))
+        withdrawnNames = FileNameHistory(try database.setting(.withdrawnNames))
         routing = Edge.RoutingTable(Router(own: identity.nodeID, generator: generator.split()))
         budgets = FileBudgets(own: identity.nodeID, stored: try database.storedBudgets())
         roster = try SupporterRoster(in: database, writeQueue)
@@ -218,10 +223,10 @@ struct NodeRunner {
         network.buckets.close()
         let settings = network.liveSettings.current
         if let next = try await finish(with: settings) { return next }
-        return network.vault.wantsRestart ? await restart(after: settings) : nil
+        return innerRestart.isWanted ? await restart(after: settings) : nil
     }
 
-    /// The settings with which the node goes on after it has fetched a newer vault.
+    /// The settings with which the node goes on after an `InnerRestart`.
     private func restart(after settings: Settings) async -> Settings {
         await writeQueue.flush()
         let options = settings.launchOptions
@@ -273,7 +278,7 @@ struct NodeRunner {
             opening: opening, joiner: network.joiner, applicant: network.applicant, support: network.support.offers,
             leaver: leaver, goal: goal,
             card: card, data: settings.data,
-            unfinished: LeavingGate.deadline(try database.setting(LeavingGate.key)), logger: logger)
+            unfinished: LeavingGate.deadline(try database.setting(.leaving)), logger: logger)
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
                 // Each service has a name. The default name would be the service's description, which contains all its
@@ -302,7 +307,7 @@ struct NodeRunner {
         signCharter()
         replacement.begin { Task { await group.triggerGracefulShutdown() } }
         pendingRenewal.begin { Task { await group.triggerGracefulShutdown() } }
-        network.vault.begin { Task { await group.triggerGracefulShutdown() } }
+        innerRestart.begin { Task { await group.triggerGracefulShutdown() } }
         signals.begin(
             stop: { Task { await group.triggerGracefulShutdown() } },
             reload: { Task { await network.liveSettings.reload() } })
@@ -314,7 +319,7 @@ struct NodeRunner {
     /// restart of the founder does not undo that.
     private func signCharter() {
         let (rules, setting) = (overlay.initial.membership.rules, settings.isOpen ? "yes" : "no")
-        let last = try? database.setting(Self.signedSetting)
+        let last = try? database.setting(.signedOpen)
         guard rules.founder == identity.nodeID, rules.foundersCharter == nil || last != setting,
             let charter = rules.draftCharter(
                 isOpen: settings.isOpen, deputies: rules.foundersCharter?.deputies ?? [], at: SystemClock.wallTime)
@@ -322,11 +327,9 @@ struct NodeRunner {
         let signed = identity.sign(charter).part(NetworkStatement.charter)
         // The charter is stored first. If a write fails or the node crashes, the next start signs another charter.
         if (try? database.write([.member(.statement(signed))])) != nil {
-            try? database.set(setting, for: Self.signedSetting)
+            try? database.set(setting, for: .signedOpen)
         }
         inbox.post(.rules([signed]))
     }
 
-    /// The database key for the value of `open` in the last signed charter.
-    static let signedSetting = "network.signedOpen"
 }

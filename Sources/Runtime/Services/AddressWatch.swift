@@ -27,8 +27,7 @@ struct AddressWatch: Service {
     func run() async throws {
         await cancelWhenGracefulShutdown {
             var last: AdvertisedAddresses?
-            var pause = card.isProvisional ? Self.shortPause : Self.pause
-            while (try? await Task.sleep(for: pause)) != nil { pause = await look(&last) }
+            await Worker().run(after: card.isProvisional ? Self.shortPause : Self.pause) { await look(&last) }
         }
     }
 

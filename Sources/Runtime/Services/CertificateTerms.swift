@@ -32,8 +32,6 @@ struct CertificateTerms: Codable, Equatable, Sendable {
     static let term = 365
     /// The maximum number of members in the record. The certificates of any further members do not expire.
     static let limit = 20_000
-    /// The database key. Since it begins with "network.", the record is deleted when this node leaves its network.
-    static let key = "network.certificate-terms"
     private static let millisecondsPerDay: Int64 = 86_400_000
 
     private var countedDay: Int64?

@@ -123,9 +123,10 @@ final class DamagedFileRegistry: Sendable {
         alerts.raise(
             .lostFiles,
             files.count == 1
-                ? "\(names.inSentence), posted here, cannot be read completely from the disk and is not served; post "
-                    + "it again, or withdraw it with `\(program) unpost`."
-                : "\(names.inSentence), posted here, cannot be read completely from the disk and are not served; post "
-                    + "them again, or withdraw them with `\(program) unpost`.")
+                ? "\(names.inSentence), posted here, is not complete on this disk. The node fetches it if a member has a copy, "
+                    + "as soon as that answers; `\(program) list` shows how far that is. If you still have the file, you can post it again."
+                : "\(names.inSentence), posted here, are not complete on this disk. The node fetches those of which a member has a copy, "
+                    + "as soon as that answers; `\(program) list` shows how far that is. If you still have the files, you can post them again."
+        )
     }
 }

@@ -27,14 +27,15 @@ struct ExpiredMemberBans: Service {
     func run() async throws {
         await cancelWhenGracefulShutdown {
             var terms = saved
-            while (try? await Task.sleep(for: interval)) != nil {
-                guard currentNetwork.membership.founder == identity.nodeID else { continue }
-                guard let membership = await inbox.ask({ $0.membership }) else { return }
+            await Worker().run(after: interval) {
+                guard currentNetwork.membership.founder == identity.nodeID else { return interval }
+                guard let membership = await inbox.ask({ $0.membership }) else { return nil }
                 let before = terms
                 check(membership, &terms)
-                guard terms != before else { continue }
+                guard terms != before else { return interval }
                 // If the record cannot be saved, the days since the last save are not counted after a restart.
-                try? await writeQueue.perform { [text = terms.text] in try $0.set(text, for: CertificateTerms.key) }
+                try? await writeQueue.perform { [text = terms.text] in try $0.set(text, for: .certificateTerms) }
+                return interval
             }
         }
     }

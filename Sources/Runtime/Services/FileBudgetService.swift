@@ -13,7 +13,6 @@ import Transport
 
 /// Exchanges the counts of files' budgets with other nodes, saves them, and tells the publisher when one is spent.
 struct FileBudgetService: Service {
-    static let key = "files.budgets"
     /// A crash loses the counts of this many seconds.
     private static let turnsBetweenSaves = 10
 
@@ -61,8 +60,8 @@ struct FileBudgetService: Service {
         await cancelWhenGracefulShutdown {
             var (saved, turn) = (budgets.stored, 0)
             await withDiscardingTaskGroup { deliveries in
-                while (try? await Task.sleep(for: .seconds(1))) != nil {
-                    guard !budgets.isEmpty else { continue }
+                await Worker().run(after: .seconds(1)) {
+                    guard !budgets.isEmpty else { return .seconds(1) }
                     await review()
                     let due = budgets.takeDue(at: clock.now, absent: await absentPublishers()) {
                         routing.file($0)?.holders.map(\.id) ?? []
@@ -71,6 +70,7 @@ struct FileBudgetService: Service {
                     turn += 1
                     let current = turn.isMultiple(of: Self.turnsBetweenSaves) ? budgets.stored : saved
                     if current != saved, (try? await save()) != nil { saved = current }
+                    return .seconds(1)
                 }
             }
         }
@@ -125,6 +125,6 @@ struct FileBudgetService: Service {
     }
 
     private func save() async throws {
-        try await writeQueue.perform { [budgets] in try $0.set(Base32.encode(budgets.stored), for: Self.key) }
+        try await writeQueue.perform { [budgets] in try $0.set(Base32.encode(budgets.stored), for: .budgets) }
     }
 }

@@ -31,13 +31,12 @@ struct FileIntegrityScan: Service {
     /// How often the scan saves its progress. After a pass over all files, the scan checks at the same interval whether
     /// the next pass is due.
     private static let saveInterval = Duration.seconds(60)
-    static let key = "diskScan"
 
     private static let queue = DispatchQueue(label: "potluck.scan", qos: .background)
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            let text = try? await writeQueue.perform { try $0.setting(Self.key) }
+            let text = try? await writeQueue.perform { try $0.setting(.diskScan) }
             var progress = text.flatMap { ScanProgress($0) }
             var saved = ContinuousClock.now
             // The files that are still to be read in this pass, in reverse order; nil until the list is made.
@@ -72,7 +71,7 @@ struct FileIntegrityScan: Service {
 
     private func save(_ progress: ScanProgress) async {
         // If this fails, some files are read again after a restart.
-        try? await writeQueue.perform { try $0.set(progress.description, for: Self.key) }
+        try? await writeQueue.perform { try $0.set(progress.description, for: .diskScan) }
     }
 
     /// Reads the pieces of a complete file, with pauses. Returns false if the node stops.

@@ -22,8 +22,6 @@ final class FileReportInbox: Sendable {
     /// The number of reports to keep; the oldest are dropped. One member cannot send this many within `lifetime`, so no
     /// member can displace the reports of all others.
     static let limit = 500
-    /// The database key. Since it begins with "network.", the reports are deleted when this node leaves its network.
-    static let key = "network.reports"
 
     private struct State {
         /// Oldest first.

@@ -43,13 +43,12 @@ extension RestoredState {
 /// The networks that this node has left. They are stored among the settings in the database. When a node leaves its
 /// network, settings whose keys begin with "network." are deleted, so `key` begins with another word.
 extension LeftNetwork {
-    static let key = "left.networks"
     /// The number of networks to keep; older ones are deleted. The number is a guess: few nodes ever leave more
     /// networks than this.
     static let limit = 16
 
     static func all(in database: Database) throws(StorageError) -> [LeftNetwork] {
-        let text = try database.setting(key)
+        let text = try database.setting(.leftNetworks)
         return text.flatMap { try? JSONDecoder().decode([LeftNetwork].self, from: Data($0.utf8)) } ?? []
     }
 
@@ -62,6 +61,6 @@ extension LeftNetwork {
         left.isOwn = try isOwn ? true : all(in: database).first { $0.founder == founder }?.isOwn
         let networks = try all(in: database).filter { $0.founder != founder } + [left]
         let text = String(decoding: try JSONEncoder().encode(networks.suffix(limit)), as: UTF8.self)
-        try database.set(text, for: key)
+        try database.set(text, for: .leftNetworks)
     }
 }

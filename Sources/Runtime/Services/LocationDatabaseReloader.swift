@@ -15,11 +15,12 @@ struct LocationDatabaseReloader: Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            repeat {
+            await Worker().run {
                 // Large tables take about a second to load, so this runs on a thread that nothing else waits for.
                 await DispatchQueue.global(qos: .utility).perform { _ = locator.refresh() }
                 alerts.update(.locations, locator.problem)
-            } while (try? await Task.sleep(for: Self.interval)) != nil
+                return Self.interval
+            }
         }
     }
 }

@@ -25,7 +25,7 @@ struct MachineCheck: Service {
         alerts.update(.systemCalls, Self.refusedCalls)
         await cancelWhenGracefulShutdown {
             var (before, since) = (server.counts, ContinuousClock.now)
-            repeat {
+            await Worker().run {
                 let ignored = settings.current.ignored(
                     isReachedDirectly: secureAddress.direct != nil,
                     isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
@@ -35,7 +35,8 @@ struct MachineCheck: Service {
                 if let sentence { alerts.raise(.readersLimited, sentence) }
                 if sentence != nil || .now - since > Self.memory { (before, since) = (counts, .now) }
                 for kind in [Alert.Kind.readersLimited, .proxyChain] { alerts.clear(kind, after: Self.memory) }
-            } while (try? await Task.sleep(for: .seconds(2))) != nil
+                return .seconds(2)
+            }
         }
     }
 

@@ -1,6 +1,8 @@
 import Catalogue
 import Edge
+import Library
 import Membership
+import Operations
 import Overlay
 import Primitives
 import Routing
@@ -21,6 +23,7 @@ struct PeerRequestService: EdgeBackend {
     let applications: ApplicationInbox
     let moves: MoveDesk
     let supporters: SupporterRoster
+    let gate: CatchUpGate
     let routing: Edge.RoutingTable
     let clock: SystemClock
     let refusesPrivate: Bool
@@ -126,7 +129,7 @@ struct PeerRequestService: EdgeBackend {
     func keep(_ report: FileReport, by member: NodeID) async -> Bool {
         guard reports.add(report, by: member, at: SystemClock.wallTime) else { return false }
         // If the reports cannot be saved, the only loss is that they are forgotten at the next start.
-        try? await writeQueue.perform { [reports] in try $0.set(reports.text, for: FileReportInbox.key) }
+        try? await writeQueue.perform { [reports] in try $0.set(reports.text, for: .reports) }
         return true
     }
 
@@ -145,9 +148,11 @@ struct PeerRequestService: EdgeBackend {
                 refusesPrivate: refusesPrivate, seenAs: address)
             guard statementVerifier.mayCertify(signer, by: identity.nodeID) else { throw JoinRefusal.issuerLimit }
             let now = SystemClock.wallTime
+            // Newer records may have revoked the invite, or declined the request.
+            if !statementVerifier.isAdmitted(signer), !moves.admits(signer) { try await gate.pass() }
             if let proof = request.proof {
-                let redemption = try await writeQueue.perform { database in
-                    try database.redeem(proof.invite, by: request.newcomer, at: now)
+                let redemption = try await OwnersChange.perform {
+                    try await writeQueue.perform { try $0.redeem(proof.invite, by: request.newcomer, at: now) }
                 }
                 guard redemption == .redeemed else { throw JoinRefusal.inviteVoid }
             }

@@ -187,8 +187,8 @@ struct PeriodicTasks: Service {
         guard isThere else { return alerts.clear(.strayFiles) }
         alerts.raise(
             .strayFiles,
-            "Files without a record in the database were set aside in \(folder.orphansPath); look at them, and move or "
-                + "delete them."
+            "Files without a record in the database were set aside in \(folder.orphansPath); look at them, and move "
+                + "them away once the node has all its records. They may be the only copies."
         )
     }
 

@@ -11,7 +11,7 @@ struct ProxySetupCheck: Service {
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let mark: OwnRequestToken
     let alerts: ActiveAlerts
-    let timer: CheckTimer
+    let worker: Worker
 
     private static let firstPause = Duration.seconds(3)
     private static let pause = Duration.seconds(600)
@@ -19,16 +19,14 @@ struct ProxySetupCheck: Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            var pause = Self.firstPause
             var hasTestedBuffers = false
-            while await timer.next(after: pause) != nil {
+            await worker.run(after: Self.firstPause) {
                 let isAnswered = await check()
                 if isAnswered, !hasTestedBuffers || alerts.current.contains(where: { $0.kind == .proxyBuffering }) {
                     await testBuffers()
                     hasTestedBuffers = true
                 }
-                timer.checked()
-                pause = Self.pause
+                return Self.pause
             }
         }
     }

@@ -16,7 +16,7 @@ struct ReachabilityCheck: Service {
     let currentNetwork: CurrentNetwork
     let advertised: @Sendable () -> AdvertisedAddressSnapshot
     let alerts: ActiveAlerts
-    let timer: CheckTimer
+    let worker: Worker
     let selfRequest: LocalProxyCheck
     let clock: SystemClock
 
@@ -51,7 +51,7 @@ struct ReachabilityCheck: Service {
             while let isAwaited = await wait(for: pause, &early) {
                 // An operator who asks for the status is probably repairing the node, so the next checks come soon.
                 pause = await look(after: isAwaited ? Self.firstPause : pause)
-                timer.checked()
+                worker.noteStep()
             }
         }
     }
@@ -66,7 +66,7 @@ struct ReachabilityCheck: Service {
         while true {
             let rest = pause - (clock.now - began)
             guard rest > .zero else { return false }
-            guard let isAwaited = await timer.next(after: min(rest, Self.postPatience)) else { return nil }
+            guard let isAwaited = await worker.rest(for: min(rest, Self.postPatience)) else { return nil }
             guard !isAwaited else { return true }
             let posted = looked..<max(looked, SystemClock.wallTime + (.zero - Self.postPatience))
             looked = posted.upperBound

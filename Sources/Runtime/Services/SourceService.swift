@@ -37,7 +37,10 @@ final class SourceService: SourceHost, Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown { [self] in
-            repeat { await library.maintainSources(through: self) } while (try? await Task.sleep(for: interval)) != nil
+            await Worker().run {
+                await library.maintainSources(through: self)
+                return interval
+            }
         }
         await library.stopSources()
     }

@@ -27,7 +27,9 @@ struct SupportDesk: Sendable {
     let folder: PieceFolder
     let settings: Settings
     /// For the next copy.
-    let fetching = CheckTimer(shortest: .zero)
+    let fetching = Worker()
+    /// For questions to the publishers.
+    let asking = Worker()
 
     init(of runner: NodeRunner) {
         (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)

@@ -1,4 +1,5 @@
 import Catalogue
+import Library
 import Operations
 import Primitives
 import Synchronization
@@ -89,11 +90,12 @@ struct SupportOffers: SupportOperations {
     // MARK: Asking again
 
     func keepAsking() async {
-        while (try? await Task.sleep(for: .seconds(publishers.all.isEmpty ? 5 : 1))) != nil {
+        await desk.asking.run(
+            "record whom it supports", in: desk.library.background, after: .seconds(1), retryingWithin: .seconds(5)
+        ) {
             for publisher in publishers.all where publisher.isPartner && !desk.card.isProvisional {
                 let contact = publishers.contact(with: publisher.node.id)
-                let pause = min(
-                    max((.now - contact.waitsSince) / 20, Applicant.pauses.lowerBound), Applicant.pauses.upperBound)
+                let pause = Applicant.pause(afterWaiting: .now - contact.waitsSince)
                 // An order that is overdue may have gone to an address that this node no longer has.
                 let isOverdue = contact.orderedAt.map { .now - $0 > SupportedPublishers.lease / 2 } ?? true
                 if await desk.hasNews(for: contact) {
@@ -102,9 +104,9 @@ struct SupportOffers: SupportOperations {
                     continue
                 }
                 publishers.contacts.withLock { $0[publisher.node.id]?.askedAt = .now }
-                // If the disk fails, the next question has the same result.
-                try? await ask(publisher)
+                try await ask(publisher)
             }
+            return .seconds(publishers.all.isEmpty ? 5 : 1)
         }
     }
 
@@ -114,12 +116,11 @@ struct SupportOffers: SupportOperations {
         let served = publishers.all.filter { $0.state == .serving }
         let tasks = served.map { publisher in Task { _ = try? await submit(to: publisher, isWithdrawn: false) } }
         defer { for task in tasks { task.cancel() } }
-        let end = ContinuousClock.now + Self.farewellLimit
-        while served.contains(where: { publishers.contact(with: $0.node.id).reported?.lendable ?? .zero > .zero }) {
-            guard .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil else { return }
+        await publishers.contacts.wait(atMost: Self.farewellLimit) { contacts in
+            served.allSatisfy { contacts[$0.node.id]?.reported?.lendable ?? .zero == .zero }
         }
         // Readers may be on their way.
-        if !served.isEmpty { try? await Task.sleep(for: .milliseconds(300)) }
+        if !served.isEmpty { try? await desk.asking.pause(for: .milliseconds(300)) }
     }
 
     private func ask(_ publisher: SupportedPublisher) async throws {

@@ -1,4 +1,5 @@
 import Catalogue
+import Library
 import Operations
 import Primitives
 import ServiceLifecycle
@@ -14,7 +15,8 @@ struct SupportService: Service {
 
     /// A file is fetched in parts of this size, so that a broken connection loses little.
     private static let partSize = ByteCount.mebibytes(4)
-    private static let attempts = 5
+    /// A part that fails again after this pause is given up.
+    private static let lastPause = Duration.seconds(16)
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
@@ -22,10 +24,10 @@ struct SupportService: Service {
                 group.addTask { await offers.keepAsking() }
                 group.addTask { await keepFetching() }
                 for await id in desk.roster.additions {
-                    guard desk.isSupporter(id), let timer = desk.roster.beginContact(with: id) else { continue }
+                    guard desk.isSupporter(id), let worker = desk.roster.beginContact(with: id) else { continue }
                     group.addTask {
                         var link = SupporterLink(to: id, context)
-                        await link.run(timer)
+                        await link.run(worker)
                         desk.roster.endContact(with: id)
                     }
                 }
@@ -34,8 +36,7 @@ struct SupportService: Service {
     }
 
     private func keepFetching() async {
-        desk.fetching.wake()
-        while await desk.fetching.next(after: .seconds(60)) != nil {
+        await desk.fetching.run {
             await desk.tidy()
             while let posting = desk.copies.nextWanted, !Task.isCancelled {
                 var problem: String?
@@ -47,13 +48,14 @@ struct SupportService: Service {
                 }
                 desk.publishers.contacts.withLock { $0[posting.publisher]?.problem = problem }
             }
+            return .seconds(60)
         }
     }
 
     /// Nil if the file is no longer wanted.
     private func fetch(_ posting: Posting) async throws -> IngestedFile? {
         let ingest = try await desk.copies.disk.perform { try desk.copies.folder.ingest(expecting: posting.length) }
-        var (offset, failures) = (Int64(0), 0)
+        var (offset, backoff) = (Int64(0), Backoff(from: .seconds(2)))
         while offset < posting.length.bytes {
             guard desk.copies.isWanted(posting), let url = desk.publishers[posting.publisher]?.address.url else {
                 return nil
@@ -64,11 +66,11 @@ struct SupportService: Service {
             {
             case .success(let bytes):
                 try await ingest.write(bytes)
-                (offset, failures) = (part.upperBound, 0)
+                offset = part.upperBound
+                backoff.reset()
             case .failure(let failure):
-                failures += 1
-                guard failures < Self.attempts else { throw AdminError(.failed, failure.sentence) }
-                try await Task.sleep(for: .seconds(1 << failures))
+                guard backoff.pause < Self.lastPause else { throw AdminError(.failed, failure.sentence) }
+                try await desk.fetching.pause(for: backoff.next(upTo: Self.lastPause))
             }
         }
         let file = try await ingest.finish()

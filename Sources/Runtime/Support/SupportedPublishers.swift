@@ -1,3 +1,4 @@
+import Library
 import Operations
 import Primitives
 import Storage
@@ -28,7 +29,6 @@ final class SupportedPublishers: Sendable {
     /// A publisher gives an order every half hour. After this time without one, its files may have been withdrawn, so they are
     /// not served.
     static let lease = Duration.seconds(2 * 3600)
-    private static let key = "owner.supported"
 
     struct Contact {
         var orderedAt: ContinuousClock.Instant?
@@ -42,13 +42,13 @@ final class SupportedPublishers: Sendable {
         var isLeased: Bool { orderedAt.map { .now - $0 < SupportedPublishers.lease } ?? false }
     }
 
-    let contacts = Mutex<[NodeID: Contact]>([:])
+    let contacts = Watched<[NodeID: Contact]>([:])
     let isStopping = Atomic(false)
     private let stored: Mutex<[SupportedPublisher]>
     private let writeQueue: DurableWriteQueue
 
     init(in database: Database, _ writeQueue: DurableWriteQueue) throws {
-        stored = Mutex(try database.setting(decoding: Self.key) ?? [])
+        stored = Mutex(try database.setting(decoding: .supportedPublishers) ?? [])
         self.writeQueue = writeQueue
         for publisher in all { contacts.withLock { $0[publisher.node.id] = Contact() } }
     }
@@ -66,7 +66,7 @@ final class SupportedPublishers: Sendable {
             change(&publisher)
             guard publisher != self[node] else { return }
             let new = all.filter { $0.node.id != node } + [publisher].compactMap(\.self)
-            try database.set(encoding: new, for: Self.key)
+            try database.set(encoding: new, for: .supportedPublishers)
             let isNew = publisher?.state != self[node]?.state
             stored.withLock { $0 = new }
             if isNew { contacts.withLock { [publisher] in $0[node] = publisher == nil ? nil : Contact() } }

@@ -49,15 +49,21 @@ struct SupporterAdmission: Sendable {
         }
         let id = Invite.id(of: invite, supporting: support.scope)
         let terms = SupportTerms(account: support.scope.isEmpty ? nil : support.scope, isNamed: support.isNamed)
+        // Newer records may have revoked the invite.
+        do { try await library.gate.pass() } catch {
+            throw HTTPError(.unavailable, "This node cannot admit anybody now; try again later.")
+        }
         try await saving {
-            let redemption = try await writeQueue.perform { database in
-                let redemption = try database.redeem(id, by: node.id, at: SystemClock.wallTime)
-                // Otherwise a supporter that the operator has removed could come back with the same invite.
-                try database.forgetRedemption(of: id, by: node.id)
-                return redemption
+            try await OwnersChange.perform {
+                let redemption = try await writeQueue.perform { database in
+                    let redemption = try database.redeem(id, by: node.id, at: SystemClock.wallTime)
+                    // Otherwise a supporter that the operator has removed could come back with the same invite.
+                    try database.forgetRedemption(of: id, by: node.id)
+                    return redemption
+                }
+                guard redemption == .redeemed else { throw HTTPError(.forbidden, "\(JoinRefusal.inviteVoid)") }
+                try await roster.add(Supporter(node, at: application.url, terms))
             }
-            guard redemption == .redeemed else { throw HTTPError(.forbidden, "\(JoinRefusal.inviteVoid)") }
-            try await roster.add(Supporter(node, at: application.url, terms))
         }
         return (.accepted, terms)
     }

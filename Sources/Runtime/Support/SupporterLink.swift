@@ -47,7 +47,7 @@ struct SupporterLink {
     private var offered: [Posting] = []
     /// The sequence numbers of the postings that it has.
     private var told: [FileID: UInt64] = [:]
-    private var resting: [FileID: (until: Instant, pause: Duration)] = [:]
+    private var resting: [FileID: (until: Instant, backoff: Backoff)] = [:]
     private var secure: (url: String, isAnswered: Bool, at: Instant)?
     private var sample: (speed: LineSpeed?, at: Instant, pause: Duration)?
     private var redirected = (sinceCheck: ByteCount.zero, sinceAudit: ByteCount.zero, file: FileID?.none)
@@ -68,14 +68,14 @@ struct SupporterLink {
     private var now: Instant { context.clock.now }
 
     /// Returns when the supporter is removed or excluded, or the task is cancelled.
-    mutating func run(_ timer: CheckTimer) async {
-        var (last, pause) = (roster[id], Duration.zero)
-        while await timer.next(after: pause) != nil, let supporter = roster[id], !supporter.isExcluded {
+    mutating func run(_ worker: Worker) async {
+        var last = roster[id]
+        await worker.run {
+            guard let supporter = roster[id], !supporter.isExcluded else { return nil }
             last = supporter
             // A restored node would take away the files that are newer than its backup.
             if context.choice.library.gate.isOpen { await step(supporter) }
-            timer.checked()
-            pause = .seconds(1)
+            return .seconds(1)
         }
         guard !Task.isCancelled, let last else { return }
         note(stranded: [])
@@ -146,7 +146,7 @@ struct SupporterLink {
             planDue <= now || count != postedCount && postedCount < 10_000
         {
             let began = now
-            resting = resting.filter { began < $0.value.until + $0.value.pause }
+            resting = resting.filter { began < $0.value.until + $0.value.backoff.pause }
             let plan = await choice.plan(
                 for: supporter, holding: held, resting: Set(resting.filter { began < $0.value.until }.keys), report)
             (planDue, postedCount) = (now + max(Self.planPause, (now - began) * 100), count)
@@ -189,8 +189,9 @@ struct SupporterLink {
         offered.removeAll { held.contains($0.file) }
         if !new.isFetching {
             for file in offered.map(\.file) {
-                let pause = min((resting[file]?.pause ?? .seconds(30)) * 2, .seconds(86_400))
-                resting[file] = (now + pause, pause)
+                var backoff = resting[file]?.backoff ?? Backoff(from: .seconds(60))
+                let pause = backoff.next(upTo: .seconds(86_400))
+                resting[file] = (now + pause, backoff)
             }
             offered = []
             if wasFetching { planDue = now }

@@ -1,3 +1,4 @@
+import Library
 import Operations
 import Primitives
 import Storage
@@ -23,7 +24,6 @@ final class SupporterRoster: Sendable {
     static let limit = 32
     /// Beyond so many removals, the earliest is forgotten.
     private static let removalLimit = 1_000
-    private static let key = "owner.supporters"
 
     private struct Stored: Codable {
         var wantsHelp = false
@@ -34,7 +34,7 @@ final class SupporterRoster: Sendable {
 
     /// What a `SupporterLink` shares with others.
     struct Contact {
-        let timer = CheckTimer(shortest: .milliseconds(200))
+        let worker = Worker(spacing: .milliseconds(200))
         var view: SupporterView?
         /// The files that the supporter may fetch now.
         var offered: [FileID: ByteCount] = [:]
@@ -53,11 +53,11 @@ final class SupporterRoster: Sendable {
     let additions: AsyncStream<NodeID>
     private let added: AsyncStream<NodeID>.Continuation
     private let stored: Mutex<Stored>
-    private let contacts = Mutex<[NodeID: Contact]>([:])
+    private let contacts = Watched<[NodeID: Contact]>([:])
     private let writeQueue: DurableWriteQueue
 
     init(in database: Database, _ writeQueue: DurableWriteQueue) throws {
-        stored = Mutex(try database.setting(decoding: Self.key) ?? Stored())
+        stored = Mutex(try database.setting(decoding: .supporters) ?? Stored())
         self.writeQueue = writeQueue
         (additions, added) = AsyncStream.makeStream(of: NodeID.self)
         for supporter in all { added.yield(supporter.node.id) }
@@ -120,7 +120,7 @@ final class SupporterRoster: Sendable {
         try await writeQueue.perform { [self] database in
             var new = stored.withLock(\.self)
             try change(&new)
-            try database.set(encoding: new, for: Self.key)
+            try database.set(encoding: new, for: .supporters)
             stored.withLock { [new] in $0 = new }
         }
     }
@@ -128,11 +128,11 @@ final class SupporterRoster: Sendable {
     // MARK: Contacts
 
     /// Returns nil if the supporter has a link already.
-    func beginContact(with node: NodeID) -> CheckTimer? {
+    func beginContact(with node: NodeID) -> Worker? {
         contacts.withLock { contacts in
             guard contacts[node] == nil else { return nil }
             contacts[node] = Contact()
-            return contacts[node]?.timer
+            return contacts[node]?.worker
         }
     }
 
@@ -179,7 +179,7 @@ final class SupporterRoster: Sendable {
     func call(_ node: NodeID) {
         update(node) { contact in
             contact.isWanted = true
-            return contact.timer
+            return contact.worker
         }?.wake()
     }
 
@@ -199,9 +199,6 @@ final class SupporterRoster: Sendable {
 
     /// Returns when those checks have ended, or after a second.
     func awaitChecks() async {
-        let end = ContinuousClock.now + .seconds(1)
-        while contacts.withLock({ $0.values.contains(where: \.isAwaited) }), .now < end {
-            guard (try? await Task.sleep(for: .milliseconds(3))) != nil else { return }
-        }
+        await contacts.wait(atMost: .seconds(1)) { !$0.values.contains(where: \.isAwaited) }
     }
 }

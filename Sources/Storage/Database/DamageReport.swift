@@ -19,20 +19,29 @@ public struct DamageReport: Equatable, Sendable {
     public var privateLinks = 0
     /// Accounts, descriptions of files and other records of the website.
     public var websiteRecords = 0
+    /// Those of `holdings` that have claims, and the records of files in a store.
+    public var ownFiles = 0
     /// Other rows, whose loss does not matter.
     public var others = 0
 
     public init() {}
 
     public var isNone: Bool { self == DamageReport() }
+    /// Whether records are lost that only this node and its vault had.
+    public var hasLostOwnRecords: Bool { ownFiles + invites + denials + privateLinks + websiteRecords > 0 }
 }
 
 extension Database {
     /// Moves all rows that do not match their checksums into the table `damaged`. Takes as long as reading the whole
     /// database.
-    public func setDamagedAside() throws(StorageError) -> DamageReport {
+    /// - Parameter finish: is called in the same transaction, if there was damage.
+    public func setDamagedAside(finish: (DamageReport) throws -> Void = { _ in }) throws(StorageError) -> DamageReport {
         guard try read({ database in try database.isDamaged }) else { return DamageReport() }
-        return try transaction { database in try database.setDamagedAside() }
+        return try transaction { database in
+            let damage = try database.setDamagedAside()
+            try finish(damage)
+            return damage
+        }
     }
 }
 
@@ -60,6 +69,9 @@ extension GRDB::Database {
         damage.certificates = try setAside(.certificates)
         damage.invites = try setAside(.invites)
         damage.holdings = try fileIDs("SELECT file FROM holdings WHERE \(ChecksummedTable.holdings.isDamaged)")
+        damage.ownFiles = try fileIDs(
+            "SELECT file FROM holdings WHERE \(ChecksummedTable.holdings.isDamaged) AND file IN (SELECT file FROM claims)"
+        ).count
         try setAside(.holdings)
         try setAside(.progress)
         damage.withdrawals = try setAside(.withdrawals)
@@ -68,11 +80,12 @@ extension GRDB::Database {
         damage.privateLinks = try setAside(.privateLinks)
         damage.websiteRecords = try setAside(.websiteRecords)
         let claims = try setAside(.claims)
-        if claims > 0 { try set("", for: Database.incompleteClaimsKey) }
+        if claims > 0 { try set("", for: .incompleteClaims) }
         damage.websiteRecords += claims
         damage.websiteRecords += try setAside(.treeFiles)
         damage.others += try setAside(.sourceFiles)
-        damage.others += try setAside(.remoteFiles)
+        let remoteFiles = try setAside(.remoteFiles)
+        (damage.others, damage.ownFiles) = (damage.others + remoteFiles, damage.ownFiles + remoteFiles)
         damage.others += try setAside(.ownVersion)
         damage.others += try setAside(.misbehaviour)
         // Other members have these statements too.

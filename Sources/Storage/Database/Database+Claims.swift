@@ -14,9 +14,6 @@ public enum ClaimSummary: Equatable, Sendable {
 }
 
 extension Database {
-    /// This setting exists while claims are missing, after a migration or after damage.
-    public static let incompleteClaimsKey = "claims.incomplete"
-
     private static let selection = "SELECT \(ChecksummedTable.claims.columns.joined(separator: ", ")) FROM claims"
     private static let identity = "file = ? AND kind = ? AND owner = ? AND key = ?"
     /// The operator's links to a file all expire together.

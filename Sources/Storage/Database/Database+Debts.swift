@@ -3,13 +3,11 @@ import GRDB
 import Primitives
 
 extension GRDB::Database {
-    private static let debtsKey = "lending.debts"
-
-    func write(_ debts: Debts) throws { try set(Base32.encode(debts.wireBytes), for: Self.debtsKey) }
+    func write(_ debts: Debts) throws { try set(Base32.encode(debts.wireBytes), for: .debts) }
 
     /// Without a readable record, nobody owes anything.
     func debts() throws -> Debts {
-        try setting(Self.debtsKey).flatMap { Base32.decode($0) }.flatMap { try? Debts(wireBytes: $0) }
+        try setting(.debts).flatMap { Base32.decode($0) }.flatMap { try? Debts(wireBytes: $0) }
             ?? Debts()
     }
 }

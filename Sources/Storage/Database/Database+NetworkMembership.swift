@@ -46,7 +46,7 @@ extension Database {
     ///   - settings: further settings to store. A setting whose value is nil is deleted.
     public func enter(
         _ membership: NetworkMembership, certificates: [Verified<MembershipCertificate>], table: [Verified<MemberNews>],
-        statements: [Verified<NetworkStatement>] = [], settings: [String: String?]
+        statements: [Verified<NetworkStatement>] = [], settings: [StoredValue: String?]
     ) throws(StorageError) {
         try transaction { database in
             let founder = try Row.fetchOne(database, sql: "SELECT founder FROM network")
@@ -58,7 +58,9 @@ extension Database {
             for certificate in certificates { try database.keep(certificate.value) }
             for news in table { try database.write(.news(news)) }
             for statement in statements { try database.write(.statement(statement)) }
-            for (key, value) in settings.sorted(by: { $0.key < $1.key }) { try database.set(value, for: key) }
+            for (key, value) in settings.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+                try database.set(value, for: key)
+            }
             try database.write(membership)
         }
     }
@@ -87,7 +89,7 @@ extension Database {
             for table in ["news", "network_statements", "certificates", "invites", "holder_lists"] {
                 try database.run("DELETE FROM \(table)")
             }
-            try database.run("DELETE FROM settings WHERE key LIKE 'network.%'")
+            try database.run("DELETE FROM settings WHERE key IN \(StoredValue.keys(of: .network))")
             try database.write(own)
             return files
         }

@@ -23,7 +23,7 @@ enum Schema {
             ("14 trees, sources", fourteenth),
             ("15 buckets", fifteenth),
             ("16 speeds of downloads", sixteenth),
-            ("17 claims", seventeenth), ("18 absences", eighteenth),
+            ("17 claims", seventeenth), ("18 absences", eighteenth), ("19 lineage", nineteenth),
         ]
         var migrator = DatabaseMigrator()
         for (name, sql) in migrations { migrator.registerMigration(name) { try $0.execute(sql: sql) } }
@@ -384,5 +384,23 @@ enum Schema {
             list BLOB NOT NULL,
             checksum INTEGER NOT NULL
         ) STRICT;
+        """
+
+    private static let nineteenth = """
+        -- The steps of a `Lineage`.
+        CREATE TABLE lineage (
+            run INTEGER PRIMARY KEY,
+            number INTEGER NOT NULL
+        ) STRICT;
+        CREATE INDEX lineage_by_number ON lineage (number);
+        INSERT INTO lineage SELECT 0, CAST(json_extract(value, '$.readAt') AS INTEGER) FROM settings
+            WHERE key = 'vault' AND CASE WHEN json_valid(value) THEN json_extract(value, '$.readAt') > 0 END;
+
+        -- The rows that the owner has changed while the node was waiting for newer records.
+        CREATE TABLE held_rows (
+            source TEXT NOT NULL,
+            name TEXT NOT NULL,
+            PRIMARY KEY (source, name)
+        ) STRICT, WITHOUT ROWID;
         """
 }

@@ -66,23 +66,23 @@ extension StorageError: CustomStringConvertible {
         case .inUse(let path, nil):
             "A node runs in \(path) already; stop it first, or choose another data directory."
         case .identityMissing(let path):
-            "The identity \(path) is missing; restore it from a backup, or make a new node with `\(program) init`."
+            "The identity \(path) is missing; if there was a node here, \(Self.wayBack), and otherwise make one with `\(program) init`."
         case .identityExists(let path):
             "There is a node already, with the identity \(path); start it with `\(program) run`, or choose another data directory."
         case .identityExposed(let path, let mode):
             "\(path) holds secret keys, but others can use it (mode 0\(String(mode, radix: 8))); run `chmod 600 \(path)`."
         case .identityMalformed(let path):
-            "\(path) is not a valid identity; restore it from a backup."
+            "\(path) is not a valid identity; \(Self.wayBack)."
         case .identityKept(let path):
             "Another identity is kept in \(path); move it away, then try again."
         case .databaseNewer(let path):
             "\(path) was written by a newer version of Potluck; install that version, or a newer one."
         case .databaseDamaged(let path, let detail):
-            "\(path) is damaged (\(detail)); restore it from a backup, or move it away to start without it."
+            "\(path) is damaged (\(detail)); \(Self.wayBack)."
         case .databaseBusy(let path):
             "\(path) is in use by another program; end that program, then try again."
         case .ledgerBackupDamaged(let path):
-            "\(path) is damaged; restore it from a backup, or remove it to use the allowance record in the database."
+            "\(path) is damaged; remove it to use the allowance record in the database."
         case .noSuchFile(let file):
             "The file \(file) is not on this disk."
         case .wrongLength(let file):
@@ -121,5 +121,12 @@ extension StorageError: CustomStringConvertible {
         case EMFILE, ENFILE: self = .tooManyOpenFiles(path: path)
         default: self = .system(path: path, code: code)
         }
+    }
+}
+
+extension StorageError {
+    /// The advice for a node that cannot start. It deletes nothing, and the restored node finds the posted files again.
+    public static var wayBack: String {
+        "move all but the folder “files” out of the data directory, keep it, and run `\(program) restore` with your recovery key or a backup"
     }
 }

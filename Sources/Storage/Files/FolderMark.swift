@@ -6,8 +6,6 @@ public import Primitives
 /// At each start, the node writes a new random text into the folder and into its database. A mark that stayed below the
 /// mount point when the files were moved to another disk is therefore out of date.
 public struct FolderMark: Sendable {
-    /// The mark's key in the database.
-    public static let key = "files.mark"
     /// With a file of this name, the operator says that the earlier files are gone for good.
     static let consentName = "start-empty"
     /// The mark is an empty folder whose name begins like this, so it is not counted among the files.
@@ -56,7 +54,7 @@ extension PieceFolder {
     /// attempts throw `StorageError.notMounted`.
     public init(at path: String, holding held: [FileID], _ database: Database) throws(StorageError) {
         self.init(reading: path)
-        let last = FolderMark(try database.setting(FolderMark.key), held: held)
+        let last = FolderMark(try database.setting(.folderMark), held: held)
         guard held.isEmpty || last.isFound(in: self) else {
             mark = last
             return
@@ -65,7 +63,7 @@ extension PieceFolder {
         let text = Base32.encode((0..<10).map { _ in UInt8.random(in: 0 ... .max) })
         let new = FolderMark(text, held: held)
         // On a full disk, the node runs without a mark.
-        if (try? new.write(into: path)) != nil, (try? database.set(text, for: FolderMark.key)) != nil { mark = new }
+        if (try? new.write(into: path)) != nil, (try? database.set(text, for: .folderMark)) != nil { mark = new }
     }
 
     public func checkMounted() throws(StorageError) {

@@ -12,8 +12,9 @@ struct BlockWalk {
     private(set) var missing: [IndexBlock.ID] = []
     private var incomplete: Set<IndexBlock.ID> = []
 
-    init(database: GRDB::Database, owner: Int64, offered: [IndexBlock.ID: [UInt8]]) {
-        (self.database, self.owner, self.offered) = (database, owner, offered)
+    init(database: GRDB::Database, owner: Int64, offered: [[UInt8]]) {
+        (self.database, self.owner) = (database, owner)
+        self.offered = Dictionary(offered.map { (IndexBlock.id(of: $0), $0) }) { first, _ in first }
     }
 
     /// Returns whether the block and all below it are here.
@@ -39,14 +40,14 @@ struct BlockWalk {
 
 // The tables of an `IndexStore`.
 extension GRDB::Database {
-    func index(_ key: IndexPointer.Key) throws -> (number: Int64, pointer: IndexPointer?)? {
+    func index(_ key: IndexPointer.Key) throws -> (number: Int64, versions: KeptVersions?)? {
         let query = try cachedStatement(sql: "SELECT number, pointer FROM indexes WHERE publisher = ? AND kind = ?")
         return try Row.fetchOne(query, arguments: [key.publisher.bytes.data, key.kind.rawValue]).map {
             ($0[0], try? $0.value(at: 1))
         }
     }
 
-    func madeIndex(_ key: IndexPointer.Key) throws -> (number: Int64, pointer: IndexPointer?) {
+    func madeIndex(_ key: IndexPointer.Key) throws -> (number: Int64, versions: KeptVersions?) {
         if let known = try index(key) { return known }
         try run("INSERT INTO indexes (publisher, kind) VALUES (?, ?)", [key.publisher.bytes.data, key.kind.rawValue])
         return (lastInsertedRowID, nil)
@@ -81,7 +82,7 @@ extension GRDB::Database {
         return found
     }
 
-    func sweep(_ owner: Int64, keeping roots: [IndexBlock.ID]) throws {
+    private func sweep(_ owner: Int64, keeping roots: [IndexBlock.ID]) throws {
         let deletion = try cachedStatement(sql: "DELETE FROM blocks WHERE owner = ? AND id = ? RETURNING length(bytes)")
         var freed = 0
         for id in try ids("SELECT id FROM blocks WHERE owner = ?", owner).subtracting(reachable(from: roots, of: owner))
@@ -91,7 +92,51 @@ extension GRDB::Database {
         try run("UPDATE indexes SET size = size - ? WHERE number = ?", [freed, owner])
     }
 
-    func hasRoom(_ room: IndexStore.Room, for owner: Int64, beside own: NodeID?) throws -> Bool {
+    func reader(of root: IndexBlock.ID, in owner: Int64, sealedWith seal: RecoveryKey? = nil, atMost limit: ByteCount)
+        -> IndexReader
+    {
+        IndexReader(root: root, sealedWith: seal, readingAtMost: Int(limit.bytes)) {
+            guard let bytes = try self.block($0, of: owner) else { throw IndexStore.Damage() }
+            return bytes
+        }
+    }
+
+    /// Nil for names of version 0.4.0.
+    func lineage(ofNames root: IndexBlock.ID, in owner: Int64) throws -> LineageEntry? {
+        do {
+            return try reader(of: root, in: owner, atMost: .mebibytes(4)).value(at: LineageEntry.key).map {
+                try LineageEntry(wireBytes: $0)
+            }
+        } catch is WireError { return nil }
+    }
+
+    /// Deletes all blocks but those of these versions, and of one that is arriving.
+    func keep(_ versions: KeptVersions?, and arriving: IndexBlock.ID? = nil, in owner: Int64) throws {
+        try run("UPDATE indexes SET pointer = ? WHERE number = ?", [versions?.wireData, owner])
+        try sweep(owner, keeping: (versions?.all.map(\.root) ?? []) + [arriving].compactMap(\.self))
+    }
+
+    /// Earlier versions give way to a new one: first those of the same index, then those of the largest others.
+    func makeRoom(
+        _ room: IndexStore.Room, for root: IndexBlock.ID, in owner: Int64, beside own: NodeID?, at now: WallTime
+    ) throws -> Bool {
+        if try hasRoom(room, for: owner, beside: own) { return true }
+        let sql = "SELECT number, pointer FROM indexes ORDER BY number = ? DESC, size DESC"
+        for row in try Row.fetchAll(self, sql: sql, arguments: [owner]) {
+            let number: Int64 = row[0]
+            var versions: KeptVersions? = try? row.value(at: 1)
+            if number == owner { try keep(versions, and: root, in: owner) }
+            while versions?.earlier.isEmpty == false, try !hasRoom(room, for: owner, beside: own) {
+                versions?.dropOneEarlier(at: now)
+                try keep(versions, and: number == owner ? root : nil, in: number)
+            }
+            if try hasRoom(room, for: owner, beside: own) { return true }
+            guard try hasRoom((.max, room.one), for: owner, beside: own) else { break }
+        }
+        return false
+    }
+
+    private func hasRoom(_ room: IndexStore.Room, for owner: Int64, beside own: NodeID?) throws -> Bool {
         let sql = "SELECT total(size) < ? AND total(size * (number = ?)) < ? FROM indexes WHERE publisher IS NOT ?"
         return try Bool.fetchOne(self, sql: sql, arguments: [room.all.bytes, owner, room.one.bytes, own?.bytes.data])
             == true

@@ -1,45 +1,65 @@
-import Claims
 import GRDB
 import Synchronization
 
-/// Counts the changes that this node's indexes have to follow. The database reports them, so no writer can forget to.
-/// A count grows before its transaction ends: read it where the database is written.
+/// Counts the changes that this node's indexes have to follow, and adds a step to the lineage in the same transaction as each of
+/// the owner's. The database reports them, so no writer can forget to. A count grows before its transaction ends: read it where
+/// the database is written.
 public final class ChangeCounts: Sendable {
-    /// With the rows that count. The others change all the time, and are saved along with these.
-    static let watched: KeyValuePairs = [
-        "website_records": "row.kind NOT IN ('traffic', 'account-usage', 'upload')",
-        "claims": "row.kind <> \(Claim.Kind.source.rawValue)",
-        "holdings":
-            "row.is_own AND EXISTS (SELECT 1 FROM claims WHERE file = row.file AND kind <> \(Claim.Kind.source.rawValue))",
-        "tree_files": "1", "private_links": "1", "denials": "1", "invites": "1", "remote_files": "row.store <> ''",
-        "settings": "row.key IN ('store', 'spent', 'providerShows') OR row.key LIKE 'owner.%'",
-    ]
+    private let state = Mutex((published: 0, sources: 0, run: Database.newRun(), holdsRows: false))
 
-    private let counts = Mutex((published: 0, sources: 0))
-
-    /// What the owner and the accounts have done.
-    public var published: Int { counts.withLock(\.published) }
+    /// What the owner and the accounts have done, and the node's housekeeping of that.
+    public var published: Int { state.withLock(\.published) }
     /// What readers have caused.
-    public var sources: Int { counts.withLock(\.sources) }
+    public var sources: Int { state.withLock(\.sources) }
+    /// See `Lineage.Step`.
+    public var run: UInt32 { state.withLock(\.run) }
 
-    public init(in database: Database) throws(StorageError) {
+    /// - Parameter isByOwner: is called by the writer, and says whether that acts for the owner or an account.
+    public init(in database: Database, isByOwner: @escaping @Sendable () -> Bool) throws(StorageError) {
         let note = DatabaseFunction("note_change", argumentCount: 1) { [weak self] values in
-            self?.counts.withLock {
+            self?.state.withLock {
                 if Bool.fromDatabaseValue(values[0]) == true { $0.sources += 1 } else { $0.published += 1 }
             }
             return nil
         }
+        let functions = [
+            note, DatabaseFunction("by_owner", argumentCount: 0) { _ in isByOwner() },
+            DatabaseFunction("this_run", argumentCount: 0) { [weak self] _ in self?.run ?? Database.newRun() },
+            DatabaseFunction("holds_rows", argumentCount: 0) { [weak self] _ in
+                self?.state.withLock(\.holdsRows) == true
+            },
+        ]
         try database.read { database in
-            database.add(function: note)
-            for (table, rows) in Array(Self.watched) + [("source_files", "1")] {
-                for (event, row) in [("INSERT", "NEW"), ("UPDATE", "NEW"), ("DELETE", "OLD")] {
-                    try database.execute(
-                        sql: """
-                            CREATE TEMP TRIGGER \(table)_\(event) AFTER \(event) ON main.\(table)
-                            WHEN \(rows.replacing("row.", with: row + ".")) BEGIN SELECT note_change(\(table == "source_files")); END
-                            """)
-                }
+            for function in functions { database.add(function: function) }
+            try database.addTriggers("watched", on: "source_files", when: "1", "SELECT note_change(1)")
+            try database.addTriggers("watched", on: "lineage", when: "1", "SELECT note_change(0)")
+            for table in VaultTable.all where table.watched != "0" {
+                try database.addTriggers("watched", on: table.name, when: table.watched, "SELECT note_change(0)")
+                let isHeld = table.heldAs == nil ? "0" : "holds_rows()"
+                try database.addTriggers(
+                    "decided", on: table.name, when: "\(table.decided) AND NOT \(isHeld)",
+                    Database.addingStep(of: "this_run()"))
+                guard let key = table.heldAs else { continue }
+                try database.addTriggers(
+                    "held", on: table.name, when: "\(table.decided) AND \(isHeld)",
+                    "INSERT INTO held_rows VALUES ('\(table.name)', \(key)) ON CONFLICT DO NOTHING")
             }
+        }
+    }
+
+    /// Call this with true while the node may be about to take newer records: see `VaultTable.heldAs`.
+    public func set(holdsRows: Bool) { state.withLock { $0.holdsRows = holdsRows } }
+
+    /// For a process whose memory may be that of a snapshot.
+    public func beginNewRun() { state.withLock { $0.run = Database.newRun() } }
+}
+
+extension GRDB::Database {
+    fileprivate func addTriggers(_ name: String, on table: String, when condition: String, _ statement: String) throws {
+        for (event, row) in [("INSERT", "NEW"), ("UPDATE", "NEW"), ("DELETE", "OLD")] {
+            let sql =
+                "CREATE TEMP TRIGGER \(name)_\(table)_\(event) AFTER \(event) ON main.\(table) WHEN \(condition) BEGIN \(statement); END"
+            try execute(sql: sql.replacing("row.", with: row + "."))
         }
     }
 }

@@ -5,67 +5,6 @@ import GRDB
 public import Indexes
 public import Primitives
 
-/// A table as far as a node's vault has it.
-private struct VaultTable {
-    /// What becomes of the rows of an older database that catches up.
-    enum Merging { case replaced, overwritten, kept }
-
-    let name: String
-    /// The columns by which the rows are ordered. `:own` is the node, and `:today` the day.
-    let order: String
-    var rows = "1"
-    var merging = Merging.replaced
-
-    /// The most rows of download counts. Those of the latest days are kept.
-    private static let countLimit = 100_000
-
-    /// Among these withdrawals are those of the node's earlier keys, without which their postings could never end.
-    private static let ofOwnFiles = """
-        EXISTS (SELECT 1 FROM holdings h WHERE h.file = row.file AND h.is_own)
-            OR EXISTS (SELECT 1 FROM withdrawals w WHERE w.file = row.file AND w.publisher = :own)
-        """
-
-    static let all = [
-        VaultTable(name: "network", order: "id"), VaultTable(name: "own_version", order: "id", merging: .kept),
-        VaultTable(name: "certificates", order: "subject, issuer", merging: .kept),
-        // Enough cards to find the network again.
-        VaultTable(
-            name: "news", order: "subject",
-            rows: "kind = 1 AND subject IN (SELECT subject FROM news WHERE kind = 1 LIMIT 100)",
-            merging: .kept),
-        VaultTable(name: "network_statements", order: "subject, issuer", merging: .kept),
-        VaultTable(name: "invites", order: "secret_hash"), VaultTable(name: "redemptions", order: "secret_hash, node"),
-        VaultTable(name: "denials", order: "kind, id", merging: .overwritten),
-        VaultTable(name: "private_links", order: "file"),
-        VaultTable(name: "website_records", order: "kind, key", rows: "kind <> 'upload'"),
-        VaultTable(name: "trees", order: "account"),
-        VaultTable(name: "tree_files", order: "account, path, ended, file"),
-        VaultTable(name: "source_files", order: "name"), VaultTable(name: "claims", order: "file, kind, owner, key"),
-        VaultTable(name: "unreconciled_files", order: "file", merging: .kept),
-        VaultTable(name: "holdings", order: "file", rows: "is_own", merging: .overwritten),
-        VaultTable(name: "remote_files", order: "file, store", merging: .overwritten),
-        VaultTable(
-            name: "withdrawals", order: "file, publisher", rows: "publisher = :own OR \(ofOwnFiles)",
-            merging: .overwritten),
-        VaultTable(name: "archived_withdrawals", order: "number", rows: "is_own OR \(ofOwnFiles)", merging: .kept),
-        VaultTable(name: "owed_withdrawals", order: "file", merging: .overwritten),
-        VaultTable(
-            name: "downloads", order: "day, file, country, server",
-            rows: """
-                publisher = x'' AND day < :today AND day > ifnull((
-                    SELECT day FROM downloads WHERE publisher = x'' AND day < :today
-                    ORDER BY day DESC LIMIT 1 OFFSET \(countLimit)), 0)
-                """, merging: .kept),
-        // The others are about one disk, or one copy of the node.
-        VaultTable(
-            name: "settings", order: "key",
-            rows: """
-                key NOT IN ('files.mark', 'diskScan', 'storeKeeper', 'notified', '\(Database.vaultKey)',
-                    '\(Database.heldWithdrawalsKey)')
-                """, merging: .overwritten),
-    ]
-}
-
 /// Reads the records that belong into the vault, through a connection of its own. Calls wait for the disk.
 ///
 /// An entry's key begins with a letter: `m` for the last migration, `t` for a table's name and columns, `r` for one of its
@@ -77,9 +16,9 @@ public struct VaultRecords: Sendable {
 
     /// Adds the records as they are at one moment.
     /// - Parameter files: by their paths in the data directory.
-    /// - Returns: a digest of what the owner and the accounts have done. Counts and the like do not change it.
+    /// - Returns: a digest of what the owner and the accounts have done, which counts and the like do not change, and its lineage.
     public func write(of own: NodeID, files: [String: [UInt8]], at now: WallTime, into builder: inout IndexBuilder)
-        throws -> Bytes32
+        throws -> (digest: Bytes32, steps: [Lineage.Step])
     {
         for (name, bytes) in files.sorted(by: { $0.key < $1.key }) {
             try builder.add(bytes, at: Array("f\(name)".utf8))
@@ -87,14 +26,13 @@ public struct VaultRecords: Sendable {
         try builder.add(Array((Schema.migrator.migrations.last ?? "").utf8), at: Array("m".utf8))
         var hasher = SHA256()
         hasher.update(data: files["node.yaml"] ?? [])
-        try database.readingConnection().read { database in
+        let steps = try database.readingConnection().read { database in
             hasher.update(data: try Data.fetchOne(database, sql: "SELECT founder FROM network") ?? Data())
             for table in VaultTable.all {
                 let rows = table.rows.replacing(":today", with: "\(now.milliseconds / 86_400_000)").replacing(
                     ":own", with: own.bytes.data.sql)
-                let isEssential = ChangeCounts.watched.first { $0.key == table.name }?.value ?? "0"
                 let query = try database.makeStatement(
-                    sql: "SELECT *, \(isEssential) FROM \(table.name) row WHERE \(rows) ORDER BY \(table.order)")
+                    sql: "SELECT *, \(table.watched) FROM \(table.name) row WHERE \(rows) ORDER BY \(table.order)")
                 try builder.add(
                     Array(query.columnNames.dropLast().joined(separator: ",").utf8), at: Array("t\(table.name)".utf8))
                 let keys = table.order.split(separator: ", ").compactMap { query.index(ofColumn: String($0)) }
@@ -105,17 +43,13 @@ public struct VaultRecords: Sendable {
                     if row[row.count - 1] { hasher.update(data: value) }
                 }
             }
+            return try database.steps()
         }
-        return Bytes32(Array(hasher.finalize())) ?? .zero
+        return (Bytes32(Array(hasher.finalize())) ?? .zero, steps)
     }
 }
 
 extension Database {
-    /// The setting that says what this copy of the node knows of its vault.
-    public static let vaultKey = "vault"
-    /// The setting that says what this copy has withdrawn while it was waiting for a newer vault.
-    public static let heldWithdrawalsKey = "heldWithdrawals"
-
     /// Makes a new database of a vault's records.
     /// - Returns: the vault's files, by their paths in the data directory.
     public static func make(at path: String, from vault: IndexReader) throws -> [String: [UInt8]] {
@@ -178,23 +112,22 @@ extension Database {
                 }
             }
             for table in VaultTable.all {
+                let isFree =
+                    table.heldAs.map { "\($0) NOT IN (SELECT name FROM main.held_rows WHERE source = '\(table.name)')" }
+                    ?? "1"
                 if table.merging == .replaced {
-                    try database.execute(sql: "DELETE FROM main.\(table.name) WHERE \(table.rows)")
+                    try database.execute(sql: "DELETE FROM main.\(table.name) AS row WHERE \(table.rows) AND \(isFree)")
                 }
                 // Replacing a holding would delete its progress.
                 let isUpdated = table.name == "holdings"
                 try database.execute(
                     sql: """
                         INSERT \(isUpdated ? "" : table.merging == .kept ? "OR IGNORE" : "OR REPLACE") INTO main.\(table.name)
-                        SELECT * FROM newer.\(table.name) WHERE 1
+                        SELECT * FROM newer.\(table.name) row WHERE \(isFree)
                         \(isUpdated ? "ON CONFLICT DO UPDATE SET manifest = excluded.manifest, is_own = 1, checksum = excluded.checksum" : "")
                         """)
             }
-            try database.execute(
-                sql: """
-                    DELETE FROM main.leftovers WHERE file IN (SELECT file FROM main.holdings);
-                    DELETE FROM main.remote_files WHERE (file, store) NOT IN (SELECT file, store FROM newer.remote_files)
-                    """)
+            try database.execute(sql: "DELETE FROM main.leftovers WHERE file IN (SELECT file FROM main.holdings)")
             try database.addMissingProgress()
             try finish()
         }

@@ -12,7 +12,7 @@ public final class IndexStore: Sendable {
     /// The most bytes of all indexes of other nodes, and of one.
     public typealias Room = (all: ByteCount, one: ByteCount)
 
-    /// `is_whole` says that all blocks below are here too.
+    /// `pointer` has `KeptVersions`. `is_whole` says that all blocks below are here too.
     private static let schema = """
         CREATE TABLE IF NOT EXISTS indexes (
             number INTEGER PRIMARY KEY,
@@ -57,13 +57,15 @@ public final class IndexStore: Sendable {
     // MARK: Reading
 
     /// Those whose blocks are all here.
-    public func pointers() throws -> [IndexPointer] {
+    public func allVersions() throws -> [KeptVersions] {
         exists ? try transaction { try $0.values("SELECT pointer FROM indexes WHERE pointer NOT NULL") } : []
     }
 
-    public func pointer(of key: IndexPointer.Key) throws -> IndexPointer? {
-        exists ? try transaction { try $0.index(key)?.pointer } : nil
+    public func versions(of key: IndexPointer.Key) throws -> KeptVersions? {
+        exists ? try transaction { try $0.index(key)?.versions } : nil
     }
+
+    public func pointer(of key: IndexPointer.Key) throws -> IndexPointer? { try versions(of: key)?.current }
 
     /// Lets `body` read one version of an index; nil if there is none.
     public func read<Value>(
@@ -71,12 +73,9 @@ public final class IndexStore: Sendable {
         _ body: (IndexReader, IndexPointer) throws -> Value
     ) throws -> Value? {
         try transaction { database in
-            guard let index = try database.index(key), let pointer = index.pointer else { return nil }
-            let reader = IndexReader(root: pointer.root, sealedWith: seal, readingAtMost: Int(limit.bytes)) {
-                guard let bytes = try database.block($0, of: index.number) else { throw Damage() }
-                return bytes
-            }
-            return try body(reader, pointer)
+            guard let index = try database.index(key), let pointer = index.versions?.current else { return nil }
+            return try body(
+                database.reader(of: pointer.root, in: index.number, sealedWith: seal, atMost: limit), pointer)
         }
     }
 
@@ -98,14 +97,14 @@ public final class IndexStore: Sendable {
     /// All blocks of the current version.
     public func contents(of key: IndexPointer.Key) throws -> (pointer: IndexPointer, ids: Set<IndexBlock.ID>)? {
         try transaction { database in
-            guard let index = try database.index(key), let pointer = index.pointer else { return nil }
+            guard let index = try database.index(key), let pointer = index.versions?.current else { return nil }
             return (pointer, try database.reachable(from: [pointer.root], of: index.number))
         }
     }
 
     // MARK: Writing
 
-    /// Writes the blocks of a version of this node's own index. `take` makes it the current one.
+    /// Writes the blocks of a version of this node's own index. `adopt` makes it the current one.
     /// - Returns: also the first of the blocks that are new.
     public func build(
         _ key: IndexPointer.Key, sealedWith seal: RecoveryKey? = nil, _ fill: (inout IndexBuilder) throws -> Void
@@ -134,36 +133,50 @@ public final class IndexStore: Sendable {
         return (root, ByteCount(size), new)
     }
 
-    /// Stores those of the blocks that belong to a version, and makes that the current one once all are here.
-    /// - Parameters:
-    ///   - pointer: its signature has been checked.
-    ///   - room: nil for this node's own.
+    /// Stores those of the blocks that belong to a member's version. Once all are here, it is kept as `KeptVersions` says.
+    /// - Parameter pointer: its signature has been checked.
     /// - Throws: `WireError` if the blocks do not form a tree.
-    public func take(_ pointer: IndexPointer, blocks: [[UInt8]] = [], room: Room? = nil, beside own: NodeID? = nil)
-        throws -> IndexReceipt
-    {
-        guard pointer.size <= room?.one ?? .max else { return .noRoom }
-        let offered = Dictionary(blocks.map { (IndexBlock.id(of: $0), $0) }) { first, _ in first }
+    public func take(
+        _ pointer: IndexPointer, blocks: [[UInt8]] = [], room: Room = (.max, .max), beside own: NodeID? = nil,
+        at now: WallTime
+    ) throws -> IndexReceipt {
+        guard pointer.size <= room.one else { return .noRoom }
         return try transaction { database in
-            let index = try database.madeIndex(pointer.key)
-            if let current = index.pointer, current.time >= pointer.time {
-                let isSame = current.signedBytes == pointer.signedBytes
-                return isSame ? .complete(taken: []) : .superseded(by: current)
-            }
-            if let room, !offered.isEmpty, try !database.hasRoom(room, for: index.number, beside: own) {
-                try database.sweep(index.number, keeping: [pointer.root] + [index.pointer?.root].compactMap(\.self))
-                guard try database.hasRoom(room, for: index.number, beside: own) else { return .noRoom }
-            }
-            var walk = BlockWalk(database: database, owner: index.number, offered: offered)
+            let (owner, before) = try database.madeIndex(pointer.key)
+            if let before, before.adding(pointer, at: now) == nil { return before.receipt(for: pointer) }
+            guard try blocks.isEmpty || database.makeRoom(room, for: pointer.root, in: owner, beside: own, at: now)
+            else { return .noRoom }
+            var walk = BlockWalk(database: database, owner: owner, offered: blocks)
             guard try walk.complete(pointer.root, level: nil) else { return .missing(walk.missing) }
-            try database.run("UPDATE indexes SET pointer = ? WHERE number = ?", [pointer.wireData, index.number])
-            if pointer.root != index.pointer?.root { try database.sweep(index.number, keeping: [pointer.root]) }
-            return .complete(taken: [])
+            if pointer.key.kind == .names, let before,
+                let held = try database.lineage(ofNames: before.current.root, in: owner)
+            {
+                let offered = try database.lineage(ofNames: pointer.root, in: owner)
+                guard (offered?.lineage ?? Lineage()).descends(from: held.lineage) else {
+                    try database.keep(before, in: owner)
+                    return offered == nil ? .superseded(by: before.current) : .diverged(held)
+                }
+            }
+            let after = try database.index(pointer.key)?.versions?.adding(pointer, at: now) ?? KeptVersions(pointer)
+            try database.keep(after, in: owner)
+            return after.receipt(for: pointer)
+        }
+    }
+
+    /// Like `take`, for this node's own index. The version replaces any other.
+    /// - Returns: some of the blocks that are still missing.
+    @discardableResult
+    public func adopt(_ pointer: IndexPointer, blocks: [[UInt8]] = []) throws -> [IndexBlock.ID] {
+        try transaction { database in
+            let owner = try database.madeIndex(pointer.key).number
+            var walk = BlockWalk(database: database, owner: owner, offered: blocks)
+            if try walk.complete(pointer.root, level: nil) { try database.keep(KeptVersions(pointer), in: owner) }
+            return walk.missing
         }
     }
 
     /// - Parameter isRemoved: gets nil for an index that has never been complete.
-    public func removeAll(where isRemoved: (IndexPointer.Key, IndexPointer?) -> Bool) throws {
+    public func removeAll(where isRemoved: (IndexPointer.Key, KeptVersions?) -> Bool) throws {
         guard exists else { return }
         try transaction { database in
             for row in try Row.fetchAll(database, sql: "SELECT number, publisher, kind, pointer FROM indexes") {
@@ -215,5 +228,11 @@ public final class IndexStore: Sendable {
             for ending in ["", "-wal", "-shm"] { unlink(path + ending) }
             lossCount.add(1, ordering: .relaxed)
         }
+    }
+}
+
+extension KeptVersions {
+    fileprivate func receipt(for offered: IndexPointer) -> IndexReceipt {
+        current.signedBytes == offered.signedBytes ? .complete(taken: []) : .superseded(by: current)
     }
 }

@@ -50,14 +50,12 @@ extension Database {
 }
 
 extension Database {
-    private static let lostKey = "storeLosses"
-
     /// The files whose objects a store has lost, as far as the node has noticed.
     public func lostObjects() throws(StorageError) -> Set<FileID> {
-        Set(try setting(Self.lostKey)?.split(separator: " ").compactMap { FileID(String($0)) } ?? [])
+        Set(try setting(.storeLosses)?.split(separator: " ").compactMap { FileID(String($0)) } ?? [])
     }
 
     public func write(lostObjects files: [FileID]) throws(StorageError) {
-        try set(files.isEmpty ? nil : files.map(\.description).joined(separator: " "), for: Self.lostKey)
+        try set(files.isEmpty ? nil : files.map(\.description).joined(separator: " "), for: .storeLosses)
     }
 }

@@ -47,7 +47,9 @@ extension Website {
                 ? try limits.admitForm(of: visit.account.name) : nil
             defer { endForm?() }
             try await readBody(of: &visit, as: route)
-            response = try await respond(to: visit, at: route)
+            response = try await OwnersChange.perform(if: route.method != "GET") {
+                try await respond(to: visit, at: route)
+            }
         }
 
         if route.path.hasSuffix(":secret") || request.file?.id.isPrivate == true {

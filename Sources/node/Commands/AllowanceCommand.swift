@@ -67,6 +67,11 @@ struct AllowanceCommand: AsyncParsableCommand {
             "What your provider shows for this period now. It replaces the count of the machine.", valueName: "bytes"))
     var providerShows: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "What the node has really sent in this period, if a restore has estimated it.", valueName: "bytes"))
+    var used: String?
+
     @Option(help: ArgumentHelp("Show what this node gave and received in this period.", valueName: "member|file|day"))
     var by: String?
 
@@ -89,10 +94,12 @@ struct AllowanceCommand: AsyncParsableCommand {
         if by != nil, !changes.isEmpty {
             throw ValidationError("--by only shows figures; change limits with a command of its own.")
         }
+        if used != nil, by != nil || !changes.isEmpty { throw ValidationError("--used needs a command of its own.") }
         if csv, by == nil || commonOptions.json { throw ValidationError("--csv needs --by, and excludes --json.") }
     }
 
     func run() async throws {
+        if let used { return try await correct(UsedRequest(used: used)) }
         if let by {
             return try await commonOptions.show(AdminAPI.Path.exchange, ["by": by]) { (view: ExchangeView) in
                 guard csv else { return Terminal.print(view.table) }
@@ -128,6 +135,17 @@ struct AllowanceCommand: AsyncParsableCommand {
         let notes = try changeStopped(in: data, option, environment: ProcessInfo.processInfo.environment)
         Terminal.remark("Saved in node.yaml; the new limits apply when the node starts.")
         for note in notes { Terminal.remark(note) }
+    }
+
+    private func correct(_ request: UsedRequest) async throws {
+        let data = try commonOptions.data.directory()
+        if LocalNode.exists(in: data), !LocalNode.isRunning(in: data) {
+            try LocalNode.correct(request, Settings(environment: ProcessInfo.processInfo.environment, data: data))
+        } else {
+            let _: UsedRequest = try await commonOptions.data.daemon().tell(AdminAPI.Path.used, request)
+            Terminal.remark("The node starts again for this, which takes a few seconds.")
+        }
+        try commonOptions.show(request) { Terminal.print("\($0.used.printable) count as sent in this period.") }
     }
 
     /// Changes the limits of a node that does not run.

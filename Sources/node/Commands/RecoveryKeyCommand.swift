@@ -1,4 +1,5 @@
 import ArgumentParser
+import Indexes
 import Operations
 import Primitives
 
@@ -16,7 +17,33 @@ struct RecoveryKeyCommand: AsyncParsableCommand {
 
     @OptionGroup var commonOptions: CommonOptions
 
-    func run() async throws {
+    @Flag(
+        help:
+            "Ask for the key that you have kept, and try whether it would restore this node. The node goes on as it is."
+    )
+    var check = false
+
+    func run() async throws { try await check ? tryKey() : printKey() }
+
+    private func tryKey() async throws {
+        let request = RecoveryCheckRequest(key: try RecoveryKey.read()?.text)
+        let view: RecoveryCheckView = try await commonOptions.data.daemon().tell(
+            AdminAPI.Path.recoveryChecks, request, timeLimit: .seconds(1800))
+        if request.key == nil {
+            Terminal.remark("You gave no key, so this does not show that the one you have kept is right.")
+        }
+        try commonOptions.show(view) {
+            Terminal.print(
+                "The key restores this node as it was on \(HumanReadable.time($0.savedAt)), \($0.hasAllChanges ? "with all" : "without") your latest changes. "
+                    + "\(HumanReadable.count($0.places, "place has", "places have")) these records.")
+            guard $0.recovery.filesOnlyHere > 0 else { return }
+            Terminal.print(
+                "\(HumanReadable.count($0.recovery.filesOnlyHere, "file", "files")) (\($0.recovery.bytesOnlyHere)) could not be fetched from anywhere now; make a backup."
+            )
+        }
+    }
+
+    private func printKey() async throws {
         let view: RecoveryKeyView = try await commonOptions.data.daemon().tell(
             AdminAPI.Path.recoveryKey, [String: String]())
         try commonOptions.show(view) {

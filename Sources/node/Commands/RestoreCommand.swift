@@ -14,7 +14,8 @@ struct RestoreCommand: AsyncParsableCommand {
             serves files. On another machine, correct the addresses in node.yaml before you start it.
 
             With --from, the node comes from a member or from its store. The command asks for the key that \
-            `\(program) recovery-key` has printed, or reads it from standard input.
+            `\(program) recovery-key` has printed, or reads it from standard input. Earlier versions of the node's records \
+            stay for 30 days: see --list and --choose.
 
             A node from a backup catches up with what has changed since, if its members or its store have that. The old node may \
             have sent data after the backup. To stay within its limits, the restored node sends nothing \
@@ -47,9 +48,13 @@ struct RestoreCommand: AsyncParsableCommand {
             throw ValidationError("Give either a backup, or --from with the URL of a member or of the store.")
         }
         guard file != nil || !noCatchUp else { throw ValidationError("--no-catch-up is only for a backup.") }
+        guard [file != nil, vault.list, vault.choose != nil].count(where: \.self) <= 1 else {
+            throw ValidationError("Give only one of a backup, --list and --choose.")
+        }
     }
 
     func run() async throws {
+        if vault.list { return try await vault.printVersions() }
         try PackagedService.expectNode(in: data)
         let directory = try data.directory()
         let used = try used.map { text in
@@ -73,7 +78,8 @@ struct RestoreCommand: AsyncParsableCommand {
             "\(node.used) count as sent in this period, which ends on \(HumanReadable.time(node.periodEnds)).")
         if let used, used < node.used {
             Terminal.remark(
-                "That is more than --used, because the node's own records say that it may have sent so much.")
+                "That is more than --used, because the node's own records say that it may have sent so much. If you are sure of your figure, enter it with `\(program) allowance --used`."
+            )
         }
         for sentence in remarks + node.gaps { Terminal.remark(sentence) }
         guard !PackagedService.runs(directory) else {
@@ -104,7 +110,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 node.hasVault && !noCatchUp
                 ? used == nil
                     ? "With its whole share spent, it cannot ask what has changed since the backup, and takes no changes. To avoid that, "
-                        + "restore it with --used, or with --from and its recovery key."
+                        + "say with `\(program) allowance --used` how much it has sent."
                     : "When it starts, it catches up with what has changed since the backup. Until then, files that you have withdrawn since are back."
                 : "Tokens that were revoked after the backup may work again, and so may old passwords; `\(program) account list` shows them."
             return (node, [remark])

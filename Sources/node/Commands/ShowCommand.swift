@@ -55,7 +55,7 @@ struct ShowCommand: AsyncParsableCommand {
     /// Says why this node does not know the link of a private file.
     private static func missingLink(_ file: FileView) -> String {
         file.isOwn
-            ? "lost, because the database was damaged; withdraw the file, and post it again"
+            ? "lost, because the database was damaged; links that you have given out still work, and for a new one you need the file itself"
             : "private; only \(ListCommand.publisher(file)) knows it"
     }
 

@@ -12,13 +12,25 @@ struct TakeOverCommand: AsyncParsableCommand {
             no changes while it cannot find out whether members have newer records of it.
 
             Run this command once this node is the one in service. Its records then count, and all other copies of it stop deleting.
+
+            If two copies have been changed, `\(program) status` reports a fork, and this command decides it. The members keep the \
+            other side for 30 days; `\(program) restore --from <url> --list` shows it.
             """)
 
     @OptionGroup var commonOptions: CommonOptions
 
+    @Flag(help: "After a fork: take the other side's records, and drop what was changed only here.")
+    var otherRecords = false
+
     func run() async throws {
-        let view: TakeoverView = try await commonOptions.data.daemon().tell(AdminAPI.Path.takeovers, [String: String]())
+        let view: TakeoverView = try await commonOptions.data.daemon().tell(
+            otherRecords ? AdminAPI.Path.otherRecords : AdminAPI.Path.takeovers, [String: String]())
         try commonOptions.show(view) {
+            if otherRecords {
+                Terminal.print(
+                    "This node now fetches the other records, and starts again with them. Repeat the changes that you made only here."
+                )
+            }
             if $0.keepsRecords {
                 Terminal.print(
                     "This node goes on with its own records. Revoke again the tokens that were revoked after its backup."

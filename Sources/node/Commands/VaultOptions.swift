@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import Glibc
 import Indexes
 import Operations
 import Primitives
@@ -26,12 +25,30 @@ struct VaultOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Further certificate authorities to trust.", valueName: "file"), completion: .file())
     var tlsAuthority: String?
 
+    @Flag(help: "Only list the versions of the node's records.")
+    var list = false
+
+    @Option(help: ArgumentHelp("Go back to a version from that list.", valueName: "version"))
+    var choose: String?
+
+    func printVersions() async throws {
+        let versions = try await LocalNode.versions(
+            at: place(), with: Self.readKey(), authority: tlsAuthority, environment: ProcessInfo.processInfo.environment
+        )
+        let columns: [Table.Column] = ["VERSION", "SAVED", .right("SIZE"), "STATE"]
+        Terminal.print(
+            Table(
+                columns,
+                rows: versions.map { [$0.id, HumanReadable.time($0.savedAt), "\($0.size)", $0.standing.rawValue] }))
+    }
+
     func restoring() throws -> RestoreCommand.Restoring {
         let (place, key) = (try place(), try Self.readKey())
-        return { [tlsAuthority] directory, used in
+        return { [tlsAuthority, choose] directory, used in
             var shown = ContinuousClock.now
             let (node, savedAt) = try await LocalNode.restore(
-                from: place, with: key, to: directory, used: used, authority: tlsAuthority,
+                from: place, with: key, choosing: choose?.trimmingCharacters(in: .whitespacesAndNewlines),
+                to: directory, used: used, authority: tlsAuthority,
                 environment: ProcessInfo.processInfo.environment
             ) { fetched, all in
                 guard .now - shown > .seconds(2) || fetched == all else { return }
@@ -43,7 +60,14 @@ struct VaultOptions: ParsableArguments {
         }
     }
 
-    private func place() throws -> LocalNode.VaultPlace {
+    private static func readKey() throws -> RecoveryKey {
+        guard let key = try RecoveryKey.read() else {
+            throw CommandError("No recovery key was given; type it, or pass its file as standard input.")
+        }
+        return key
+    }
+
+    private func place() throws -> LocalNode.VaultOrigin {
         let text = (from ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
         guard !text.lowercased().hasPrefix("s3://") else {
             var bucket = BucketSettings(text)
@@ -59,22 +83,5 @@ struct VaultOptions: ParsableArguments {
                 "“\(text.excerpt)” is not the URL of a member or of a store; write for example https://ben.example.")
         }
         return .member("\(scheme)://\(host.contains(":") ? "[\(host)]" : host)\(url.port.map { ":\($0)" } ?? "")")
-    }
-
-    private static func readKey() throws -> RecoveryKey {
-        let typed =
-            isatty(STDIN_FILENO) == 1
-            ? getpass("The recovery key: ").map { Data(String(cString: $0).utf8) }
-            : try FileHandle.standardInput.read(upToCount: 100_000)
-        let text = String(decoding: typed ?? Data(), as: UTF8.self)
-        guard !text.allSatisfy(\.isWhitespace) else {
-            throw CommandError("No recovery key was given; type it, or pass its file as standard input.")
-        }
-        guard let key = RecoveryKey(typed: text) else {
-            throw CommandError(
-                "This is not a recovery key, or a letter of it is wrong. A key begins with “potluck-key-”, and has eight groups of seven letters."
-            )
-        }
-        return key
     }
 }

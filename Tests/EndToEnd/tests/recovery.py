@@ -332,6 +332,8 @@ def beside_trial(nodes: list[Node], folder: Path, figures: Figures) -> None:
     finally:
         trial.stop()
     start(node)
+    until(TIMEOUT, lambda: "forked" in "".join(node.troubles("outdated")), "`status` tells of the trial's change")
+    node.succeed("take-over")
     wait_until_saved(node, 2)
     publisher.expect_state("the node in service, after a trial has written the vault", wanted, figures)
 

@@ -16,15 +16,37 @@ extension Subject {
             all: [IndexOffer(pointer, greeting: [NodeID(.zero).short: pointer.time], blocks: [[1, 2], []])], limit: 600),
         wire(
             "index-receipt",
-            all: [IndexReceipt.complete(taken: ["show"]), .missing([.zero]), .superseded(by: pointer), .noRoom],
+            all: [
+                IndexReceipt.complete(taken: ["show"]), .missing([.zero]), .superseded(by: pointer), .noRoom,
+                .diverged(lineage),
+            ],
             limit: 600),
-        wire("vault-request", all: [VaultRequest.pointer(withReferrals: true), .blocks([.zero])], limit: 200),
-        wire("vault-answer", all: [vaultAnswer], limit: 800), block, pathEntry, itemEntry,
+        wire(
+            "vault-request",
+            all: [
+                VaultRequest.pointer(withReferrals: true), .blocks([.zero]),
+                .versions(withReferrals: true, withEarlier: false),
+            ], limit: 200),
+        wire("vault-answer", all: [vaultAnswer], limit: 800), wire("kept-versions", all: [versions], limit: 800), block,
+        pathEntry, itemEntry,
     ]
 
     private static let pointer = IndexPointer(
         IndexPointer.Key(.names, of: NodeID(.zero)), time: WallTime(milliseconds: 1), root: .zero, size: .zero,
         note: [1])
+
+    private static let lineage = LineageEntry(
+        Lineage(term: 7, [Lineage.Step(run: 1, number: 300), Lineage.Step(run: 2, number: 5)]), RecoveryKey(seed: .zero)
+    )
+
+    private static var versions: KeptVersions {
+        let pointers = (1...2).map {
+            IndexPointer(
+                IndexPointer.Key(.vault, of: NodeID(.zero)), time: WallTime(milliseconds: Int64($0)),
+                root: Bytes32($0, 0, 0, 0), size: .zero, note: [])
+        }
+        return KeptVersions(pointers[0]).adding(pointers[1], at: pointer.time) ?? KeptVersions(pointer)
+    }
 
     private static var vaultAnswer: VaultAnswer {
         var answer = VaultAnswer(of: NodeID(.zero))

@@ -73,7 +73,7 @@ extension NetworkTests {
             try await TestNetwork.with(plans) { network in
                 let (founder, away, member) = (network.nodes[0], network.nodes[1], network.nodes[2])
                 let id = try #require(try await founder.peer(away)).id
-                let key = "network.certificate-terms"
+                let key = StoredValue.certificateTerms
                 let path = try DataDirectory(existing: founder.directory.path(percentEncoded: false)).databasePath
                 try await Task.sleep(for: .seconds(3))
                 _ = await founder.stop()

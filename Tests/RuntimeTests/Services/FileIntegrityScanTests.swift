@@ -61,7 +61,7 @@ import Testing
         defer { try? FileManager.default.removeItem(at: directory) }
         let files = [try await post(1), try await post(2)]
         try change(files[0])
-        func isOver() throws -> Bool { try database.setting(FileIntegrityScan.key)?.hasSuffix(" over") == true }
+        func isOver() throws -> Bool { try database.setting(.diskScan)?.hasSuffix(" over") == true }
         try await scan(until: isOver)
         #expect(try isOver())
         #expect(alerts.current.map(\.sentence).first?.contains("“film 1”; they are not sent") == true)

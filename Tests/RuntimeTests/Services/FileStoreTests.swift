@@ -159,8 +159,8 @@ import Testing
         try await withTroubles(5) { fileStore, folder, alerts, holdings in
             #expect(
                 alerts.current.map(\.sentence) == [
-                    "“film 0”, “film 1”, “film 2” and 2 more, posted here, cannot be read completely from the disk and "
-                        + "are not served; post them again, or withdraw them with `node unpost`."
+                    "“film 0”, “film 1”, “film 2” and 2 more, posted here, are not complete on this disk. The node fetches those of which a member has a copy, "
+                        + "as soon as that answers; `node list` shows how far that is. If you still have the files, you can post them again."
                 ])
             for holding in holdings[1..<4] { fileStore.discard(holding.file) }
             let (file, manifest) = try await ingested(into: folder, [UInt8](repeating: 4, count: 1000))
@@ -169,8 +169,8 @@ import Testing
             fileStore.release(manifest.value.file, isHeld: true)
             #expect(
                 alerts.current.map(\.sentence) == [
-                    "“film 0”, posted here, cannot be read completely from the disk and is not served; post it again, "
-                        + "or withdraw it with `node unpost`."
+                    "“film 0”, posted here, is not complete on this disk. The node fetches it if a member has a copy, "
+                        + "as soon as that answers; `node list` shows how far that is. If you still have the file, you can post it again."
                 ])
             // Space is reserved again, but the content is not there yet.
             fileStore.prepare(holdings[0].manifest.value)
@@ -278,7 +278,7 @@ import Testing
             #expect(
                 alerts.current.map(\.sentence) == [
                     "Files without a record in the database were set aside in \(folder.orphansPath); look at them, and "
-                        + "move or delete them."
+                        + "move them away once the node has all its records. They may be the only copies."
                 ])
             try FileManager.default.removeItem(atPath: folder.orphansPath + "/\(holdings[0].file)")
             PeriodicTasks.check(folder, alerts)

@@ -108,10 +108,10 @@ import Transport
     @Test func `a node that is stopped while it leaves knows until when and forgets that once it has left`() throws {
         try withFounder { founder in
             let deadline = WallTime(milliseconds: 1_790_000_000_123)
-            try founder.database.set(LeavingGate.text(deadline), for: LeavingGate.key)
-            #expect(try LeavingGate.deadline(founder.database.setting(LeavingGate.key)) == deadline)
+            try founder.database.set(LeavingGate.text(deadline), for: .leaving)
+            #expect(try LeavingGate.deadline(founder.database.setting(.leaving)) == deadline)
             try LocalNode.leave(founder.data.path)
-            #expect(try LeavingGate.deadline(founder.database.setting(LeavingGate.key)) == nil)
+            #expect(try LeavingGate.deadline(founder.database.setting(.leaving)) == nil)
         }
         for text in [nil, "", "soon", "99999999999999999999"] { #expect(LeavingGate.deadline(text) == nil) }
     }

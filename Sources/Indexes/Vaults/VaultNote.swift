@@ -2,7 +2,10 @@ public import Primitives
 
 /// What the pointer to a vault says, encrypted. A raised bound thus needs no new block.
 public struct VaultNote: WireCodable, Equatable, Sendable {
-    /// The vault has all changes before this time.
+    /// In bytes.
+    static let sealedSize = 104
+
+    /// When the records were read.
     public var readAt: WallTime
     /// The same for two versions that differ only in counts and the like.
     public var digest: Bytes32
@@ -14,8 +17,9 @@ public struct VaultNote: WireCodable, Equatable, Sendable {
         (self.readAt, self.digest, self.writer, self.bound) = (readAt, digest, writer, bound)
     }
 
-    public init(of pointer: IndexPointer, _ key: RecoveryKey) throws(WireError) {
-        try self.init(wireBytes: key.open(pointer.note))
+    /// The note of a pointer. Holders can read the lineage.
+    public func sealed(with key: RecoveryKey, before lineage: Lineage) -> [UInt8] {
+        key.seal(wireBytes) + lineage.shortened.wireBytes
     }
 
     public func encode(into writer: inout WireWriter) {

@@ -16,6 +16,13 @@ struct VaultFiles {
     /// Where newer settings wait if the operator has changed those of a backup.
     var newerSettingsPath: String { data.configurationPath + ".newer" }
 
+    var sentenceOnNewerSettings: String? {
+        guard access(newerSettingsPath, F_OK) == 0 else { return nil }
+        return
+            "The node has had newer settings than its backup. They are in \(newerSettingsPath); take what you need into "
+            + "node.yaml, and delete that file."
+    }
+
     /// By their paths in the data directory.
     func read() -> [String: [UInt8]] {
         var (files, ignored) = ([String: [UInt8]](), LocalNode.Backup())
@@ -39,13 +46,13 @@ struct VaultFiles {
         return hasher.finalize()
     }
 
-    static func settingsDigest(in files: [String: [UInt8]]) -> FileID? { files[settingsName].map(VaultState.digest) }
+    static func settingsDigest(in files: [String: [UInt8]]) -> String? { files[settingsName].map(VaultState.digest) }
 
     /// Adds the files of a newer vault that are missing here, and takes over its settings unless both have changed.
     /// - Parameters:
     ///   - known: the digest of the settings that both have begun with.
     ///   - replacesSettings: false unless the node was restored. Otherwise a thief of its key could change them.
-    func catchUp(with vault: IndexReader, after known: FileID?, replacesSettings: Bool) throws {
+    func catchUp(with vault: IndexReader, after known: String?, replacesSettings: Bool) throws {
         try vault.scan { key, bytes in
             guard key.first == UInt8(ascii: "f") else { return .stop }
             let name = String(decoding: key.dropFirst(), as: UTF8.self)

@@ -1,0 +1,46 @@
+import Allowance
+import Indexes
+import Operations
+import Overlay
+import Primitives
+import Storage
+
+/// The owner's correction of what the node counts as sent. A running meter cannot go back, so it waits in the database for a start.
+struct UsedCorrection: Codable {
+    /// In milliseconds since 1970.
+    private let periodEnds: Int64
+    /// In bytes. What the node sends until that start still counts.
+    private let difference: Int64
+
+    init(to used: ByteCount, from spent: ClassTotals, in period: Period) {
+        (periodEnds, difference) = (period.ends.milliseconds, used.bytes - spent.sum.bytes)
+    }
+
+    func save(in database: Database) throws { try database.set(encoding: self, for: .usedCorrection) }
+
+    /// Estimates are counted as downloads, so only that figure changes.
+    static func apply(in database: Database) throws {
+        guard let correction: UsedCorrection = try database.setting(decoding: .usedCorrection) else { return }
+        // The ledger has a file of its own. A crash in between must leave it too high rather than too low.
+        if correction.difference < 0 { try database.set(nil, for: .usedCorrection) }
+        if var ledger = try database.load(withHoldings: false).ledger,
+            ledger.period.ends.milliseconds == correction.periodEnds
+        {
+            ledger.leased[.serving] = max(.zero, ledger.leased[.serving] + ByteCount(correction.difference))
+            if let day = ledger.day {
+                var before = day.before
+                before[.serving] = min(before[.serving], ledger.leased[.serving])
+                ledger.day = LedgerDay(day.period, before: before)
+            }
+            try database.write([.ledger(ledger)])
+            try VaultState.change(in: database) { $0.correctedAt = SystemClock.wallTime.milliseconds }
+        }
+        try database.set(nil, for: .usedCorrection)
+    }
+}
+
+extension UsedRequest {
+    func amount() throws(AdminError) -> ByteCount {
+        try OwnersFigures.amount(used, of: "--used", examples: "3.2GB or 0")
+    }
+}

@@ -1,0 +1,120 @@
+"""Forks, earlier versions and damage, with real disks. `IndexesTests` tries the orders of events."""
+
+import shutil
+import sqlite3
+import subprocess
+from contextlib import closing
+from pathlib import Path
+
+from harness import console
+from harness.network import ENVIRONMENT, Node, until
+from harness.scenes import named, separate
+from harness.source_scene import Reading
+from tests.networks import TIMEOUT, Scene, setup
+from tests.recovery import erase, restore, start, wait_until_saved
+
+
+def accounts(node: Node) -> list[str]:
+    """Empty while the node starts again."""
+    return sorted(each["name"] for each in console.value_at("accounts", node.data) or [])
+
+
+def add_account(node: Node, name: str) -> None:
+    node.succeed("account", "add", name)
+    wait_until_saved(node, 1)
+
+
+def roll_back(node: Node, snapshot: Path) -> None:
+    """The database keeps its inode, as on a disk that is set back."""
+    node.kill()
+    for log in node.data.glob("*.sqlite-[ws]??"):
+        log.unlink()
+    shutil.copytree(snapshot, node.data, dirs_exist_ok=True)
+
+
+def check(node: Node, key: str) -> int:
+    command = [node.program, "recovery-key", "--check", "--data", str(node.data)]
+    return subprocess.run(command, input=key, env=ENVIRONMENT, check=False, capture_output=True, text=True).returncode
+
+
+def forking(scene: Scene) -> None:
+    """A snapshot is changed while the member is away. The owner takes the other side, and then regrets it."""
+    anna, ben = scene.network("anna", "ben")
+    key = anna.succeed("recovery-key")
+    add_account(anna, "first")
+    scene.expect("`recovery-key --check` with its key, and with another", (check(anna, key), check(anna, ben.succeed("recovery-key"))), (0, 1))
+    anna.stop()
+    snapshot = shutil.copytree(anna.data, scene.folder / "snapshot")
+    start(anna)
+    add_account(anna, "saved")
+    ben.stop()
+    roll_back(anna, snapshot)
+    start(anna)
+    anna.succeed("account", "add", "silent")
+    start(ben)
+    until(TIMEOUT, lambda: "forked" in "".join(anna.troubles("outdated")), "`status` tells of the fork")
+    scene.expect("  it says that nothing would be lost; the check", ("lose nothing" in anna.succeed("status"), check(anna, key)), (False, 1))
+
+    def forks() -> list[str]:
+        return [line.split()[0] for line in restore(anna, key, "--from", ben.url, "--list").stdout.splitlines() if line.endswith("fork")]
+
+    until(TIMEOUT, lambda: bool(forks()), "the member keeps both sides")
+    own = forks()[0]
+    anna.succeed("take-over", "--other-records")
+    until(TIMEOUT, lambda: accounts(anna) == ["first", "saved"], "it has the other records")
+    wait_until_saved(anna, 1)
+    scene.expect("afterwards: forks, troubles, the check", (forks(), anna.troubles("outdated"), check(anna, key)), ([], [], 0))
+
+    erase(anna)
+    restore(anna, key, "--from", ben.url, "--choose", own).check_returncode()
+    start(anna)
+    wait_until_saved(anna, 1)
+    scene.expect("the dropped side, restored", (accounts(anna), anna.troubles("outdated"), check(anna, key)), (["first", "silent"], [], 0))
+    scene.expect("  it has estimated what was sent", anna.ask("status")["used"] > 400_000_000, True)
+    anna.succeed("allowance", "--used", "50MB")
+    until(TIMEOUT, lambda: 49_000_000 < (console.value_at("status", anna.data) or {}).get("used", 0) < 55_000_000, "the owner's figure counts")
+    anna.stop()
+    anna.succeed("allowance", "--used", "20MB")
+    start(anna)
+    wait_until_saved(anna, 1)
+    scene.expect("  MB after a correction while it was stopped", 20 <= anna.ask("status")["used"] // 10**6 < 25, True)
+
+
+def damage(scene: Scene) -> None:
+    """The only copy of a file outlasts each kind of damage to the database."""
+    anna, ben = scene.network("anna", "ben")
+    key, database = anna.succeed("recovery-key"), anna.data / "potluck.sqlite"
+    anna.succeed("account", "add", "first")
+    link, content = scene.post(anna, "only.mp3", "--private", "--replicas", "0")
+
+    def stop_when_saved() -> None:
+        until(TIMEOUT, lambda: bool((view := anna.ask("status")["recovery"])["holders"]) and "unsavedSince" not in view, "all is saved")
+        anna.stop()
+
+    def expect_whole(title: str) -> None:
+        start(anna)
+        until(TIMEOUT, lambda: accounts(anna) == ["first"] and Reading(link).finish().status == 200, title)
+        scene.expect(title, (Reading(link).finish().outcome(content), anna.troubles("outdated")), ("right", []))
+
+    stop_when_saved()
+    with closing(sqlite3.connect(database)) as connection:
+        connection.executescript("UPDATE website_records SET checksum = 1; UPDATE holdings SET checksum = 1")
+    for path in anna.data.glob("indexes.sqlite*"):
+        path.unlink()
+    expect_whole("after damaged rows")
+    stop_when_saved()
+    for path in anna.data.glob("potluck.sqlite*"):
+        path.unlink()
+    expect_whole("after the database was deleted")
+    stop_when_saved()
+    for path in anna.data.glob("potluck.sqlite-[ws]??"):
+        path.unlink()
+    database.write_bytes(b"noise" * 10_000)
+    scene.expect("the advice for an unreadable database", "move all but the folder “files”" in anna.command("run").stderr, True)
+    for path in set(anna.data.iterdir()) - {anna.data / "files"}:
+        path.rename(scene.folder / f"kept-{path.name}")
+    restore(anna, key, "--from", ben.url).check_returncode()
+    expect_whole("after following it")
+
+
+SCENES = separate(setup, named(forking, damage))
