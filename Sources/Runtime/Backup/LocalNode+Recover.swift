@@ -58,17 +58,23 @@ extension LocalNode {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         do {
             let store = IndexStore(at: DataDirectory(named: folder).indexesPath)
+            // Earlier settings may have a larger share than the owner allows by now.
+            let settings = wanted == best ? nil : try? await settings(in: best, search, store, key)
             let found = try await search.fetch(wanted, orSuccessor: id == nil, into: store, progress: progress)
             // The provider may bill what arrives too.
-            let traffic = found.pointer.size.percent(150) + .kibibytes(200)
+            let traffic =
+                (found.pointer.size + (wanted == best ? .zero : best.pointer.size)).percent(150) + .kibibytes(200)
             var node = try restore(
                 .vault(found, newest: id == nil ? found : best, traffic: traffic), to: data, used: used, environment
             ) {
                 unpacked in
-                let files = try store.read(found.pointer.key, sealedWith: key, atMost: .max) { index, _ in
+                var files = try store.read(found.pointer.key, sealedWith: key, atMost: .max) { index, _ in
                     try Database.make(at: DataDirectory(named: unpacked).databasePath, from: index).filter {
                         VaultFiles.isInside($0.key)
                     }
+                }
+                if let settings, let earlier = files?.updateValue(settings, forKey: "node.yaml"), earlier != settings {
+                    files?["node.yaml.earlier"] = earlier
                 }
                 for (name, bytes) in files ?? [:] { try VaultFiles.write(bytes, to: "\(unpacked)/\(name)") }
                 return ["potluck.sqlite"] + (files ?? [:]).keys
@@ -78,7 +84,17 @@ extension LocalNode {
                     "Its records have forked, and these are of the side that was in service; `\(program) status` says how to decide."
                 )
             }
-            if wanted == best, !search.places.isConclusive {
+            if wanted != best {
+                node.gaps.append(
+                    settings == nil
+                        ? "Its settings are those of that time too; check its allowance and its share in node.yaml."
+                        : "It keeps its newest settings. If those of that time were different, they are in node.yaml.earlier."
+                )
+            } else if search.places.isConclusive, case let silent = search.places.silentCount, silent > 0 {
+                node.gaps.append(
+                    "\(HumanReadable.count(silent, "member does", "members do")) not answer, and may have newer records. The node keeps asking for these."
+                )
+            } else if !search.places.isConclusive {
                 node.gaps.append(
                     "Most of the members that should have its records do not answer. The node takes no changes until they do, since theirs may be newer."
                 )
@@ -105,6 +121,16 @@ extension LocalNode {
             return SavedVersion(
                 id: version.id, savedAt: version.note.readAt, size: version.pointer.size, standing: standing)
         }
+    }
+
+    /// The `node.yaml` of a version.
+    private static func settings(
+        in version: VaultVersion, _ search: VaultSearch, _ store: IndexStore, _ key: RecoveryKey
+    ) async throws -> [UInt8]? {
+        _ = try await search.fetch(version, into: store)
+        return try store.read(version.pointer.key, sealedWith: key, atMost: .max) { index, _ in
+            try index.value(at: Array("fnode.yaml".utf8))
+        } ?? nil
     }
 
     private static func signer(with key: RecoveryKey, authority: String?) throws -> (Identity, PeerClient) {

@@ -50,9 +50,13 @@ final class StoreKeeper: Sendable {
 
     var problem: String? {
         guard case let urls = foreign.sorted(), !urls.isEmpty else { return nil }
+        let advice =
+            context.alerts.current.contains { $0.kind == .outdated }
+            ? "First see to the other message about its records, since `\(program) take-over` decides on these too."
+            : "If no other copy is in service, run `\(program) take-over`."
         return
             "This node deletes nothing in \(urls.joined(separator: " and ")), and does not save its records there, since it was restored or copied, or a copy "
-            + "of it has used that bucket. If no other copy is in service, run `\(program) take-over`."
+            + "of it has used that bucket. " + advice
     }
 
     /// Reads the mark, and renews it if it is this node's. Call this before anything is deleted.

@@ -92,7 +92,7 @@ struct NodeRunner {
         if let sentence = damage.sentence(path: data.databasePath, isRepaired: opened.hasCaughtUp) {
             alerts.raise(.database, sentence)
         }
-        if database.isBehind {
+        if database.isBehind, !opened.hasCaughtUp {
             alerts.raise(
                 .database,
                 "\(data.databasePath) lacks the latest records, but the allowance record is complete; check the disk, "

@@ -101,6 +101,7 @@ final class CatchUpService: Service {
                 try database.merge(record.merged ?? [])
                 if record.merged != nil { try database.addStep(of: run) }
                 if record.releasesHeldChanges { try database.releaseHeldChanges(in: run) }
+                if record.state.readAt > 0 { try database.saveCensus() }
                 return try database.steps()
             }
             handle(.saved(record, steps))

@@ -103,6 +103,8 @@ final class Recovery: RecoveryOperations {
         }
         // Other records make the node start again, so the stores have to come first. If one is gone, `status` says so.
         let taken = keepingRecords ? nil : (try? await buckets.takeOver()) ?? []
+        // Only now may it write its own side there, which then stays as an earlier version.
+        if taken?.isEmpty == false { await vault.storing.hasten(within: .seconds(20)) }
         catchUp.handle(.takeOver(keepsRecords: keepingRecords, at: SystemClock.wallTime))
         try await catchUp.save()
         if let taken { return TakeoverView(buckets: taken, keepsRecords: false) }

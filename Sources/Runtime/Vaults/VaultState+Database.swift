@@ -29,6 +29,7 @@ extension VaultState {
 extension Database {
     /// Sets damaged rows aside, and keeps the rest from being saved over the vault.
     func repair() throws -> DamageReport {
-        try setDamagedAside { if $0.hasLostOwnRecords { try VaultState.change(in: self) { $0.noteDamage() } } }
+        if try lacksCountedRecords() { try VaultState.change(in: self) { $0.noteDamage() } }
+        return try setDamagedAside { if $0.hasLostOwnRecords { try VaultState.change(in: self) { $0.noteDamage() } } }
     }
 }

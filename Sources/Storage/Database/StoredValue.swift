@@ -13,7 +13,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     }
 
     case folderMark = "files.mark"
-    case diskScan, storeKeeper, notified, vault, heldWithdrawals, usedCorrection
+    case diskScan, storeKeeper, notified, vault, heldWithdrawals, usedCorrection, census
 
     case store
     /// Its value is the node for which the key was shown.
@@ -61,7 +61,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
 
     public var scope: Scope {
         switch self {
-        case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection: .disk
+        case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census: .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests: .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames,

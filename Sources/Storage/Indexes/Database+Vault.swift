@@ -111,6 +111,11 @@ extension Database {
                     try database.run("DELETE FROM main.leftovers WHERE file = ?", [file.bytes.data])
                 }
             }
+            // After a move, what is known of the earlier network would keep out the cards and certificates of the new one.
+            let hasMoved = "(SELECT founder FROM main.network) <> (SELECT founder FROM newer.network)"
+            for table in ["news", "network_statements", "certificates", "holder_lists"] {
+                try database.execute(sql: "DELETE FROM main.\(table) WHERE \(hasMoved)")
+            }
             for table in VaultTable.all {
                 let isFree =
                     table.heldAs.map { "\($0) NOT IN (SELECT name FROM main.held_rows WHERE source = '\(table.name)')" }
@@ -129,6 +134,7 @@ extension Database {
             }
             try database.execute(sql: "DELETE FROM main.leftovers WHERE file IN (SELECT file FROM main.holdings)")
             try database.addMissingProgress()
+            try database.set(nil, for: .census)
             try finish()
         }
     }

@@ -33,7 +33,7 @@ struct TakeOverCommand: AsyncParsableCommand {
             }
             if $0.keepsRecords {
                 Terminal.print(
-                    "This node goes on with its own records. Revoke again the tokens that were revoked after its backup."
+                    "This node goes on with its own records, and drops all changes that it lacks. Revoke again the tokens that were revoked meanwhile."
                 )
             }
             guard !$0.buckets.isEmpty else { return }

@@ -236,7 +236,8 @@ def ban(world: World, figures: Figures) -> None:
     figures.expect("  what it would lose: holders, files", [carl.ask("status")["recovery"][key] for key in ("holders", "filesOnlyHere")], [[], 1])
     anna.succeed("ban", "--undo", carl.ask("status")["id"])
     until(3 * TIMEOUT, lambda: dora.get("/carls/a.mp3")[0] == 200, "its name works again")
-    figures.expect("  once the ban is lifted", dora.get("/carls/a.mp3") == (200, content), True)
+    status, body = dora.get("/carls/a.mp3")
+    figures.expect("  once the ban is lifted", (status, body == content or body[:200]), (200, True))
 
 
 def leaving(world: World, figures: Figures) -> None:

@@ -158,6 +158,11 @@ def beside_release(scene: Scene, old: list[SmallNode]) -> None:
 
 def publisher_first(scene: Scene) -> None:
     beside_release(scene, scene.nodes[1:])
+    anna, ben, _ = scene.nodes
+    erase(anna)
+    restore(anna, scene.record["key"], "--from", ben.url).check_returncode()
+    start(anna)
+    scene.expect_publisher("from the vault at the older member")
 
 
 def publisher_last(scene: Scene) -> None:

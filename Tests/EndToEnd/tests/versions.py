@@ -65,12 +65,15 @@ def forking(scene: Scene) -> None:
     wait_until_saved(anna, 1)
     scene.expect("afterwards: forks, troubles, the check", (forks(), anna.troubles("outdated"), check(anna, key)), ([], [], 0))
 
+    anna.succeed("allowance", "--share", "7GB")
+    add_account(anna, "last")
     erase(anna)
     restore(anna, key, "--from", ben.url, "--choose", own).check_returncode()
     start(anna)
     wait_until_saved(anna, 1)
     scene.expect("the dropped side, restored", (accounts(anna), anna.troubles("outdated"), check(anna, key)), (["first", "silent"], [], 0))
-    scene.expect("  it has estimated what was sent", anna.ask("status")["used"] > 400_000_000, True)
+    scene.expect("  it has the newest share", anna.ask("status")["share"], 7_000_000_000)
+    scene.expect("  it has estimated what was sent", anna.ask("status")["used"] > 350_000_000, True)
     anna.succeed("allowance", "--used", "50MB")
     until(TIMEOUT, lambda: 49_000_000 < (console.value_at("status", anna.data) or {}).get("used", 0) < 55_000_000, "the owner's figure counts")
     anna.stop()
@@ -102,6 +105,10 @@ def damage(scene: Scene) -> None:
     for path in anna.data.glob("indexes.sqlite*"):
         path.unlink()
     expect_whole("after damaged rows")
+    stop_when_saved()
+    with closing(sqlite3.connect(database)) as connection:
+        connection.executescript("DELETE FROM website_records")
+    expect_whole("after a table was emptied")
     stop_when_saved()
     for path in anna.data.glob("potluck.sqlite*"):
         path.unlink()

@@ -31,6 +31,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "kills": bucket_faults.kills,
     "node_copies": bucket_keepers.copies_of_node,
     "vault": bucket_keepers.vault,
+    "released_vault": bucket_keepers.released_vault,
     "replaced_vault": bucket_keepers.replaced_vault,
     "retention": bucket_keepers.retention,
     "bucket_copy": bucket_keepers.copy_of_bucket,

@@ -11,6 +11,7 @@ from pathlib import Path
 from harness.bucket_scene import BucketNode, Files, Scene
 from harness.figures import Broken
 from harness.network import free_ports, until
+from harness.releases import Release
 from harness.source_scene import SMALL, TIMEOUT
 from tests import recovery
 
@@ -114,7 +115,13 @@ def copy_of_bucket(scene: Scene) -> None:
     scene.expect_soon("  a withdrawn one is deleted", lambda: len(scene.stored("second")) == 1)
 
 
-def vault(scene: Scene) -> None:
+def released_vault(scene: Scene) -> None:
+    """Version 0.4.0 has written the store and the backup."""
+    vault(scene, Release.V0_4.program())
+
+
+def vault(scene: Scene, writer: str | None = None) -> None:
+    program, scene.program = scene.program, writer or scene.program
     [node] = scene.network()
     scene.set_store(node)
     publisher = recovery.Publisher(node, scene.folder)
@@ -127,6 +134,7 @@ def vault(scene: Scene) -> None:
     scene.figures.expect("the bucket has a vault, and shows its words", (bool(objects), b"secret-name" in objects), (True, False))
     place = scene.place("store")
     recovery.erase(node)
+    node.program = scene.program = program
     outcome = recovery.restore(node, key, "--from", str(place.pop("s3")), *(f"--{name}={value}" for name, value in place.items()))
     scene.figures.expect("`restore --from` the bucket", (outcome.returncode, "post it again" in outcome.stderr), (0, False))
     recovery.start(node)
