@@ -76,7 +76,8 @@ class Bench:
         self.node.stop()
 
     def troubles(self) -> list[str]:
-        return [trouble["sentence"] for trouble in self.node.ask("status")["troubles"]]
+        """Without the remark that the test's disk is smaller than the setting `disk`, which no fault causes."""
+        return [each["sentence"] for each in self.node.ask("status")["troubles"] if not each["sentence"].startswith("“disk” gives")]
 
     def trouble(self, figures: Figures, what: str) -> None:
         """Waits until status tells of it."""
