@@ -311,7 +311,8 @@ public struct CatchUp: Sendable {
     private func longestPause(for entry: VaultPlaces.Entry) -> Duration? {
         if state.isRestored { return .seconds(20) }
         if entry.isDoubted {
-            return entry.isStore ? .seconds(60) : stage == .current ? .seconds(6 * 3600) : .seconds(300)
+            // In silence, that is one question in five minutes, however many members there are.
+            return .seconds(entry.isStore ? 60 : stage == .current ? 6 * 3600 : 300 * places.entries.count)
         }
         return entry.versions.allSatisfy { lineage.descends(from: $0.lineage) } ? nil : .seconds(3600)
     }
