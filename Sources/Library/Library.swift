@@ -105,8 +105,9 @@ public final class Library: Sendable {
     public func maintain() async {
         guard (try? await gate.pass()) != nil else { return }
         await background.attempt("keep private files within their network") { try await confinePrivateFiles() }
-        await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
+        // This comes first, since a backup's mark would make the reconciler replace such a posting.
         await background.attempt("take over postings that are newer than its backup") { try await adoptReturned() }
+        await background.attempt("bring its postings up to date") { try await reconciler.catchUp() }
         await background.attempt("record denied files") { try await saveDeniedContents() }
         await endChangedSourceFiles()
         beginKeepingMemberCopies()

@@ -15,8 +15,9 @@ extension Library {
         guard !files.isEmpty else { return }
         let postings = try await files.sorted().compactMap(node.host.catalogue().posting(here:))
         try await transact { [store] change in
-            for posting in postings where !store.isUnreconciled(posting.file) {
+            for posting in postings where !store.hasChangedSinceStart(posting.file) {
                 let claims = try change.database.claims(on: posting.file)
+                if store.isUnreconciled(posting.file), claims.allSatisfy(\.isWithdrawn) { continue }
                 guard !claims.isEmpty, !claims.contains(where: { $0.postedName == posting.name }) else { continue }
                 try change.save(Claim(operatorsLinkTo: posting))
             }

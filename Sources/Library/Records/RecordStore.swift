@@ -115,6 +115,9 @@ final class RecordStore: Sendable {
 
     func isUnreconciled(_ file: FileID) -> Bool { marks.withLock { $0.open[file] != nil } }
 
+    /// Whether it is unreconciled because of a change in this run. A mark from before may only have been left over.
+    func hasChangedSinceStart(_ file: FileID) -> Bool { marks.withLock { $0.open[file] ?? 0 > 0 } }
+
     /// Passes the claims on each file to `body`. The files then count as reconciled, unless they have changed again.
     func reconciling(_ files: [FileID], _ body: ([[Claim]]) async throws -> Void) async throws {
         let (claims, seen) = try await database.perform { database in

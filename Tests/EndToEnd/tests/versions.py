@@ -1,6 +1,7 @@
 """Forks, earlier versions and damage, with real disks. `IndexesTests` tries the orders of events."""
 
 import shutil
+import signal
 import sqlite3
 import subprocess
 from contextlib import closing
@@ -124,4 +125,26 @@ def damage(scene: Scene) -> None:
     expect_whole("after following it")
 
 
-SCENES = separate(setup, named(forking, damage))
+def early_return(scene: Scene) -> None:
+    """A member returns a later posting while the restored node still waits for another member."""
+    (anna, _, carl), backup = scene.network("anna", "ben", "carl"), str(scene.folder / "old.tar")
+    first, content = scene.post(anna, "first.mp3", "--wait")
+    wait_until_saved(anna, 2)
+    anna.succeed("backup", backup)
+    anna.succeed("unpost", first)
+    (scene.folder / "later.mp3").write_bytes(content)
+    later = anna.succeed("post", "--wait", str(scene.folder / "later.mp3"))
+    wait_until_saved(anna, 2)
+    erase(anna)
+    anna.succeed("restore", "--used", "1GB", "--no-catch-up", backup)
+    # A backup has this mark if it is made just after the post.
+    with closing(sqlite3.connect(anna.data / "potluck.sqlite")) as connection:
+        connection.executescript("INSERT OR IGNORE INTO unreconciled_files SELECT file FROM claims")
+    carl.process.send_signal(signal.SIGSTOP)
+    scene.stack.callback(carl.process.send_signal, signal.SIGCONT)
+    start(anna)
+    until(TIMEOUT, lambda: "later.mp3" in str(anna.ask("show", later)["claims"]), "the later posting has a claim")
+    scene.expect("both names have a claim", len(anna.ask("show", later)["claims"]), 2)
+
+
+SCENES = separate(setup, named(forking, damage, early_return))
