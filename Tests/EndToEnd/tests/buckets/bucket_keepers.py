@@ -6,6 +6,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import datetime, timedelta
 from pathlib import Path
 
 from harness.bucket_scene import BucketNode, Files, Scene
@@ -138,6 +139,12 @@ def vault(scene: Scene, writer: str | None = None) -> None:
     outcome = recovery.restore(node, key, "--from", str(place.pop("s3")), *(f"--{name}={value}" for name, value in place.items()))
     scene.figures.expect("`restore --from` the bucket", (outcome.returncode, "post it again" in outcome.stderr), (0, False))
     recovery.start(node)
+    if writer:
+        # That version can lose a millisecond each time that it writes a time as JSON: in the node, and in the command.
+        expiry = node.ask("show", publisher.links["plain.bin"])["file"]["expires"]
+        lost = (datetime.fromisoformat(expiry) - datetime.fromisoformat(wanted["expiry"])) / timedelta(milliseconds=1)
+        scene.figures.promise("  the expiry is later than 0.4.0 has shown it", f"{lost:.0f} ms", "0 to 2 ms", 0 <= lost <= 2)
+        wanted["expiry"] = expiry
     publisher.expect_state("with a bucket and no member", wanted, scene.figures)
     recovery.erase(node)
     node.succeed("restore", "--used", "100MB", str(backup))
