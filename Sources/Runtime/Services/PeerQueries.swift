@@ -1,6 +1,8 @@
 import Membership
 import Overlay
 import Primitives
+import Routing
+import Transport
 
 /// Sends requests to several members, without waiting for those that do not answer.
 enum PeerQueries {
@@ -60,5 +62,13 @@ extension Inbox {
         let members = await ask { $0.membership.members.filter { ![.left, .banned].contains($0.condition) } } ?? []
         let (present, silent) = (members.filter { $0.condition == .alive }, members.filter { $0.condition != .alive })
         return (present.shuffled() + silent.shuffled()).prefix(4).map(\.card.value)
+    }
+
+    /// Whether the member answers at the URL on this card. A card can name anybody's URL, so ask this before any other request.
+    func isProven(_ card: ContactCard, askingWith client: PeerClient) async -> Bool {
+        let isKnown = await ask {
+            $0.membership[card.nodeID]?.card.value.url == card.url && $0.routingNode(card.nodeID)?.isProven == true
+        }
+        return await isKnown == true ? true : client.prove(card) == .answered
     }
 }

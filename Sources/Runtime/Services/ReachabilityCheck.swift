@@ -27,7 +27,7 @@ struct ReachabilityCheck: Service {
     /// that an operator who has just opened a port soon sees the result.
     static let shortPause = Duration.seconds(15)
     /// The longest pause while others do not reach this node. At about 3 kB a check, a node that others never reach
-    /// spends 26 MB a month on checks.
+    /// spends 26 MB a month on checks, or twice that if the members have to prove their URLs each time.
     static let blockedPause = Duration.seconds(300)
     /// The pause after a check has found this node reachable. If no member answers a check, the pause doubles, up to
     /// this value.
@@ -120,7 +120,8 @@ struct ReachabilityCheck: Service {
 
     /// Asks a member to contact this node. Returns the result, or nil if the member does not answer.
     private func ask(_ card: ContactCard, about own: ContactCard) async -> DialBackResult? {
-        guard case .success(let answer) = await client.call(.callBack(own), to: card),
+        guard await inbox.isProven(card, askingWith: client),
+            case .success(let answer) = await client.call(.callBack(own), to: card),
             case .dialBack(let dialBack) = answer.value
         else { return nil }
         if let newer = dialBack.newer { inbox.post(.told(answer.part { _ in newer })) }
