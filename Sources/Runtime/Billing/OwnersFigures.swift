@@ -38,6 +38,9 @@ struct OwnersFigures {
             let complaint = ambiguity ?? "is not an amount with a unit; write for example \(examples)"
             throw AdminError(.unusable, "\(flag): “\(text.excerpt)” \(complaint).")
         }
+        guard amount <= BillingTerms.unlimited else {
+            throw AdminError(.unusable, "\(flag): “\(text.excerpt)” is more than any server sends; check the unit.")
+        }
         return amount
     }
 }

@@ -75,6 +75,8 @@ def forking(scene: Scene) -> None:
     scene.expect("the dropped side, restored", (accounts(anna), anna.troubles("outdated"), check(anna, key)), (["first", "silent"], [], 0))
     scene.expect("  it has the newest share", anna.ask("status")["share"], 7_000_000_000)
     scene.expect("  it has estimated what was sent", anna.ask("status")["used"] > 350_000_000, True)
+    absurd = [anna.command("allowance", flag, str(2**63 - 1)).returncode for flag in ("--used", "--spent", "--provider-shows")]
+    scene.expect("  amounts that would overflow", absurd, [1, 1, 1])
     anna.succeed("allowance", "--used", "50MB")
     until(TIMEOUT, lambda: 49_000_000 < (console.value_at("status", anna.data) or {}).get("used", 0) < 55_000_000, "the owner's figure counts")
     anna.stop()
