@@ -181,7 +181,8 @@ final class CatchUpService: Service {
     private func fetch(_ version: VaultVersion, unlessSame: Bool) async throws -> CatchUp.Fetch {
         if unlessSame, try await digest() == version.note.digest { return .needless }
         let holders = current.places.holders(of: version)
-        let fetched = try await search(current.state.isRestored ? nil : holders).fetch(version, into: context.store)
+        let found = await current.state.isRestored ? search() : search(holders, within: Self.timeouts.usual)
+        let fetched = try await found.fetch(version, into: context.store)
         let vault = LocalVault(of: context.identity, in: context.store, files.data)
         let steps = try await context.building.perform {
             try vault.unpack { path, _ in try Database(at: path).steps() }
