@@ -209,7 +209,7 @@ final class BucketService: Service, BucketBackend {
                 guard let bucket = try await store.located(store.stores[url]),
                     try await keeper.check(bucket, takesOver: true) == nil
                 else { continue }
-            } catch { throw AdminError(.failed, "The node has not taken over. \(error)") }
+            } catch { throw AdminError(.failed, "The node has not taken over its store. \(error)") }
             throw AdminError(.conflict, "Another copy of this node has just taken over \(url); stop it, and try again.")
         }
         return urls

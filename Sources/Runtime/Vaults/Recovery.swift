@@ -110,7 +110,11 @@ final class Recovery: RecoveryOperations {
         if let taken { return TakeoverView(buckets: taken, keepsRecords: false) }
         await catchUp.context.library.completeHeldWithdrawals()
         defer { vault.storing.wake() }
-        return TakeoverView(buckets: try await buckets.takeOver(), keepsRecords: before.isUndecided)
+        do {
+            return TakeoverView(buckets: try await buckets.takeOver(), keepsRecords: before.isUndecided)
+        } catch let error as AdminError where before.isUndecided {
+            throw AdminError(error.kind, "This node's records count from now on. \(error.sentence)")
+        }
     }
 
     func correct(_ request: UsedRequest) async throws {
