@@ -68,7 +68,7 @@ struct NetworkNameService: Service {
     }
 
     private func checkRegularly() async {
-        var pause = Self.firstPause
+        var (pause, backoff) = (Self.firstPause, Backoff(from: Self.firstPause))
         // The time since which the name has had fewer than two addresses in the DNS.
         var fewSince: ContinuousClock.Instant?
         await worker.run(after: pause) {
@@ -82,8 +82,8 @@ struct NetworkNameService: Service {
                 // each other. So the alert is delayed.
                 let isNew = fewSince.map { .now - $0 < NetworkNameAdvice.patience } ?? false
                 if !isNew || obstacle != nil { alerts.update(.networkName, advice.alert(at: SystemClock.wallTime)) }
-                let next = pause == Self.longPause ? Self.firstPause : min(pause * 2, Self.troubledPause)
-                pause = advice.isInOrder ? Self.longPause : next
+                if advice.isInOrder { backoff.reset() }
+                pause = advice.isInOrder ? Self.longPause : backoff.next(upTo: Self.troubledPause)
             }
             return pause
         }

@@ -21,19 +21,19 @@ struct Notifier: Service {
         await cancelWhenGracefulShutdown {
             var problems = ToldProblems(
                 stored.flatMap { try? JSONDecoder().decode([Problem].self, from: Data($0.utf8)) } ?? [])
-            var failure: (target: String, pause: Int, left: Int)?
-            await Worker().run(after: interval) {
+            var failure: (target: String, backoff: Backoff)?
+            let worker = Worker()
+            await worker.run(after: interval) {
                 let target = sender.settings.current.notify
                 if failure?.target != target { failure = nil }
                 if failure == nil { alerts.clear(.notify) }
-                failure?.left -= 1
-                guard let target, failure?.left ?? 0 <= 0 else { return interval }
+                guard let target, failure?.backoff.isOver(at: worker.now) ?? true else { return interval }
                 do {
                     try await check(&problems, target)
                     failure = nil
                 } catch {
-                    let pause = min(Self.longestPause, 2 * (failure?.pause ?? 1))
-                    failure = (target, pause, pause)
+                    failure = failure ?? (target, Backoff(from: interval * 2))
+                    failure?.backoff.begin(upTo: interval * Self.longestPause, at: worker.now)
                     alerts.raise(.notify, NotificationSender.advice(after: error))
                 }
                 return interval

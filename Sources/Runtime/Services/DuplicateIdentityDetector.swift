@@ -151,7 +151,7 @@ struct DuplicateIdentityEvidence {
     /// A twin counts as gone after a silence of this length.
     let quiet: Duration
     /// The pause before members are asked again. It grows while no neighbour answers and there is no twin.
-    private var pause: Duration
+    private var backoff: Backoff
     private var asked: Instant?
     /// When the twin was last heard from.
     private var heardAt: Instant?
@@ -172,7 +172,7 @@ struct DuplicateIdentityEvidence {
 
     init(pulse: Duration) {
         quiet = max(pulse * Self.quietPulses, Self.leastQuiet)
-        pause = quiet / Self.questions
+        backoff = Backoff(from: quiet / Self.questions * 2)
     }
 
     /// The shortest pause before members are asked about a twin again.
@@ -190,14 +190,16 @@ struct DuplicateIdentityEvidence {
         twin = heard.flatMap { now < end(heardAt: $0.heardAt) ? $0 : nil }
         guard twin != nil || isCutOff else {
             asked = nil
-            pause = interval
+            backoff.reset()
             return false
         }
-        if twin != nil { pause = interval }
+        if twin != nil { backoff.reset() }
         let isAskingDue = isAskingDue
         self.isAskingDue = false
-        if let asked, !isAskingDue, twin != nil && wasThere || twin == nil, now - asked < pause { return false }
-        if asked != nil, twin == nil { pause = min(pause * 2, quiet) }
+        if let asked, !isAskingDue, twin != nil && wasThere || twin == nil, now - asked < max(interval, backoff.pause) {
+            return false
+        }
+        if asked != nil, twin == nil { backoff.next(upTo: quiet) }
         asked = now
         return true
     }

@@ -324,19 +324,23 @@ final class FileStore: Sendable {
     }
 
     private func awaitRepair(of file: FileID) {
-        if awaitingReread.withLock({ $0.insert(file).inserted }) { readAgain(file, after: Self.firstReread) }
+        if awaitingReread.withLock({ $0.insert(file).inserted }) {
+            readAgain(file, after: Backoff(from: Self.firstReread))
+        }
     }
 
     /// Reads a damaged file again, at growing intervals, until it is complete.
-    private func readAgain(_ file: FileID, after pause: Duration) {
-        rereading.asyncAfter(deadline: .now() + .nanoseconds(Int(pause.wholeNanoseconds))) {
+    private func readAgain(_ file: FileID, after last: Backoff) {
+        var backoff = last
+        let pause = backoff.next(upTo: Self.lastReread)
+        rereading.asyncAfter(deadline: .now() + .nanoseconds(Int(pause.wholeNanoseconds))) { [backoff] in
             self.reread(file)
             // Nothing is left to repair if the file is intact again, or was removed on purpose.
             guard self.damages[file] != nil else {
                 self.awaitingReread.withLock { _ = $0.remove(file) }
                 return
             }
-            self.readAgain(file, after: min(pause * 2, Self.lastReread))
+            self.readAgain(file, after: backoff)
         }
     }
 

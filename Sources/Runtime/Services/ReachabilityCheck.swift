@@ -44,13 +44,19 @@ struct ReachabilityCheck: Service {
     /// How many answers are wanted at each check: a single member may have problems of its own.
     static let answersWanted = 2
 
+    private struct Backoffs {
+        var silence = Backoff(from: firstPause * 2)
+        var blocked = Backoff(from: shortPause)
+    }
+
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            var pause = Self.firstPause
+            var (pause, backoffs) = (Self.firstPause, Backoffs())
             var early = EarlyReachabilityChecks()
             while let isAwaited = await wait(for: pause, &early) {
                 // An operator who asks for the status is probably repairing the node, so the next checks come soon.
-                pause = await look(after: isAwaited ? Self.firstPause : pause)
+                if isAwaited { backoffs = Backoffs() }
+                pause = await look(&backoffs)
                 worker.noteStep()
             }
         }
@@ -82,7 +88,7 @@ struct ReachabilityCheck: Service {
     private func hasChanged(_ early: inout EarlyReachabilityChecks) async -> Bool {
         guard var answer = await selfRequest.ask() else { return false }
         if early.isNews(answer) {
-            guard (try? await Task.sleep(for: Self.restartPause)) != nil, let again = await selfRequest.ask() else {
+            guard (try? await worker.pause(for: Self.restartPause)) != nil, let again = await selfRequest.ask() else {
                 return false
             }
             answer = again
@@ -92,7 +98,7 @@ struct ReachabilityCheck: Service {
 
     /// Asks members whether they reach this node.
     /// - Returns: how long to wait before the next check.
-    private func look(after pause: Duration) async -> Duration {
+    private func look(_ backoffs: inout Backoffs) async -> Duration {
         guard let own = statementVerifier.card(of: node) else { return Self.firstPause }
         let members = await inbox.membersToAsk()
         guard !members.isEmpty else { return Self.firstPause }
@@ -100,16 +106,12 @@ struct ReachabilityCheck: Service {
         for card in members where reports.count < Self.answersWanted {
             if let report = await ask(card, about: own) { reports.append(report) }
         }
-        guard !reports.isEmpty else { return min(pause * 2, Self.longPause) }
+        guard !reports.isEmpty else { return backoffs.silence.next(upTo: Self.longPause) }
         let reachability = ReachabilityReport(reports, about: own)
-        let next = Self.pause(after: pause, isBlocked: reachability.isBlocked)
+        if !reachability.isBlocked { backoffs = Backoffs(silence: Backoff(from: Self.longPause)) }
+        let next = reachability.isBlocked ? backoffs.blocked.next(upTo: Self.blockedPause) : Self.longPause
         tell(reachability, next: next)
         return next
-    }
-
-    private static func pause(after pause: Duration, isBlocked: Bool) -> Duration {
-        guard isBlocked else { return longPause }
-        return pause < shortPause || pause > blockedPause ? shortPause : min(pause * 2, blockedPause)
     }
 
     /// Adds the time of the next check to a complaint, for operators who have just opened a port.

@@ -1,10 +1,10 @@
 import Catalogue
 import Dispatch
 import Foundation
+import Library
 import Operations
 import Primitives
 import Storage
-import Synchronization
 import Torrent
 
 /// The torrents of this node's files that readers have asked for. Their SHA-1 hashes take a pass over the file, so they
@@ -24,7 +24,7 @@ final class TorrentLibrary: Sendable {
         var hashing: Set<TorrentName> = []
     }
 
-    private let state = Mutex(State())
+    private let state = Watched(State())
     private let queue = DispatchQueue(label: "potluck.torrents")
     private let path: String
     private let open: @Sendable (FileID) throws -> BlockingReader
@@ -51,10 +51,7 @@ final class TorrentLibrary: Sendable {
                 self.state.withLock { _ = $0.hashing.remove(torrent) }
             }
         }
-        let deadline = ContinuousClock.now + patience
-        while state.withLock({ $0.hashing.contains(torrent) }), .now < deadline, !Task.isCancelled {
-            try? await Task.sleep(for: .milliseconds(50))
-        }
+        await state.wait(atMost: patience) { !$0.hashing.contains(torrent) }
         return use(torrent)
     }
 
