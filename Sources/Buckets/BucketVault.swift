@@ -1,6 +1,7 @@
 import Allowance
 import Crypto
 public import Indexes
+import Operations
 public import Primitives
 import Storage
 import Synchronization
@@ -11,12 +12,23 @@ public struct BucketVault: Sendable {
     private static let pointerName = "pointer"
 
     public let bucket: Bucket
-    private let folder: String
+    public private(set) var isAnnex = false
+    private let mark: String
 
     public init(_ bucket: Bucket, of node: NodeID) {
-        let mark = Base32.encode(Array(SHA256.hash(data: node.bytes.array).prefix(10)))
-        (self.bucket, folder) = (bucket, ".potluck.vault-\(mark)/")
+        (self.bucket, mark) = (bucket, Base32.encode(Array(SHA256.hash(data: node.bytes.array).prefix(10))))
     }
+
+    /// A second folder, for the changes of copies that are not the store's keeper. It shares no object with the first, since
+    /// two writers in a bucket cannot wait for each other.
+    public var annex: BucketVault {
+        var annex = self
+        annex.isAnnex = true
+        return annex
+    }
+
+    public var url: String { bucket.settings.url + folder }
+    private var folder: String { ".potluck.vault-\(mark)\(isAnnex ? "-annex" : "")/" }
 
     /// Their signatures are not checked. Nil if there are none, or if the object is damaged.
     public func versions() async throws -> KeptVersions? {

@@ -104,6 +104,8 @@ public enum VaultRequest: WireCodable, Equatable, Sendable {
     case blocks([IndexBlock.ID])
     /// Members of version 0.4.0 refuse this, and know only `pointer`.
     case versions(withReferrals: Bool, withEarlier: Bool)
+    /// The pointer of the signer's names instead, and these blocks of them.
+    case names([IndexBlock.ID])
 
     public func encode(into writer: inout WireWriter) {
         writer.writeVersion()
@@ -116,6 +118,9 @@ public enum VaultRequest: WireCodable, Equatable, Sendable {
         case .blocks(let ids):
             writer.write(UInt8(3))
             writer.write(ids: ids)
+        case .names(let ids):
+            writer.write(UInt8(5))
+            writer.write(ids: ids)
         }
     }
 
@@ -126,6 +131,7 @@ public enum VaultRequest: WireCodable, Equatable, Sendable {
         case 2: self = .pointer(withReferrals: true)
         case 3: self = .blocks(try reader.ids())
         case 4: self = try .versions(withReferrals: reader.bool(), withEarlier: reader.bool())
+        case 5: self = .names(try reader.ids())
         default: throw .malformed("an unknown request")
         }
     }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Tells what the owner and the accounts do from the node's housekeeping. Only the former can make two copies of a node disagree.
 public enum OwnersChange {
     /// True in the task of a command or a form that may change records, and in the tasks that it starts.
@@ -20,6 +22,11 @@ extension AdminAPI {
         /// It either refuses by itself, or its change outlasts catching up.
         case guarded
     }
+
+    /// The field of an answer with a sentence about a change that was made, but may not count.
+    public static let warningField = "Potluck-Warning"
+    public static let overruledWarning =
+        "The records of another copy of this node are in service, so this change may not last or reach readers; see `\(program) status`."
 
     /// A path without an entry is refused.
     public static let effects: [String: Effect] = [

@@ -140,6 +140,34 @@ import Testing
         #expect(world.violations == [])
     }
 
+    @Test mutating func `keeps replaced files and yields its names until a fork is decided`() throws {
+        _ = try forkInSilence()
+        #expect(world.machine(0).map { [$0.defersDeletions(at: world.now), $0.yieldsNames] } == [true, true])
+        world.takeOver(0)
+        world.settle()
+        #expect(world.machine(0).map { [$0.defersDeletions(at: world.now), $0.yieldsNames] } == [false, false])
+    }
+
+    @Test func `that is not the store's keeper has its changes kept, but only the owner makes them count`() throws {
+        var world = VaultWorld(places: [VaultWorld.store])
+        world.change(0)
+        world.settle()
+        let (backup, saved) = (try #require(world.servers[0].disk), world.changes(at: 0))
+        world.restore(backup, on: 1)
+        world.settle()
+        world.change(1)
+        world.settle()
+        world.stop(1)
+        #expect(world.machine(0)?.otherSide != nil && world.machine(0)?.isInService == true)
+        world.recover(on: 0)
+        world.settle()
+        #expect(world.changes(at: 0) == saved)
+        world.takeOver(0, keepsRecords: false)
+        world.settle()
+        #expect(world.changes(at: 0) == world.changes(at: 1) && world.changes(at: 0) != saved)
+        #expect(world.machine(0)?.notice == nil && world.violations == [])
+    }
+
     @Test mutating func `gets back what damage has taken`() {
         world.damage(0)
         world.settle()

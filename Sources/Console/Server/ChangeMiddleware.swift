@@ -11,6 +11,12 @@ struct ChangeMiddleware: RouterMiddleware {
     ) async throws -> Response {
         let effect = request.method == .post ? AdminAPI.effects[request.uri.path] ?? .refused : .harmless
         if effect == .refused { try await node.admitChange() }
-        return try await OwnersChange.perform(if: effect != .harmless) { try await next(request, context) }
+        var response = try await OwnersChange.perform(if: effect != .harmless) { try await next(request, context) }
+        if effect != .harmless, (try? node.recovery.isOverruled) == true,
+            let name = HTTPField.Name(AdminAPI.warningField)
+        {
+            response.headers[name] = AdminAPI.overruledWarning
+        }
+        return response
     }
 }

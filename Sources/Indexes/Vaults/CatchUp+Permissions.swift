@@ -52,7 +52,7 @@ extension CatchUp {
     /// The best version with something that the records here lack.
     public var otherSide: VaultVersion? {
         VaultVersion.best(
-            of: heads.filter { state.isDamaged == true || !lineage.hasChanges(of: $0.lineage) }, current: places.current
+            of: sides.filter { state.isDamaged == true || !lineage.hasChanges(of: $0.lineage) }, current: places.current
         )
     }
 
@@ -86,11 +86,20 @@ extension CatchUp {
     /// Whether the place has answered, and has nothing that the records here lack.
     public func hasAll(of place: VaultPlace) -> Bool {
         guard let entry = places[place], entry.hasAnswered, state.isDamaged != true else { return false }
-        return entry.versions.allSatisfy { lineage.descends(from: $0.lineage) }
+        return entry.all.allSatisfy { lineage.descends(from: $0.lineage) }
     }
 
     /// Whether the place's first answer may still come in time.
     public func awaits(_ place: VaultPlace) -> Bool { places[place].map { $0.answer == nil } ?? true }
+
+    /// Whether members give readers other names than this copy's, and so this copy should too.
+    public var yieldsNames: Bool {
+        switch notice {
+        case .fork, .replaced, .damaged, .behind: !isInService
+        case .newerNames: true
+        case .unanswered, nil: false
+        }
+    }
 
     /// Whether the recovery key would choose this copy's side, and readers are to get its names.
     public var isInService: Bool {

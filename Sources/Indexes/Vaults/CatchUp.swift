@@ -202,7 +202,7 @@ public struct CatchUp: Sendable {
             let longest = longestPause(for: entry) ?? .seconds(2)
             places.update(place) { $0.backoff.begin(upTo: longest, at: now) }
             // Two copies that run would otherwise raise each other's figures without end.
-            for version in entry.versions where isFirst && isUncounted(version) {
+            for version in entry.all where isFirst && isUncounted(version) {
                 uncounted.append(version.note.bound)
             }
         }
@@ -236,7 +236,7 @@ public struct CatchUp: Sendable {
             state.choice = otherSide.map { VaultState.Choice(own: lineage.head, other: $0.lineage.head) }
             return refetching.reset()
         }
-        let others = heads.map(\.lineage) + names
+        let others = sides.map(\.lineage) + names
         if isUndecided { merged = (merged ?? []) + others.flatMap(\.steps) }
         state.beginTerm(after: others.map(\.term).max() ?? 0, at: time)
         state.acceptRecords()
@@ -264,8 +264,11 @@ public struct CatchUp: Sendable {
     // MARK: The next stage
 
     /// The versions without a descendant at their places.
-    var heads: [VaultVersion] {
-        places.heads.map { version in
+    var heads: [VaultVersion] { sides.filter { !$0.isInAnnex } }
+
+    /// Also those in annexes.
+    var sides: [VaultVersion] {
+        places.sides.map { version in
             examined.flatMap { $0.lineage.head == version.lineage.head ? version.completed(by: $0.lineage.steps) : nil }
                 ?? version
         }
@@ -275,7 +278,7 @@ public struct CatchUp: Sendable {
         overruleIfChosen()
         // Beside a copy that runs, each of its changes would cause a restart.
         let mayFetch = !isMerging && (!hasDuplicate || state.isRestored || state.choice != nil)
-        let newer = mayFetch ? heads.filter { state.isBehind($0, with: lineage) } : []
+        let newer = mayFetch ? sides.filter { state.isBehind($0, with: lineage) } : []
         if let best = VaultVersion.best(of: newer, current: places.current) {
             if case .behind = stage, !refetching.isOver(at: now) { return }
             return enter(.fetching(best))
@@ -289,14 +292,14 @@ public struct CatchUp: Sendable {
             state.term = ancestors.map(\.lineage.term).reduce(state.term, max)
             state.isRestored = false
         }
-        if heads.isEmpty, places.entries.allSatisfy(\.hasAnswered) { state.acceptRecords() }
+        if sides.isEmpty, places.entries.allSatisfy(\.hasAnswered) { state.acceptRecords() }
         enter(places.isSilent ? .serving : .current)
     }
 
     /// The owner has gone back to these records, and so has decided against the versions of that time.
     private mutating func overruleIfChosen() {
         guard let until = state.overrulesUntil, !isMerging else { return }
-        let overruled = heads.filter { $0.note.readAt.milliseconds <= until && !lineage.descends(from: $0.lineage) }
+        let overruled = sides.filter { $0.note.readAt.milliseconds <= until && !lineage.descends(from: $0.lineage) }
         guard !overruled.isEmpty else { return }
         merged = overruled.flatMap(\.lineage.steps)
         state.term = overruled.map(\.lineage.term).reduce(state.term, max)
@@ -314,6 +317,6 @@ public struct CatchUp: Sendable {
             // In silence, that is one question in five minutes, however many members there are.
             return .seconds(entry.isStore ? 60 : stage == .current ? 6 * 3600 : 300 * places.entries.count)
         }
-        return entry.versions.allSatisfy { lineage.descends(from: $0.lineage) } ? nil : .seconds(3600)
+        return entry.all.allSatisfy { lineage.descends(from: $0.lineage) } ? nil : .seconds(3600)
     }
 }

@@ -31,7 +31,8 @@ public struct VaultPlaces: Sendable {
         var isAwaited = false
         var backoff = Backoff(from: .milliseconds(500))
 
-        var versions: [VaultVersion] { if case .versions(let versions, _) = answer { versions } else { [] } }
+        var all: [VaultVersion] { if case .versions(let versions, _) = answer { versions } else { [] } }
+        var versions: [VaultVersion] { all.filter { !$0.isInAnnex } }
         var hasAnswered: Bool { ![nil, .silent].contains(answer) }
         var isStore: Bool { if case .store = place { true } else { false } }
     }
@@ -42,6 +43,8 @@ public struct VaultPlaces: Sendable {
     public init(of own: NodeID) { self.own = own }
 
     public var heads: [VaultVersion] { entries.flatMap(\.versions) }
+    /// The heads, and those in annexes.
+    public var sides: [VaultVersion] { entries.flatMap(\.all) }
     /// The current version of each place that has one.
     public var current: [VaultVersion] { entries.compactMap(\.versions.first) }
     public var silentCount: Int { entries.count { $0.answer == .silent } }
@@ -66,7 +69,7 @@ public struct VaultPlaces: Sendable {
     }
 
     public func holders(of version: VaultVersion) -> [VaultPlace] {
-        entries.filter { $0.versions.contains { $0.pointer.root == version.pointer.root } }.map(\.place)
+        entries.filter { $0.all.contains { $0.pointer.root == version.pointer.root } }.map(\.place)
     }
 
     subscript(place: VaultPlace) -> Entry? { entries.first { $0.place == place } }

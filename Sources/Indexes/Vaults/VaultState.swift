@@ -92,7 +92,9 @@ public struct VaultState: Codable, Equatable, Sendable {
     /// Whether the version's records should replace these. That loses none of the owner's changes, unless the owner has chosen so.
     public func isBehind(_ version: VaultVersion, with own: Lineage) -> Bool {
         if isChosen(version, over: own) { return true }
-        guard version.lineage.hasChanges(of: own), isRelated(to: version) else { return false }
+        guard version.lineage.hasChanges(of: own), isRelated(to: version),
+            !version.isInAnnex || version.note.writer == writer
+        else { return false }
         guard own.hasChanges(of: version.lineage), isDamaged != true else { return true }
         // They differ in housekeeping, such as the places of files in a store.
         return version.note.readAt.milliseconds > readAt && (isRestored || version.note.writer == writer)

@@ -6,6 +6,8 @@ public struct VaultVersion: Equatable, Sendable {
     public let note: VaultNote
     /// As short as the pointer has it, until the records have been fetched.
     public private(set) var lineage: Lineage
+    /// Whether it is in the annex of a store. Its writer may be a trial, so only the owner can make it count.
+    public var isInAnnex = false
 
     /// Does not check the signature.
     public init(_ pointer: IndexPointer, _ key: RecoveryKey) throws(WireError) {

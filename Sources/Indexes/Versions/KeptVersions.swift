@@ -84,6 +84,16 @@ public struct KeptVersions: WireCodable, Equatable, Sendable {
         earlier.remove(at: least)
     }
 
+    /// Whether one of them has all changes of the lineage.
+    public func haveChanges(of lineage: Lineage) -> Bool { heads.contains { $0.lineage.hasChanges(of: lineage) } }
+
+    /// Whether a version has replaced them all for longer than `memory`. A term tells the time of the last takeover.
+    public func areOutlived(by lineage: Lineage, at now: WallTime) -> Bool {
+        let end = now + (.zero - Self.memory)
+        return lineage.term < end.milliseconds / 1000
+            && heads.allSatisfy { $0.time < end && lineage.hasChanges(of: $0.lineage) }
+    }
+
     public var withoutEarlier: KeptVersions {
         var heads = self
         heads.earlier = []

@@ -29,6 +29,7 @@ public final class NetworkNames: Sendable {
         var setup: (host: String, store: IndexStore, node: any NameHost)?
         var indexes: [NodeID: (time: WallTime, owners: [String: OwnerEntry])] = [:]
         var publishers: [String: NodeID] = [:]
+        var readsOwnIndex = false
         var denied: Set<NodeID> = []
         var cache: [CacheKey: (value: [UInt8]?, treeVersion: Int)] = [:]
         var cached = 0
@@ -82,6 +83,9 @@ public final class NetworkNames: Sendable {
     /// The publishers that this node's operator has denied. They keep their names, which lead nowhere here.
     public func deny(_ publishers: Set<NodeID>) { state.withLock { $0.denied = publishers } }
 
+    /// Whether this node answers for its own accounts from its index, as for a member's, since that is of another copy.
+    public func set(readsOwnIndex: Bool) { state.withLock { $0.readsOwnIndex = readsOwnIndex } }
+
     /// The names of other nodes.
     public var ofMembers: Set<String> { state.withLock { Set($0.publishers.filter { $1 != own }.keys) } }
 
@@ -113,8 +117,9 @@ public final class NetworkNames: Sendable {
     /// Nil unless a member has this name.
     func shelf(named name: String, in library: Library) -> MemberShelf? {
         state.withLock { state in
-            guard let setup = state.setup, let publisher = state.publishers[name], publisher != own,
-                let index = state.indexes[publisher], let entry = index.owners[name]
+            guard let setup = state.setup, let publisher = state.publishers[name],
+                let index = state.indexes[publisher], let entry = index.owners[name],
+                publisher != own || state.readsOwnIndex && !entry.isSource
             else { return nil }
             return MemberShelf(
                 name: name, publisher: publisher, version: Int(index.time.milliseconds), owner: entry,

@@ -11,6 +11,8 @@ public protocol RecoveryOperations: Sendable {
     func correct(_ request: UsedRequest) async throws
     /// Throws while newer records could undo a change.
     func admitChange() async throws
+    /// Whether readers and the recovery key get another copy's records, and so none of the changes that are made here.
+    var isOverruled: Bool { get }
 }
 
 public struct RecoveryCheckRequest: Codable, Equatable, Sendable {

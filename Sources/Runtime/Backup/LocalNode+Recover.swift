@@ -79,7 +79,7 @@ extension LocalNode {
                 for (name, bytes) in files ?? [:] { try VaultFiles.write(bytes, to: "\(unpacked)/\(name)") }
                 return ["potluck.sqlite"] + (files ?? [:]).keys
             }
-            if id == nil, search.places.heads.contains(where: { !found.lineage.hasChanges(of: $0.lineage) }) {
+            if id == nil, search.places.sides.contains(where: { !found.lineage.hasChanges(of: $0.lineage) }) {
                 node.gaps.append(
                     "Its records have forked, and these are of the side that was in service; `\(program) status` says how to decide."
                 )

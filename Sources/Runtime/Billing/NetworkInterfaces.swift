@@ -11,10 +11,13 @@ struct NetworkInterfaces {
     ]
     private static let hardwareKinds: Set = ["", "ipoib", "wwan"]
 
+    /// Differs after each start of the machine.
+    var boot: String? { rows("sys/kernel/random/boot_id").first?.first }
+
     /// Nil if the kernel does not tell.
     func read(at now: WallTime) -> MachineReading? {
         guard var cards = (0..<3).lazy.compactMap({ _ in Self.cards() }).first(where: { _ in true }),
-            let boot = rows("sys/kernel/random/boot_id").first?.first,
+            let boot,
             let uptime = rows("uptime").first?.first.flatMap({ Double($0) })
         else { return nil }
         let routed = ofDefaultRoutes

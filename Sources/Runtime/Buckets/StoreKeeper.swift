@@ -55,7 +55,7 @@ final class StoreKeeper: Sendable {
             ? "First see to the other message about its records, since `\(program) take-over` decides on these too."
             : "If no other copy is in service, run `\(program) take-over`."
         return
-            "This node deletes nothing in \(urls.joined(separator: " and ")), and does not save its records there, since it was restored or copied, or a copy "
+            "This node deletes nothing in \(urls.joined(separator: " and ")), and does not replace its records there, since it was restored or copied, or a copy "
             + "of it has used that bucket. " + advice
     }
 

@@ -97,6 +97,7 @@ final class IndexReceiver: IndexBackend {
         let key = IndexPointer.Key(.vault, of: member)
         var answer = VaultAnswer(of: context.own)
         let versions = try await context.store.perform { try $0.versions(of: key) }
+        let names = context.versions[IndexPointer.Key(.names, of: member)]?.current
         switch request {
         case .pointer(let withReferrals):
             answer.pointer = versions?.current
@@ -107,13 +108,18 @@ final class IndexReceiver: IndexBackend {
         case .blocks(let ids):
             guard versions != nil else { break }
             answer.blocks = try await context.store.perform { try $0.blocks(ids, of: key) }
+        case .names(let ids):
+            answer.pointer = names
+            guard let names else { break }
+            answer.blocks = try await context.store.perform { try $0.blocks(ids, of: names.key) }
         }
         let total = fetched.withLock { [size = ByteCount(2000 + answer.wireCount)] fetched in
             if .now - fetched.since > .seconds(3600) { fetched = (.now, [:]) }
             fetched.bytes[member, default: .zero] += size
             return fetched.bytes[member] ?? size
         }
-        guard total <= (versions?.all.map(\.size).max() ?? .zero) * Self.fetchesPerHour + .megabytes(2) else {
+        let size = (versions?.all.map(\.size).max() ?? .zero) + (names?.size ?? .zero)
+        guard total <= size * Self.fetchesPerHour + .megabytes(2) else {
             throw HTTPError(.tooManyRequests, "Your node has asked for its vault too often in this hour.")
         }
         return answer

@@ -43,6 +43,7 @@ final class NameService: Service {
         /// Since when a node at the name's addresses has lacked the newest version.
         var behindSince: Instant?
         var loaded: [NodeID: Bool] = [:]
+        var refetching = Backoff()
     }
 
     private let context: IndexContext
@@ -75,8 +76,10 @@ final class NameService: Service {
                 guard let (membership, denials) = await context.inbox.ask({ ($0.membership, $0.catalogue.denials) })
                 else { return Self.tick }
                 await follow(membership, denials, &progress)
-                guard catchUp.current.gate == .open, !catchUp.current.state.isRestored else { return Self.tick }
                 let receivers = receivers(among: membership)
+                guard await !yieldIfOverruled(to: receivers, &progress), catchUp.current.gate == .open,
+                    !catchUp.current.state.isRestored
+                else { return Self.tick }
                 await rebuildIfDue(&progress, for: receivers.count)
                 offer(to: receivers, &progress, membership)
                 return Self.tick
@@ -107,6 +110,24 @@ final class NameService: Service {
     }
 
     // MARK: This node's index
+
+    /// Returns whether the names of another copy count.
+    private func yieldIfOverruled(to members: [Member], _ progress: inout Progress) async -> Bool {
+        guard catchUp.current.yieldsNames else {
+            if catchUp.current.gate == .open { context.library.names.set(readsOwnIndex: false) }
+            progress.refetching.reset()
+            return false
+        }
+        progress.pointer = nil
+        progress.schedule.force()
+        let cards = members.filter { !$0.hasStopped }.prefix(VaultPlace.holderCount).map(\.card.value)
+        if progress.refetching.takeTurn(atLeastEvery: .seconds(3600), at: worker.now),
+            await NamesInService(context: context).fetch(from: cards)
+        {
+            context.library.names.set(readsOwnIndex: true)
+        }
+        return true
+    }
 
     private func rebuildIfDue(_ progress: inout Progress, for receivers: Int) async {
         // Readers of sources may cause a hundredth of the share.

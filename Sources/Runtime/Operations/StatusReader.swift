@@ -102,6 +102,7 @@ struct StatusReader: StatusOperations {
             await checks.reachability.hasten(within: Self.checkPatience)
         }
         if applicant.view?.hasEnded == false { await applicant.worker.hasten(within: Self.checkPatience) }
+        await recovery.lookForForks()
         await nameCheck
     }
 

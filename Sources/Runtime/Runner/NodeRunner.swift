@@ -89,6 +89,7 @@ struct NodeRunner {
         indexes = IndexStore(at: data.indexesPath)
         let opened = try LocalVault(of: identity, in: indexes, data).open(for: database, settings, logger: logger)
         vaultState = opened.state
+        try? database.set(NetworkInterfaces().boot, for: .runningBoot)
         if let sentence = damage.sentence(path: data.databasePath, isRepaired: opened.hasCaughtUp) {
             alerts.raise(.database, sentence)
         }
@@ -221,6 +222,7 @@ struct NodeRunner {
         network.httpClient.stop()
         network.client.fileClient?.stop()
         network.buckets.close()
+        try? await writeQueue.perform { try $0.set(nil, for: .runningBoot) }
         let settings = network.liveSettings.current
         if let next = try await finish(with: settings) { return next }
         return innerRestart.isWanted ? await restart(after: settings) : nil

@@ -188,7 +188,7 @@ struct PeriodicTasks: Service {
         alerts.raise(
             .strayFiles,
             "Files without a record in the database were set aside in \(folder.orphansPath); look at them, and move "
-                + "them away once the node has all its records. They may be the only copies."
+                + "them away once the node has all its records. They may be the only copies. Each is named by the ID in its link."
         )
     }
 

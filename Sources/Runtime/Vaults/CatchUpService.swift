@@ -157,13 +157,13 @@ final class CatchUpService: Service {
         handle(.asked(places))
         if before.state.isRestored { return await take(search(), of: places) }
         if before.stage == .asking { return await take(search(places, within: Self.timeouts.start), of: places) }
-        for place in places {
-            Task {
-                let card = candidates.withLock { $0.first { .member($0.id) == place }?.card.value }
-                let isProven = if let card { await context.sender.isProven(card) } else { true }
-                await take(search(isProven ? [place] : [], within: Self.timeouts.usual), of: [place])
-            }
-        }
+        for place in places { Task { await ask(place) } }
+    }
+
+    func ask(_ place: VaultPlace) async {
+        let card = candidates.withLock { $0.first { .member($0.id) == place }?.card.value }
+        let isProven = if let card { await context.sender.isProven(card) } else { true }
+        await take(search(isProven ? [place] : [], within: Self.timeouts.usual), of: [place])
     }
 
     private func take(_ search: VaultSearch, of places: [VaultPlace]) async {

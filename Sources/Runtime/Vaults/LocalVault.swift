@@ -45,6 +45,16 @@ struct LocalVault: Sendable {
         guard let pointer = try? store.pointer(of: index), let version = try? VaultVersion(pointer, key) else {
             return (state, false)
         }
+        if state.isKeptElsewhere, version.note.readAt.milliseconds > state.correctedAt ?? 0,
+            let boot = try database.setting(.runningBoot), boot != NetworkInterfaces().boot
+        {
+            // A snapshot of a running machine starts as after a power cut. Unless a later version exists, the node has sent
+            // no more than this one's bound.
+            try LocalNode.raiseSpent(to: version.note.bound, in: database, settings)
+            logger.notice(
+                "The machine has lost power or was set back, so the node counts all that it may have sent; `\(program) allowance --used` corrects that."
+            )
+        }
         // The database has been emptied.
         if try database.membership() == nil { state.noteRestore(writer: VaultState.newWriter()) }
         guard state.isBehind(version, with: own) else { return (state, false) }

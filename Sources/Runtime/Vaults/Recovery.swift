@@ -89,8 +89,16 @@ final class Recovery: RecoveryOperations {
 
     func admitChange() async throws { try await catchUp.context.library.gate.pass() }
 
+    var isOverruled: Bool { catchUp.current.gate == .open && catchUp.current.yieldsNames }
+
+    /// For an operator who looks at the node's status.
+    func lookForForks() async {
+        if vault.shared.withLock(\.store) != nil { await vault.watching.hasten(within: .milliseconds(500)) }
+    }
+
     func takeOver(keepingRecords: Bool) async throws -> TakeoverView {
         try? await admitChange()
+        await lookForForks()
         await catchUp.readSteps()
         let before = catchUp.current
         guard [.open, .closed].contains(before.gate) else { throw AdminError.catchingUp }
@@ -103,7 +111,7 @@ final class Recovery: RecoveryOperations {
         }
         // Other records make the node start again, so the stores have to come first. If one is gone, `status` says so.
         let taken = keepingRecords ? nil : (try? await buckets.takeOver()) ?? []
-        // Only now may it write its own side there, which then stays as an earlier version.
+        // Its own side has to be there, where it then stays as an earlier version.
         if taken?.isEmpty == false { await vault.storing.hasten(within: .seconds(20)) }
         catchUp.handle(.takeOver(keepsRecords: keepingRecords, at: SystemClock.wallTime))
         try await catchUp.save()

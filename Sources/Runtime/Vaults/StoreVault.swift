@@ -6,7 +6,7 @@ import Storage
 import Synchronization
 
 /// Keeps the vault current in the bucket of the setting `store`. Only the store's keeper writes it, so that trying out a
-/// backup cannot replace it.
+/// backup cannot replace it. Other copies write their changes to its annex.
 actor StoreVault {
     /// After this, the blocks are listed again, since the bucket may have lost some.
     private static let memory = Duration.seconds(6 * 3600)
@@ -28,20 +28,38 @@ actor StoreVault {
         return [present, other].compactMap { $0.map { BucketVault($0, of: context.own) } }
     }
 
-    /// Does for the store what a member does with an offer. Blocks are written before the pointers, and deleted after them.
     /// - Returns: whether the version is the current one there now.
     func write(_ pointer: IndexPointer, to url: String) async throws -> Bool {
-        guard let store = try await buckets.store.located(buckets.store.target()), store.bucket.settings.url == url,
-            try await buckets.keeper.check(store) != nil
+        guard let store = try await buckets.store.located(buckets.store.target()), store.bucket.settings.url == url
         else { return false }
+        let vault = BucketVault(store.bucket, of: context.own)
+        if try await buckets.keeper.check(store) != nil { return try await write(pointer, to: vault) }
+        if try await versions(in: vault)?.haveChanges(of: pointer.lineage) != true {
+            _ = try await write(pointer, to: vault.annex)
+        }
+        return false
+    }
+
+    /// Whether the annex has changes that the lineage lacks. Also empties an annex that is no longer needed.
+    func hasOtherSide(than lineage: Lineage) async throws -> Bool {
+        guard let annex = await vaults(and: nil).first?.annex, let kept = try await versions(in: annex) else {
+            return false
+        }
+        if kept.areOutlived(by: lineage, at: SystemClock.wallTime) { try await empty(annex) }
+        return !kept.heads.allSatisfy { lineage.hasChanges(of: $0.lineage) }
+    }
+
+    private func versions(in vault: BucketVault) async throws -> KeptVersions? {
+        try await vault.versions().flatMap { $0.heads.allSatisfy { $0.isVault(of: context.own) } ? $0 : nil }
+    }
+
+    /// Does for the store what a member does with an offer. Blocks are written before the pointers, and deleted after them.
+    private func write(_ pointer: IndexPointer, to vault: BucketVault) async throws -> Bool {
         // A later version may have replaced it, here and below.
         guard let (local, ids) = try await context.store.perform({ try $0.contents(of: pointer.key) }),
             local.root == pointer.root
         else { throw CancellationError() }
-        let vault = BucketVault(store.bucket, of: context.own)
-        let before = try await vault.versions().flatMap {
-            $0.heads.allSatisfy { $0.isVault(of: context.own) } ? $0 : nil
-        }
+        let (url, before) = (vault.url, try await versions(in: vault))
         let after = before?.adding(pointer, at: SystemClock.wallTime) ?? before ?? KeptVersions(pointer)
         guard after.heads.contains(pointer) else { return false }
         let last = known.take().flatMap {
@@ -91,6 +109,11 @@ actor StoreVault {
     func clear(_ url: String) async throws {
         guard let store = buckets.store.stores[url], try await buckets.keeper.check(store) != nil else { return }
         let vault = BucketVault(store.bucket, of: context.own)
+        try await empty(vault)
+        try await empty(vault.annex)
+    }
+
+    private func empty(_ vault: BucketVault) async throws {
         known = nil
         try await vault.write(nil)
         try await vault.contents().keys.forEach(atOnce: OwnStore.filesAtOnce) { try await vault.remove($0) }

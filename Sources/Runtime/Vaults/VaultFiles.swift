@@ -62,11 +62,32 @@ struct VaultFiles {
                 guard name == Self.settingsName, !present.elementsEqual(bytes),
                     VaultState.digest(ofSettings: bytes) != known
                 else { return .next }
-                if !replacesSettings || VaultState.digest(ofSettings: present) != known { path = newerSettingsPath }
+                let isUnchanged = VaultState.digest(ofSettings: present) == known
+                if !replacesSettings || !isUnchanged { path = newerSettingsPath }
+                // If this fails, `status` still points to the newer settings.
+                if !replacesSettings, isUnchanged { try? lowerLimits(to: String(decoding: bytes, as: UTF8.self)) }
             }
             try Self.write(bytes, to: path, mode: name == Self.settingsName ? 0o644 : 0o600)
             return .next
         }
+    }
+
+    /// An allowance that was lowered after a snapshot must not wait for the owner.
+    private func lowerLimits(to yaml: String) throws {
+        let file = try SettingsFile(yaml: yaml, path: newerSettingsPath)
+        let newer = try Settings(SettingsLayers(overrides: [:], environment: [:], file: file), data: data.path)
+        let present = try Settings(environment: [:], data: data.path)
+        var lower: [Settings.Key: String] = [:]
+        if newer.allowance.period == present.allowance.period, newer.share <= present.share {
+            if newer.allowance.limit < present.allowance.limit {
+                lower[Settings.Key.allowance] = file.text(of: Settings.Key.allowance)
+            }
+            if newer.share < present.share || !lower.isEmpty {
+                lower[Settings.Key.share] = file.text(of: Settings.Key.share) ?? "\(newer.share.bytes)B"
+            }
+        }
+        if newer.daily ?? .max < present.daily ?? .max { lower[Settings.Key.daily] = file.text(of: Settings.Key.daily) }
+        if !lower.isEmpty { _ = try SettingsEdit(lower, in: data.path, present.launchOptions).write() }
     }
 
     static func isInside(_ name: String) -> Bool { name.isPrintable && !TreePath.segments(of: name).contains("..") }

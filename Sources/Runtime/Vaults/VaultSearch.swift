@@ -33,7 +33,9 @@ struct VaultSearch: Sendable {
     }
 
     var places: VaultPlaces { answers.reduce(into: VaultPlaces(of: own)) { $0.note($1.answer, of: $1.place) } }
-    var best: VaultVersion? { VaultVersion.best(of: places.heads, current: places.current) }
+    var best: VaultVersion? {
+        VaultVersion.best(of: places.heads.isEmpty ? places.sides : places.heads, current: places.current)
+    }
     /// Once for each place that has it, the newest first.
     var versions: [VaultVersion] { findings.map(\.version).sorted { $0.pointer.time > $1.pointer.time } }
 
@@ -41,11 +43,15 @@ struct VaultSearch: Sendable {
 
     mutating func ask(_ vault: BucketVault) async throws {
         let result = await PeerQueries.first(of: [vault], within: patience) {
-            vault -> Result<KeptVersions?, any Error>? in
-            do { return .success(try await vault.versions()) } catch { return .failure(error) }
+            vault -> Result<(KeptVersions?, KeptVersions?), any Error>? in
+            do { return .success(try await (vault.versions(), vault.annex.versions())) } catch {
+                return .failure(error)
+            }
         }
         guard let result else { throw AdminError(.failed, "The bucket \(vault.bucket.settings.url) does not answer.") }
-        answers.append((vault.place, .versions(note(try result.get(), at: .bucket(vault)), keepsForks: true)))
+        let (kept, annexed) = try result.get()
+        let sides = note(kept, at: .bucket(vault)) + note(annexed, at: .bucket(vault.annex))
+        answers.append((vault.place, .versions(sides, keepsForks: true)))
     }
 
     /// Asks a member of which only the URL is known, and those that it names.
@@ -111,7 +117,10 @@ struct VaultSearch: Sendable {
     /// - Returns: those without a descendant.
     private mutating func note(_ kept: KeptVersions?, at source: Source) -> [VaultVersion] {
         guard let kept else { return [] }
-        let versions = kept.all.filter { $0.isVault(of: own) }.compactMap { try? VaultVersion($0, key) }
+        var versions = kept.all.filter { $0.isVault(of: own) }.compactMap { try? VaultVersion($0, key) }
+        if case .bucket(let vault) = source {
+            for index in versions.indices { versions[index].isInAnnex = vault.isAnnex }
+        }
         findings += versions.map { ($0, source) }
         return versions.filter { kept.heads.contains($0.pointer) }
     }
@@ -150,7 +159,8 @@ struct VaultSearch: Sendable {
         for (_, source) in exchange(&findings, with: []) {
             switch source {
             case .member(let member): members.append(member)
-            case .bucket(let vault): if !answers.map(\.place).contains(vault.place) { try? await ask(vault) }
+            case .bucket(let vault):
+                if !answers.map(\.place).contains(vault.place) { try? await ask(BucketVault(vault.bucket, of: own)) }
             }
         }
         await ask(members, followingReferrals: false)

@@ -17,6 +17,7 @@ final class VaultService: Service {
     private static let tick = Duration.seconds(1)
     /// Counts and the files of sources are saved along with other changes, or after so many milliseconds.
     private static let refresh: (counts: Int64, sources: Int64) = (86_400_000, 3_600_000)
+    private static let annexPause = Duration.seconds(3600)
     /// If the clock moves by this much in one pause, the machine may have been set back to a snapshot with its memory.
     private static let suspension = Duration.seconds(30)
 
@@ -47,6 +48,8 @@ final class VaultService: Service {
     let shared = Mutex(Shared())
     /// Writes to the store.
     let storing = Worker()
+    /// Looks into the store's annex, since a bucket cannot tell of a fork as a member does.
+    let watching = Worker(spacing: .seconds(10))
     private let context: IndexContext
     private let held: HeldIndexes
     private let worker = Worker()
@@ -57,7 +60,7 @@ final class VaultService: Service {
 
     func run() async throws {
         // Nothing waits for this at a stop, since a bucket may hang.
-        let writing = Task { await keepStoring() }
+        let tasks = [Task { await keepStoring() }, Task { await watchAnnex() }]
         await cancelWhenGracefulShutdown { [self] in
             var (progress, restsSince) = (Progress(), SystemClock.wallTime)
             await worker.run(after: Self.tick) {
@@ -70,7 +73,7 @@ final class VaultService: Service {
                 return Self.tick
             }
         }
-        writing.cancel()
+        for task in tasks { task.cancel() }
         context.sender.cancel()
     }
 
@@ -223,6 +226,18 @@ final class VaultService: Service {
             do { try await store() } catch { return backoff.next(upTo: .seconds(60)) }
             backoff.reset()
             return .seconds(86_400)
+        }
+    }
+
+    private func watchAnnex() async {
+        await watching.run(after: Self.annexPause) {
+            if let url = shared.withLock(\.store)?.url,
+                (try? await catchUp.stores.hasOtherSide(than: catchUp.current.lineage)) == true,
+                !catchUp.current.isUndecided
+            {
+                await catchUp.ask(.store(url: url))
+            }
+            return Self.annexPause
         }
     }
 

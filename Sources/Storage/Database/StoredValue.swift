@@ -14,6 +14,8 @@ public enum StoredValue: String, CaseIterable, Sendable {
 
     case folderMark = "files.mark"
     case diskScan, storeKeeper, notified, vault, heldWithdrawals, usedCorrection, census
+    /// The kernel's name for the boot in which the node has started. A proper stop deletes it.
+    case runningBoot
 
     case store
     /// Its value is the node for which the key was shown.
@@ -61,7 +63,9 @@ public enum StoredValue: String, CaseIterable, Sendable {
 
     public var scope: Scope {
         switch self {
-        case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census: .disk
+        case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census,
+            .runningBoot:
+            .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests: .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames,

@@ -3,6 +3,7 @@ import Glibc
 import Operations
 import Primitives
 import Runtime
+import Synchronization
 import Transport
 
 /// Lets commands talk to the node that runs in a data directory, over its Unix socket.
@@ -21,6 +22,8 @@ struct DaemonClient: Sendable {
     /// The time limit for POST requests. It is longer than `timeLimit`, because a request to join a network has to wait
     /// for another node's answer.
     static let joinTimeLimit = Duration.seconds(120)
+
+    private static let hasWarned = Atomic(false)
 
     init(dataDirectory: String, option: String, patience: Duration = .seconds(10)) throws {
         self.patience = patience
@@ -165,6 +168,12 @@ struct DaemonClient: Sendable {
                     + "the node with this version.")
         }
         if let error = head.error { throw CommandError(DataOption.adding(option, to: error)) }
+        if let warning = answer.head.fields.first(where: { $0.name.lowercased() == AdminAPI.warningField.lowercased() }
+        ),
+            !Self.hasWarned.exchange(true, ordering: .relaxed)
+        {
+            Terminal.remark(DataOption.adding(option, to: warning.value))
+        }
         guard let value = try? JSONDecoder().decode(Answer<Value>.self, from: data).value else {
             throw CommandError(
                 "The answer of the node in \(dataDirectory) cannot be read; restart it with this version of Potluck, "

@@ -28,7 +28,7 @@ class Operation:
 
     paths: str
     words: Callable[[str], list[str]]
-    # None if it would make another node of this one. It is then tried only during the wait.
+    # None if it excludes the others. `MEMBERSHIPS` then has it for the first two phases.
     is_in_force: Callable[[str], bool] | None
     works_while_waiting: bool = False
     # Whether a later phase replaces the change.
@@ -65,6 +65,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         return "--off" if phase == "after" else "--on"
 
     invites, tokens, [other] = {}, {}, scene.network("xena")
+    fans = {phase: scene.add(f"fan-{phase}", anna.succeed("invite", "--supporter")) for phase in PHASES}
     for phase in PHASES:
         invites[phase] = anna.succeed("invite", "--uses", str(10 + uses(phase)))
         anna.succeed("post", file(f"old-{phase}.bin"))
@@ -96,6 +97,9 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
             is_one_value=True),
         "requests": Operation("requests", lambda p: ["requests", switch(p)], lambda _: not value("requests")["isOn"], is_one_value=True),
         "supporters": Operation("supporters", lambda p: ["supporters", switch(p)], lambda _: not value("supporters")["wantsHelp"], is_one_value=True),
+        "removed supporter": Operation("supporters", lambda p: ["supporters", "--remove", f"fan-{p}"], lambda p: f"fan-{p}" not in str(value("supporters")["supporters"])),
+        "support": Operation(
+            "own-support", lambda p: ["join", "--support", fans[p].succeed("invite", "--supporter")], lambda p: f"fan-{p}" in str(value("supporters")["supported"])),
         "provider's figure": Operation(
             "allowance", lambda p: ["allowance", "--spent", f"{uses(p)}MB"], lambda p: f"{uses(p)}000000" in str(value("allowance")), True, True),
         "limit": Operation("allowance", lambda p: ["allowance", "--rate", f"{uses(p)}0Mbit"], lambda p: f"{uses(p)}0Mbit" in settings(anna), True, True),
@@ -103,7 +107,6 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "source": Operation("sources", lambda p: ["source", "add", f"site-{p}", folder(f"site-{p}")], lambda p: f"site-{p}" in settings(anna), True),
         "join": Operation("network", lambda _: ["join", other.succeed("invite")], None),
         "request to join": Operation("own-request", lambda _: ["join", "--ask", other.url], None),
-        "support": Operation("own-support", lambda _: ["join", "--support", other.succeed("invite", "--supporter")], None),
         "move": Operation("moves", lambda _: ["network", "--founder", "ben"], None),
         "leave": Operation("leave", lambda _: ["leave"], None),
         "new identity": Operation("identity", lambda _: ["renew-identity"], None),

@@ -18,7 +18,7 @@ from harness.scenes import named, separate
 from harness.source_scene import Reading
 from harness.visitors import Visitor, account
 from tests.networks import TIMEOUT, Scene, alive, offered, setup
-from tests.recovery import SmallNode, start
+from tests.recovery import SmallNode, erase, restore, start, wait_until_saved
 
 ABSENCE = 8
 # A new tracker waits for 15 s before it has copies made.
@@ -226,10 +226,12 @@ def handing_over(scene: Scene) -> None:
 
 
 def taking_over(scene: Scene) -> None:
-    """A deputy takes over from a founder that is away, and the founder returns."""
+    """A deputy takes over from a founder that is away, and the founder returns with its recovery key."""
     anna, ben, carl = nodes = scene.network("anna", "ben", "carl", kind=ImpatientNode)
     anna.succeed("network", "--add-deputy", "ben")
     until(TIMEOUT, lambda: all(node.ask("network")["deputies"] for node in nodes), "all know the deputy")
+    key, (link, content) = anna.succeed("recovery-key"), scene.post(anna, "talk.mp3", "--wait")
+    wait_until_saved(anna, 2)
     time.sleep(ABSENCE)
     ben.succeed("network", "--founder", "ben")
     time.sleep(2)
@@ -240,9 +242,14 @@ def taking_over(scene: Scene) -> None:
     ben.succeed("network", "--founder", "ben")
     await_network("ben", [ben, carl])
     start(anna)
+    until(TIMEOUT, lambda: " --follow" in anna.succeed("status"), "the old founder is told at its start")
+    erase(anna)
+    restore(anna, key, "--from", carl.url).check_returncode()
+    start(anna)
     until(TIMEOUT, lambda: " --follow" in anna.succeed("status"), "the old founder is told")
     anna.succeed("network", "--follow")
     await_network("ben", nodes)
+    until(TIMEOUT, lambda: Reading(link + "?direct").finish().outcome(content) == "right", "its file is back")
     ben.succeed("ban", "anna")
     until(TIMEOUT, lambda: anna.ask("status")["id"] in banned(carl), "the new founder's ban holds")
 

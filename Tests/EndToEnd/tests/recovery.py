@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from harness import shows
 from harness.figures import Broken, Figures
-from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, free_ports, until
+from harness.network import ENVIRONMENT, Folder, Network, Node, Plan, until
 from harness.scenes import ScenePlan, single
 from harness.source_scene import Reading, write
 from harness.visitors import PASSWORD, Visitor, account
@@ -313,53 +313,6 @@ def withdrawals_while_waiting(nodes: list[Node], folder: Path, figures: Figures)
     figures.expect("  a file that is posted again stays", served("plain.bin"), ["plain.bin"])
 
 
-def beside_trial(nodes: list[Node], folder: Path, figures: Figures) -> None:
-    node, *_ = nodes
-    publisher, backup = Publisher(node, folder, "--wait"), str(folder / "trial.tar")
-    publisher.begin()
-    wait_until_saved(node, 2)
-    node.succeed("backup", backup)
-    trial = SmallNode(node.program, Plan("trial", "DE"), folder, free_ports(1)[0])
-    trial.succeed("restore", "--used", "1GB", backup)
-    publisher.go_on()
-    wanted = publisher.final_state()
-    node.stop()
-    trial.start("run", "--listen", f"{trial.host}:{trial.port}")
-    try:
-        until(TIMEOUT, trial.is_up, "the trial answers")
-        trial.succeed("account", "add", "only-tried")
-        wait_until_saved(trial, 2)
-    finally:
-        trial.stop()
-    start(node)
-    until(TIMEOUT, lambda: "forked" in "".join(node.troubles("outdated")), "`status` tells of the trial's change")
-    node.succeed("take-over")
-    wait_until_saved(node, 2)
-    publisher.expect_state("the node in service, after a trial has written the vault", wanted, figures)
-
-
-def from_stale_member(nodes: list[Node], folder: Path, figures: Figures) -> None:
-    node, stale, *others = nodes
-    publisher = Publisher(node, folder, "--wait", "--replicas", "3")
-    publisher.begin()
-    wait_until_saved(node, 3)
-    stale.stop()
-    publisher.options = "--wait", "--replicas", "2"
-    publisher.go_on()
-    key, wanted = node.succeed("recovery-key"), publisher.final_state()
-    wait_until_saved(node, 2)
-    erase(node)
-    for member in others:
-        member.stop()
-    start(stale)
-    figures.expect("`restore --from` the only member that answers", restore(node, key, "--from", stale.url).returncode, 0)
-    start(node)
-    figures.expect("  a token that was revoked later", publisher.token_status("revoked"), 409)
-    for member in others:
-        start(member)
-    publisher.expect_state("once the others are back", wanted, figures)
-
-
 def without_copies(nodes: list[Node], folder: Path, figures: Figures) -> None:
     node, member = nodes
     show, secret, episode = account(node, "show"), write(folder / "secret.bin", LENGTH), shows.mp3(3)
@@ -436,6 +389,5 @@ def with_nodes(count: int, part: Callable[[list[Node], Path, Figures], None]) ->
 
 SCENES = [
     with_nodes(5, with_key), with_nodes(3, from_backup), with_nodes(3, withdrawals_while_waiting),
-    with_nodes(3, beside_trial), with_nodes(2, without_copies), with_nodes(2, with_source),
-    with_nodes(4, from_stale_member),
+    with_nodes(2, without_copies), with_nodes(2, with_source),
 ]  # fmt: skip

@@ -13,7 +13,7 @@ from pathlib import Path
 from harness.claim_scene import Site, target
 from harness.fast_clock import FastClock
 from harness.figures import Broken, Figures
-from harness.network import ROOT, Folder, Plan, until
+from harness.network import ROOT, Folder, Node, Plan, until
 from harness.releases import Release
 from harness.scenes import named, separate
 from harness.source_scene import Reading
@@ -49,7 +49,7 @@ def three_nodes(program: str, root: Path) -> Iterator[list[SmallNode]]:
         yield nodes
 
 
-def by_network_name(node: SmallNode, path: str) -> Reading:
+def by_network_name(node: Node, path: str) -> Reading:
     return Reading(node.url + path, {"Host": NETWORK_NAME}).finish()
 
 

@@ -1,5 +1,6 @@
 """Forks, earlier versions and damage, with real disks. `IndexesTests` tries the orders of events."""
 
+import re
 import shutil
 import signal
 import sqlite3
@@ -11,8 +12,16 @@ from harness import console
 from harness.network import ENVIRONMENT, Node, until
 from harness.scenes import named, separate
 from harness.source_scene import Reading
+from harness.visitors import PASSWORD, Visitor, account
 from tests.networks import TIMEOUT, Scene, setup
-from tests.recovery import erase, restore, start, wait_until_saved
+from tests.recovery import SmallNode, erase, restore, start, wait_until_saved
+from tests.updates import NETWORK_NAME, by_network_name
+
+
+class NamedNode(SmallNode):
+    @property
+    def settings(self) -> list[str]:
+        return [*super().settings, "--network-name", NETWORK_NAME, "--no-certificate"]
 
 
 def accounts(node: Node) -> list[str]:
@@ -86,6 +95,65 @@ def forking(scene: Scene) -> None:
     scene.expect("  MB after a correction while it was stopped", 20 <= anna.ask("status")["used"] // 10**6 < 25, True)
 
 
+def forked_feed(scene: Scene) -> None:
+    """At the network's name, each node gives readers the side that is in service."""
+    anna, ben = nodes = scene.network("anna", "ben", kind=NamedNode)
+
+    def publish(title: str) -> None:
+        scene.post(anna, f"{title}.mp3", "--as", f"show/{title}.mp3", "--title", title)
+
+    def expect_feeds(*titles: str) -> None:
+        def episodes(node: Node) -> set[str]:
+            return set(re.findall(r"(?s)<item>.*?<title>(.*?)<", by_network_name(node, "/show/feed.xml").body.decode()))
+
+        until(TIMEOUT, lambda: all(episodes(node) == set(titles) for node in nodes), f"both nodes list {titles}")
+
+    publish("first")
+    wait_until_saved(anna, 1)
+    anna.stop()
+    snapshot = shutil.copytree(anna.data, scene.folder / "snapshot")
+    start(anna)
+    publish("saved")
+    wait_until_saved(anna, 1)
+    ben.stop()
+    roll_back(anna, snapshot)
+    start(anna)
+    publish("silent")
+    start(ben)
+    expect_feeds("first", "saved")
+    scene.expect("a change warns of the fork", anna.command("account", "add", "later").stderr.count("another copy"), 1)
+    anna.succeed("take-over")
+    expect_feeds("first", "silent")
+    scene.expect("  and no longer after `take-over`", anna.command("account", "add", "last").stderr.count("another copy"), 0)
+
+
+def snapshot_limits(scene: Scene) -> None:
+    """A snapshot neither forgets what was sent, nor brings back a higher share."""
+    anna, ben = scene.network("anna", "ben")
+    account(anna, "show")
+    wait_until_saved(anna, 1)
+    for title, end, boot, wanted in ("a crash", anna.kill, "value", 0), ("a reboot", anna.stop, "'other'", 0), ("a power cut", anna.kill, "'other'", 4):
+        end()
+        with closing(sqlite3.connect(anna.data / "potluck.sqlite")) as connection:
+            connection.executescript(f"UPDATE settings SET value = {boot} WHERE key = 'runningBoot'")
+        start(anna)
+        scene.expect(f"hundreds of MB that count as sent after {title}", anna.ask("status")["used"] // 10**8, wanted)
+    wait_until_saved(anna, 1)
+    anna.stop()
+    snapshot = shutil.copytree(anna.data, scene.folder / "snapshot")
+    start(anna)
+    anna.succeed("allowance", "--share", "6GB", "--daily", "3GB")
+    add_account(anna, "saved")
+    ben.stop()
+    roll_back(anna, snapshot)
+    start(anna)
+    scene.expect("signing in, which makes no fork", Visitor(anna).submit("/-/sign-in", name="show", password=PASSWORD).status, 303)
+    start(ben)
+    until(TIMEOUT, lambda: "saved" in accounts(anna), "it has caught up")
+    status = anna.ask("status")
+    scene.expect("limits that were lowered after the snapshot", (status["share"], status.get("today", {}).get("limit")), (6 * 10**9, 3 * 10**9))
+
+
 def damage(scene: Scene) -> None:
     """The only copy of a file outlasts each kind of damage to the database."""
     anna, ben = scene.network("anna", "ben")
@@ -149,4 +217,4 @@ def early_return(scene: Scene) -> None:
     scene.expect("both names have a claim", len(anna.ask("show", later)["claims"]), 2)
 
 
-SCENES = separate(setup, named(forking, damage, early_return))
+SCENES = separate(setup, named(forking, forked_feed, snapshot_limits, damage, early_return))

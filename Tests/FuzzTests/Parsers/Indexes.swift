@@ -24,7 +24,7 @@ extension Subject {
         wire(
             "vault-request",
             all: [
-                VaultRequest.pointer(withReferrals: true), .blocks([.zero]),
+                VaultRequest.pointer(withReferrals: true), .blocks([.zero]), .names([.zero]),
                 .versions(withReferrals: true, withEarlier: false),
             ], limit: 200),
         wire("vault-answer", all: [vaultAnswer], limit: 800), wire("kept-versions", all: [versions], limit: 800), block,

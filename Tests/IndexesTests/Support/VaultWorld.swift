@@ -55,6 +55,9 @@ struct VaultWorld {
     var oldMembers: Set<VaultPlace> = []
     var servers = [Server(disk: Disk(state: VaultState(writer: 0))), Server()]
     var now = Instant.zero
+    /// The server that may replace the vault in the store.
+    private var keeper = 0
+    private var annex: KeptVersions?
     private(set) var kept: [VaultPlace: KeptVersions] = [:]
     private(set) var violations: [String] = []
     /// The changes against which the owner has decided.
@@ -71,7 +74,7 @@ struct VaultWorld {
     func machine(_ index: Int) -> CatchUp? { servers[index].process?.machine }
     func changes(at index: Int) -> Set<Int> { servers[index].disk.map { $0.records.changes.union($0.held) } ?? [] }
     func changes(in pointer: IndexPointer) -> Set<Int> { contents[pointer.root]?.records.changes ?? [] }
-    func changes(at place: VaultPlace) -> Set<Int> { Set(kept[place]?.heads.flatMap(changes(in:)) ?? []) }
+    func changes(at place: VaultPlace) -> Set<Int> { Set(sides(at: place).flatMap { changes(in: $0.pointer) }) }
 
     mutating func expect(_ condition: Bool, _ violation: @autoclosure () -> String) {
         if !condition { violations.append(violation()) }
@@ -98,10 +101,11 @@ struct VaultWorld {
 
     mutating func takeOver(_ index: Int, keepsRecords: Bool = true) {
         reportSteps(index)
+        keeper = index
         guard let machine = machine(index), machine.isUndecided else { return }
         if keepsRecords {
             dropped.formUnion(
-                Set(machine.places.heads.flatMap { changes(in: $0.pointer) }).subtracting(changes(at: index)))
+                Set(machine.places.sides.flatMap { changes(in: $0.pointer) }).subtracting(changes(at: index)))
         } else if let other = machine.otherSide {
             dropped.formUnion(changes(at: index).subtracting(changes(in: other.pointer)))
         }
@@ -231,10 +235,17 @@ struct VaultWorld {
         let (confirmed, before) = (
             changes(at: place), fault == .lastWriterWins || oldMembers.contains(place) ? nil : kept[place]
         )
-        kept[place] = before?.adding(version.pointer, at: time) ?? before ?? KeptVersions(version.pointer)
+        let isAnnexed = place == Self.store && index != keeper
+        if !isAnnexed {
+            kept[place] = before?.adding(version.pointer, at: time) ?? before ?? KeptVersions(version.pointer)
+        } else if before?.haveChanges(of: version.lineage) != true {
+            annex = annex?.adding(version.pointer, at: time) ?? annex ?? KeptVersions(version.pointer)
+        }
         expect(confirmed.subtracting(dropped).isSubset(of: changes(at: place)), "a confirmed change is lost")
         handle(kept[place]?.current == version.pointer ? .confirmed : .doubted(place), index)
-        if kept[place]?.forks.isEmpty == false, fault != .forkIsNotReported { handle(.doubted(place), 1 - index) }
+        if isAnnexed || kept[place]?.forks.isEmpty == false, fault != .forkIsNotReported {
+            handle(.doubted(place), 1 - index)
+        }
     }
 
     /// Lets the copies that run do all that they want to.
@@ -273,15 +284,24 @@ struct VaultWorld {
 
     private func answer(of place: VaultPlace, to index: Int) -> VaultPlace.Answer {
         guard !servers[index].unreachable.contains(place) else { return .silent }
-        return .versions(
-            kept[place]?.heads.compactMap { contents[$0.root]?.version } ?? [], keepsForks: !oldMembers.contains(place))
+        return .versions(sides(at: place), keepsForks: !oldMembers.contains(place))
+    }
+
+    private func sides(at place: VaultPlace) -> [VaultVersion] {
+        func heads(_ kept: KeptVersions?) -> [VaultVersion] {
+            kept?.heads.compactMap { contents[$0.root]?.version } ?? []
+        }
+        var annexed = place == Self.store ? heads(annex) : []
+        for index in annexed.indices { annexed[index].isInAnnex = true }
+        return heads(kept[place]) + annexed
     }
 
     private mutating func fetch(_ version: VaultVersion, unlessSame: Bool, _ index: Int) -> CatchUp.Fetch {
         if unlessSame, changes(in: version.pointer) == changes(at: index) { return .needless }
         guard let records = contents[version.pointer.root]?.records,
             places.contains(where: {
-                !servers[index].unreachable.contains($0) && kept[$0]?.all.contains(version.pointer) == true
+                !servers[index].unreachable.contains($0)
+                    && (version.isInAnnex && $0 == Self.store ? annex : kept[$0])?.all.contains(version.pointer) == true
             })
         else { return .failed("Nobody answers.") }
         servers[index].disk?.local = version

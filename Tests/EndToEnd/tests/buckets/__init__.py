@@ -33,6 +33,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "vault": bucket_keepers.vault,
     "released_vault": bucket_keepers.released_vault,
     "replaced_vault": bucket_keepers.replaced_vault,
+    "forked_vault": bucket_keepers.forked_vault,
     "retention": bucket_keepers.retention,
     "bucket_copy": bucket_keepers.copy_of_bucket,
     "moves": bucket_stores.moves,

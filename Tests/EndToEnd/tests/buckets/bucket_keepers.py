@@ -14,7 +14,7 @@ from harness.figures import Broken
 from harness.network import free_ports, until
 from harness.releases import Release
 from harness.source_scene import SMALL, TIMEOUT
-from tests import recovery
+from tests import recovery, versions
 
 # A node deletes within a second or two, if it does.
 PATIENCE = 4
@@ -91,6 +91,30 @@ def replaced_vault(scene: Scene) -> None:
         until(TIMEOUT, lambda: "Caught up" in copy.log.read_text(), "the copy catches up")
         scene.figures.expect("a copy catches up with a vault that is replaced meanwhile", len(copy.ask("list")), 2)
         scene.figures.expect("  it has said that it cannot", "cannot be fetched" in copy.log.read_text(), False)
+
+
+def forked_vault(scene: Scene) -> None:
+    """There is no member, and a second copy changes something without having taken over."""
+    [node], expect = scene.network(), scene.figures.expect
+    scene.set_store(node)
+    key, place = node.succeed("recovery-key"), scene.place("store")
+    source = "--from", str(place.pop("s3")), *(f"--{name}={value}" for name, value in place.items())
+    recovery.wait_until_saved(node, 0)
+    with copy_of(scene, back_up(scene, node)) as copy:
+        node.succeed("account", "add", "kept")
+        copy.succeed("account", "add", "tried")
+        until(TIMEOUT, lambda: all("forked" in each.succeed("status") for each in (node, copy)), "both copies tell of the fork")
+    listed = recovery.restore(node, key, *source, "--list").stdout.split()
+    expect("the bucket has both sides", ("current" in listed, "fork" in listed), (True, True))
+    recovery.erase(node)
+    expect("`restore --from` tells of it", "forked" in recovery.restore(node, key, *source).stderr, True)
+    recovery.start(node)
+    expect("  and restores the side in service", versions.accounts(node), ["kept"])
+    node.succeed("take-over", "--other-records")
+    until(TIMEOUT, lambda: versions.accounts(node) == ["tried"], "it has the other records")
+    recovery.wait_until_saved(node, 0)
+    troubles = ["node.yaml.newer" in each for each in node.troubles("outdated")]
+    expect("afterwards: only the copy's settings are left to look at; the check", (troubles, versions.check(node, key)), ([True], 0))
 
 
 def copy_of_bucket(scene: Scene) -> None:
