@@ -100,6 +100,8 @@ public struct CatchUp: Sendable {
     public private(set) var state: VaultState
     public private(set) var places: VaultPlaces
     public private(set) var hasDuplicate = false
+    /// Whether this copy was restored, and the vault that it has had is gone. Members delete it when a node leaves.
+    public private(set) var hasMissedVault = false
     /// Lineages of names that members have.
     private(set) var names: [Lineage] = []
     let wasRestored: Bool
@@ -290,7 +292,7 @@ public struct CatchUp: Sendable {
             let ancestors = heads.filter { lineage.hasChanges(of: $0.lineage) }
             guard otherSide == nil || !ancestors.isEmpty || !state.isKeptElsewhere else { return enter(.held) }
             state.term = ancestors.map(\.lineage.term).reduce(state.term, max)
-            state.isRestored = false
+            (state.isRestored, hasMissedVault) = (false, state.isKeptElsewhere && sides.isEmpty)
         }
         if sides.isEmpty, places.entries.allSatisfy(\.hasAnswered) { state.acceptRecords() }
         enter(places.isSilent ? .serving : .current)

@@ -6,13 +6,13 @@ extension CatchUp {
     /// What `status` says; nil if all is in order.
     /// - Parameter canAsk: whether allowance is left for questions.
     func sentence(canAsk: Bool) -> String? {
-        guard let notice else { return nil }
+        guard let notice else { return hasMissedVault ? Self.missedVault : nil }
         let (takeOver, takeOther) = ("`\(program) take-over`", "`\(program) take-over --other-records`")
         switch notice {
         case .unanswered:
             return waiting(
                 canAsk
-                    ? "Too few of the members and stores that may have its records answer."
+                    ? "Too few of the members and stores that may have its records answer. If you have renewed its identity since, restore it with its new recovery key instead."
                     : "It has no allowance left for readers, or to ask for newer records; say with `\(program) allowance --used` how much it has sent."
             )
         case .behind(let reason): return waiting("There are newer records. \(reason)")
@@ -43,6 +43,10 @@ extension CatchUp {
                 + "network's name, post again what is missing here, and then run \(takeOver)."
         }
     }
+
+    private static let missedVault =
+        "This node was restored, but its vault is gone, as after `\(program) leave`. So it is as in its backup, and in the network of "
+        + "that time. Repeat what you have changed or revoked since; a restart ends this message."
 
     private func waiting(_ cause: String) -> String {
         let time =

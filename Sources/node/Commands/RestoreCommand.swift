@@ -113,7 +113,9 @@ struct RestoreCommand: AsyncParsableCommand {
                         + "say with `\(program) allowance --used` how much it has sent."
                     : "When it starts, it catches up with what has changed since the backup. Until then, files that you have withdrawn since are back."
                 : "Tokens that were revoked after the backup may work again, and so may old passwords; `\(program) account list` shows them."
-            return (node, [remark])
+            let withoutVault =
+                "If the node has joined a network or got a store since this backup, `\(program) restore --from` has newer records."
+            return (node, [remark] + (node.hasVault ? [] : [withoutVault]))
         }
     }
 }

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from harness import console, shows
 from harness.figures import Broken
-from harness.network import ROOT, until
+from harness.network import ROOT, Node, until
 from harness.origins import Origin
 from harness.scenes import named, separate
 from harness.source_scene import write
@@ -127,6 +127,7 @@ def every_operation(scene: Scene) -> None:
     scene.expect("paths of the API without an entry", paths ^ WITHOUT_CHANGE.union(*(each.paths.split() for each in table.values())), set())
 
     confirmed: dict[str, list[str]] = {name: [] for name, each in table.items() if each.is_in_force}
+    scene.expect("operations that are tried only during the wait", set(table) - set(confirmed) - set(MEMBERSHIPS), set())
     for phase in PHASES[:2]:
         for name, phases in confirmed.items():
             anna.succeed(*table[name].words(phase))
@@ -164,4 +165,70 @@ def every_operation(scene: Scene) -> None:
     scene.expect(f"undone, of {sum(map(len, confirmed.values()))} confirmed changes", undone(), [])
 
 
-SCENES = separate(setup, named(every_operation))
+@dataclass
+class Membership:
+    """An operation that changes who the node is, or where it belongs."""
+
+    words: Callable[[Node], list[str]]
+    # Whether the node is alone before, the founder, or a member.
+    role: str
+    # Set if no vault can have the change. The owner then has to be told this.
+    warning: str | None
+
+
+MEMBERSHIPS = {
+    "join": Membership(lambda other: ["join", other.succeed("invite")], "alone", "has joined a network"),
+    "request to join": Membership(lambda other: ["join", "--ask", other.url], "alone", "has joined a network"),
+    "move": Membership(lambda other: ["network", "--founder", other.name], "founder", None),
+    "leave": Membership(lambda _: ["leave"], "member", "its vault is gone"),
+    "new identity": Membership(lambda _: ["renew-identity"], "member", "renewed its identity"),
+}
+
+
+def standing(node: Node) -> tuple[str | None, str | None, bool]:
+    status = console.value_at("status", node.data) or {}
+    return status.get("id"), status.get("network"), "ownRequest" in status
+
+
+def change_membership(scene: Scene, name: str, change: Membership) -> None:
+    names = [f"{name.split()[0]}-{number}" for number in (1, 2)]
+    nodes = [scene.network(each)[0] for each in names] if change.role == "alone" else scene.network(*names)
+    node, other = reversed(nodes) if change.role == "member" else nodes
+    other.succeed("requests", "--on")
+    if change.role != "alone":
+        wait_until_saved(node, 1)
+    before, (earlier, later) = standing(node), (str(scene.folder / f"{each}.tar") for each in names)
+    node.succeed("backup", earlier)
+    node.succeed(*change.words(other))
+    if name == "leave":
+        node.process.wait(TIMEOUT)
+        start(node)
+    until(TIMEOUT, lambda: node.is_up() and standing(node) != before, f"{name} has an effect")
+    if name in ("join", "move", "new identity"):
+        wait_until_saved(node, 1)
+    wanted = standing(node)
+    node.succeed("backup", later)
+
+    def go_back(backup: str) -> str:
+        erase(node)
+        said = node.command("restore", "--used", "100MB", backup).stderr
+        start(node)
+        return said
+
+    go_back(later)
+    until(TIMEOUT, lambda: standing(node) == wanted, f"{name} outlasts a later backup")
+    said = go_back(earlier)
+    until(
+        TIMEOUT, lambda: change.warning in said + node.succeed("status") if change.warning else standing(node) == wanted,
+        f"{name} outlasts an earlier backup, or the owner is told",
+    )  # fmt: skip
+    for each in nodes:
+        each.stop()
+
+
+def memberships(scene: Scene) -> None:
+    for name, change in MEMBERSHIPS.items():
+        change_membership(scene, name, change)
+
+
+SCENES = separate(setup, named(every_operation, memberships))
