@@ -35,11 +35,12 @@ class Answer:
 
 def download(
     link: str, address: str | None = None, *, into: Path | None = None, bytes_per_second: int | None = None,
-    resuming: bool = False, authorities: Path | None = None, inside: Sequence[str] = (),
+    resuming: bool = False, authorities: Path | None = None, inside: Sequence[str] = (), timeout: float = 900,
 ) -> Answer:  # fmt: skip
     """Follows a link as somebody at an address would; the body goes into a file, or is only hashed. `inside` is a
     command that runs curl somewhere else."""
-    arguments = [*inside, "curl", "--disable", "--silent", "--location", "--max-time", "900", "--write-out", WRITE_OUT]
+    arguments = [*inside, "curl", "--disable", "--silent", "--location", "--write-out", WRITE_OUT]
+    arguments += ["--max-time", str(timeout)]
     arguments += ["--header", f"X-Forwarded-For: {address}"] if address else []
     arguments += ["--limit-rate", str(bytes_per_second)] if bytes_per_second else []
     arguments += ["--output", str(into)] if into else []
