@@ -12,7 +12,7 @@ public struct BucketVault: Sendable {
     private static let pointerName = "pointer"
 
     public let bucket: Bucket
-    public private(set) var isAnnex = false
+    private var isAnnex = false
     private let mark: String
 
     public init(_ bucket: Bucket, of node: NodeID) {

@@ -168,6 +168,20 @@ import Testing
         #expect(world.machine(0)?.notice == nil && world.violations == [])
     }
 
+    @Test func `gives way in its store to a recovered one that has not taken over`() {
+        var world = VaultWorld(places: [VaultWorld.store])
+        world.settle()
+        world.stop(0)
+        world.recover(on: 1)
+        world.settle()
+        world.change(1)
+        world.start(0)
+        world.settle()
+        #expect(world.machine(0)?.isInService == false && world.machine(1)?.notice == nil)
+        world.recover(on: 0)
+        #expect(world.changes(at: 0).count == 1 && world.violations == [])
+    }
+
     @Test mutating func `gets back what damage has taken`() {
         world.damage(0)
         world.settle()

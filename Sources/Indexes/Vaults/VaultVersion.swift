@@ -6,8 +6,8 @@ public struct VaultVersion: Equatable, Sendable {
     public let note: VaultNote
     /// As short as the pointer has it, until the records have been fetched.
     public private(set) var lineage: Lineage
-    /// Whether it is in the annex of a store. Its writer may be a trial, so only the owner can make it count.
-    public var isInAnnex = false
+    /// Whether it is in the annex of a store, and its writer may be a trial. Only the owner can then make it count.
+    public private(set) var isInAnnex = false
 
     /// Does not check the signature.
     public init(_ pointer: IndexPointer, _ key: RecoveryKey) throws(WireError) {
@@ -29,6 +29,17 @@ public struct VaultVersion: Equatable, Sendable {
         var complete = self
         complete.lineage = Lineage(term: lineage.term, steps + lineage.steps)
         return complete
+    }
+
+    /// What a store has. A later term in its annex is that of a node that the recovery key has put into service.
+    public static func sides(inStore heads: [VaultVersion], annex: [VaultVersion]) -> [VaultVersion] {
+        let term = heads.map(\.lineage.term).max() ?? 0
+        return heads
+            + annex.map { found in
+                var version = found
+                version.isInAnnex = found.lineage.term <= term
+                return version
+            }
     }
 
     /// The version that a new copy of the node should have. Among the sides of a fork, that is the one that was put into service

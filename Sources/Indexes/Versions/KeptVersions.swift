@@ -84,14 +84,14 @@ public struct KeptVersions: WireCodable, Equatable, Sendable {
         earlier.remove(at: least)
     }
 
-    /// Whether one of them has all changes of the lineage.
-    public func haveChanges(of lineage: Lineage) -> Bool { heads.contains { $0.lineage.hasChanges(of: lineage) } }
+    /// Whether one of them descends from the lineage.
+    public func include(_ lineage: Lineage) -> Bool { heads.contains { $0.lineage.descends(from: lineage) } }
 
     /// Whether a version has replaced them all for longer than `memory`. A term tells the time of the last takeover.
     public func areOutlived(by lineage: Lineage, at now: WallTime) -> Bool {
         let end = now + (.zero - Self.memory)
         return lineage.term < end.milliseconds / 1000
-            && heads.allSatisfy { $0.time < end && lineage.hasChanges(of: $0.lineage) }
+            && heads.allSatisfy { $0.time < end && lineage.descends(from: $0.lineage) }
     }
 
     public var withoutEarlier: KeptVersions {

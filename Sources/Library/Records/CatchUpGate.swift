@@ -18,6 +18,7 @@ public final class CatchUpGate: Sendable {
 
     private let current = Watched(State.open)
     private let isDeferring = Mutex(false)
+    private let isYielding = Mutex(false)
 
     public var state: State {
         get { current.value }
@@ -28,6 +29,12 @@ public final class CatchUpGate: Sendable {
     public var defersDeletions: Bool {
         get { isDeferring.withLock(\.self) }
         set { isDeferring.withLock { $0 = newValue } }
+    }
+
+    /// See `RecoveryOperations.isOverruled`.
+    public var isOverruled: Bool {
+        get { isYielding.withLock(\.self) }
+        set { isYielding.withLock { $0 = newValue } }
     }
 
     public var isOpen: Bool { state == .open }

@@ -34,9 +34,12 @@ extension StatusView {
             "\(HumanReadable.count($0.count, "file here was", "files here were")) reported by other members: "
                 + "\(HumanReadable.names($0.map(\.name))). `\(program) show\(option) <file>` says why, and what you can do."
         }
+        // Raising the share is no remedy for what a restore has only assumed.
+        let isEstimated = troubles.contains { $0.kind == .outdated && $0.sentence.contains("--used") }
         let others = [
             Problem("unconfirmedFiles", unconfirmed, end: "The files that are held here are served again."),
-            Problem("reportedFiles", reported, end: "No file here is reported any more."), warning(option)?.problem,
+            Problem("reportedFiles", reported, end: "No file here is reported any more."),
+            isEstimated ? nil : warning(option)?.problem,
             Problem(
                 "move", move?.obstacle.map(addingOption), end: "This node is in one network with its members again."),
             Problem("readersHeldBack", line?.warning, end: "This node's speed no longer holds readers back."),

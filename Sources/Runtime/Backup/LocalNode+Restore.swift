@@ -127,7 +127,7 @@ extension LocalNode {
         }
         if settings.store != nil {
             gaps.append(
-                "Once this is the node in service, run `\(program) take-over`; until then, it saves no records in its store."
+                "Once this is the node in service, run `\(program) take-over`; until then, it deletes nothing in its store, and saves its records there only beside the earlier ones."
             )
         }
         return RestoredNode(

@@ -32,7 +32,7 @@ final class BucketService: Service, BucketBackend {
     let origins: OriginAccess
     let mover: StoreMover
     let keeper: StoreKeeper
-    private let sweeper: StoreSweeper
+    let sweeper: StoreSweeper
     private let context: BucketContext
     private let failedDeletion = Mutex<String?>(nil)
     private let failedInspection = Mutex<String?>(nil)

@@ -30,6 +30,8 @@ final class StoreSweeper: Sendable {
         }
     }
 
+    /// False while other records of this node may need an object again.
+    let mayDelete = Mutex<@Sendable () async throws -> Bool>({ false })
     private let store: OwnStore
     private let keeper: StoreKeeper
     private let context: BucketContext
@@ -75,6 +77,10 @@ final class StoreSweeper: Sendable {
             for file in files { note(file, in: url, since: second) }
         }
         let due = heap(of: url).kept.filter { second - $1 >= keep || denied.contains($0) }
+        if !denied.isSuperset(of: due.keys), try await !mayDelete.withLock({ $0 })() {
+            try await forget(denied.intersection(due.keys), in: bucket, deleting: true)
+            throw CancellationError()
+        }
         try await forget(Set(due.keys), in: bucket, deleting: true)
         heaps.withLock { heaps in
             let oldest = heaps[url]?.kept.values.min()

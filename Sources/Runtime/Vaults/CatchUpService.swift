@@ -39,6 +39,7 @@ final class CatchUpService: Service {
         machine = Mutex(CatchUp(of: context.own, runner.vaultState, steps: try runner.database.steps()))
         counted = Mutex((runner.overlay.initial.ledger.state.period.ends, context.allowance.usage.spent.sum))
         follow(context.ranked(forVaultOf: context.own, among: runner.overlay.initial.membership.members))
+        buckets.sweeper.mayDelete.withLock { $0 = { [weak self] in try await self?.isUndisputed() == true } }
     }
 
     var current: CatchUp { machine.withLock(\.self) }
@@ -63,6 +64,7 @@ final class CatchUpService: Service {
             let sentence = machine.sentence(canAsk: context.allowance.usage.remaining(for: .answers) >= .kibibytes(16))
             if machine.duty(at: worker.now) != nil { worker.wake() }
             context.library.gate.defersDeletions = machine.defersDeletions(at: worker.now)
+            context.library.gate.isOverruled = machine.gate == .open && machine.yieldsNames
             context.changes.set(holdsRows: machine.gate != .open)
             context.alerts.update(.outdated, sentence ?? files.sentenceOnNewerSettings)
             context.library.gate.state =
@@ -123,6 +125,18 @@ final class CatchUpService: Service {
         return search
     }
 
+    /// Whether these records are the newest, by a fresh look into the store.
+    func isUndisputed() async throws -> Bool {
+        guard current.gate == .open, !current.isUndecided, !current.defersDeletions(at: worker.now) else {
+            return false
+        }
+        guard let url = context.settings.current.store?.url, try await stores.hasOtherSide(than: current.lineage) else {
+            return true
+        }
+        await ask(.store(url: url))
+        return false
+    }
+
     // MARK: Duties
 
     private func perform(_ duty: CatchUp.Duty) async throws {
@@ -160,7 +174,7 @@ final class CatchUpService: Service {
         for place in places { Task { await ask(place) } }
     }
 
-    func ask(_ place: VaultPlace) async {
+    private func ask(_ place: VaultPlace) async {
         let card = candidates.withLock { $0.first { .member($0.id) == place }?.card.value }
         let isProven = if let card { await context.sender.isProven(card) } else { true }
         await take(search(isProven ? [place] : [], within: Self.timeouts.usual), of: [place])

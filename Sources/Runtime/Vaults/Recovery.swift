@@ -89,11 +89,11 @@ final class Recovery: RecoveryOperations {
 
     func admitChange() async throws { try await catchUp.context.library.gate.pass() }
 
-    var isOverruled: Bool { catchUp.current.gate == .open && catchUp.current.yieldsNames }
+    var isOverruled: Bool { catchUp.context.library.gate.isOverruled }
 
     /// For an operator who looks at the node's status.
     func lookForForks() async {
-        if vault.shared.withLock(\.store) != nil { await vault.watching.hasten(within: .milliseconds(500)) }
+        if catchUp.context.settings.current.store != nil { await vault.watching.hasten(within: .milliseconds(500)) }
     }
 
     func takeOver(keepingRecords: Bool) async throws -> TakeoverView {

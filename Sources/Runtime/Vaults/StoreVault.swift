@@ -34,19 +34,20 @@ actor StoreVault {
         else { return false }
         let vault = BucketVault(store.bucket, of: context.own)
         if try await buckets.keeper.check(store) != nil { return try await write(pointer, to: vault) }
-        if try await versions(in: vault)?.haveChanges(of: pointer.lineage) != true {
+        if try await versions(in: vault)?.include(pointer.lineage) != true {
             _ = try await write(pointer, to: vault.annex)
         }
         return false
     }
 
-    /// Whether the annex has changes that the lineage lacks. Also empties an annex that is no longer needed.
+    /// Whether the store has a version from which the lineage does not descend. Also empties an annex that is no longer needed.
     func hasOtherSide(than lineage: Lineage) async throws -> Bool {
-        guard let annex = await vaults(and: nil).first?.annex, let kept = try await versions(in: annex) else {
-            return false
+        guard let vault = await vaults(and: nil).first else { return false }
+        let (kept, annexed) = try await (versions(in: vault), versions(in: vault.annex))
+        if let kept, annexed?.areOutlived(by: kept.current.lineage, at: SystemClock.wallTime) == true {
+            try await empty(vault.annex)
         }
-        if kept.areOutlived(by: lineage, at: SystemClock.wallTime) { try await empty(annex) }
-        return !kept.heads.allSatisfy { lineage.hasChanges(of: $0.lineage) }
+        return [kept, annexed].flatMap { $0?.heads ?? [] }.contains { !lineage.descends(from: $0.lineage) }
     }
 
     private func versions(in vault: BucketVault) async throws -> KeptVersions? {

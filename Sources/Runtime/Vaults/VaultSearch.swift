@@ -50,7 +50,8 @@ struct VaultSearch: Sendable {
         }
         guard let result else { throw AdminError(.failed, "The bucket \(vault.bucket.settings.url) does not answer.") }
         let (kept, annexed) = try result.get()
-        let sides = note(kept, at: .bucket(vault)) + note(annexed, at: .bucket(vault.annex))
+        let sides = VaultVersion.sides(
+            inStore: note(kept, at: .bucket(vault)), annex: note(annexed, at: .bucket(vault.annex)))
         answers.append((vault.place, .versions(sides, keepsForks: true)))
     }
 
@@ -117,10 +118,7 @@ struct VaultSearch: Sendable {
     /// - Returns: those without a descendant.
     private mutating func note(_ kept: KeptVersions?, at source: Source) -> [VaultVersion] {
         guard let kept else { return [] }
-        var versions = kept.all.filter { $0.isVault(of: own) }.compactMap { try? VaultVersion($0, key) }
-        if case .bucket(let vault) = source {
-            for index in versions.indices { versions[index].isInAnnex = vault.isAnnex }
-        }
+        let versions = kept.all.filter { $0.isVault(of: own) }.compactMap { try? VaultVersion($0, key) }
         findings += versions.map { ($0, source) }
         return versions.filter { kept.heads.contains($0.pointer) }
     }

@@ -17,7 +17,7 @@ final class VaultService: Service {
     private static let tick = Duration.seconds(1)
     /// Counts and the files of sources are saved along with other changes, or after so many milliseconds.
     private static let refresh: (counts: Int64, sources: Int64) = (86_400_000, 3_600_000)
-    private static let annexPause = Duration.seconds(3600)
+    private static let watchingPause = Duration.seconds(3600)
     /// If the clock moves by this much in one pause, the machine may have been set back to a snapshot with its memory.
     private static let suspension = Duration.seconds(30)
 
@@ -48,7 +48,7 @@ final class VaultService: Service {
     let shared = Mutex(Shared())
     /// Writes to the store.
     let storing = Worker()
-    /// Looks into the store's annex, since a bucket cannot tell of a fork as a member does.
+    /// Looks into the store, since a bucket cannot tell of a fork as a member does.
     let watching = Worker(spacing: .seconds(10))
     private let context: IndexContext
     private let held: HeldIndexes
@@ -60,7 +60,7 @@ final class VaultService: Service {
 
     func run() async throws {
         // Nothing waits for this at a stop, since a bucket may hang.
-        let tasks = [Task { await keepStoring() }, Task { await watchAnnex() }]
+        let tasks = [Task { await keepStoring() }, Task { await watchStore() }]
         await cancelWhenGracefulShutdown { [self] in
             var (progress, restsSince) = (Progress(), SystemClock.wallTime)
             await worker.run(after: Self.tick) {
@@ -229,15 +229,10 @@ final class VaultService: Service {
         }
     }
 
-    private func watchAnnex() async {
-        await watching.run(after: Self.annexPause) {
-            if let url = shared.withLock(\.store)?.url,
-                (try? await catchUp.stores.hasOtherSide(than: catchUp.current.lineage)) == true,
-                !catchUp.current.isUndecided
-            {
-                await catchUp.ask(.store(url: url))
-            }
-            return Self.annexPause
+    private func watchStore() async {
+        await watching.run(after: Self.watchingPause) {
+            _ = try? await catchUp.isUndisputed()
+            return Self.watchingPause
         }
     }
 

@@ -55,6 +55,11 @@ struct Visit {
         if user != nil {
             page.navigation = navigation
             page.notice = page.notice ?? Notice(rawValue: form["done"])?.markup
+            if site.library.gate.isOverruled {
+                let warning =
+                    "The records of another copy of this node are in service. Until its owner decides, changes may not last or reach readers."
+                page.content = #"<p class="problem" role="alert">\#(warning)</p>\#(markup: page.content)"#
+            }
         }
         if let error = refusal?.error {
             let isAtField = page.content.text.contains(#"id="refusal""#)

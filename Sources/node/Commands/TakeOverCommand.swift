@@ -28,12 +28,12 @@ struct TakeOverCommand: AsyncParsableCommand {
         try commonOptions.show(view) {
             if otherRecords {
                 Terminal.print(
-                    "This node now fetches the other records, and starts again with them. Repeat the changes that you made only here."
+                    "This node now fetches the other records, and starts again with them. Repeat the changes that you made only here. Files that you have posted only here may keep their links; see `\(program) list`."
                 )
             }
             if $0.keepsRecords {
                 Terminal.print(
-                    "This node goes on with its own records, and drops all changes that it lacks. Revoke again the tokens that were revoked meanwhile."
+                    "This node goes on with its own records, and drops all changes that it lacks. Revoke again the tokens that were revoked meanwhile, and look in `\(program) list` for files that you had withdrawn."
                 )
             }
             guard !$0.buckets.isEmpty else { return }

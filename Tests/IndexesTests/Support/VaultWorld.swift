@@ -238,7 +238,7 @@ struct VaultWorld {
         let isAnnexed = place == Self.store && index != keeper
         if !isAnnexed {
             kept[place] = before?.adding(version.pointer, at: time) ?? before ?? KeptVersions(version.pointer)
-        } else if before?.haveChanges(of: version.lineage) != true {
+        } else if before?.include(version.lineage) != true {
             annex = annex?.adding(version.pointer, at: time) ?? annex ?? KeptVersions(version.pointer)
         }
         expect(confirmed.subtracting(dropped).isSubset(of: changes(at: place)), "a confirmed change is lost")
@@ -291,9 +291,7 @@ struct VaultWorld {
         func heads(_ kept: KeptVersions?) -> [VaultVersion] {
             kept?.heads.compactMap { contents[$0.root]?.version } ?? []
         }
-        var annexed = place == Self.store ? heads(annex) : []
-        for index in annexed.indices { annexed[index].isInAnnex = true }
-        return heads(kept[place]) + annexed
+        return VaultVersion.sides(inStore: heads(kept[place]), annex: place == Self.store ? heads(annex) : [])
     }
 
     private mutating func fetch(_ version: VaultVersion, unlessSame: Bool, _ index: Int) -> CatchUp.Fetch {
@@ -301,7 +299,7 @@ struct VaultWorld {
         guard let records = contents[version.pointer.root]?.records,
             places.contains(where: {
                 !servers[index].unreachable.contains($0)
-                    && (version.isInAnnex && $0 == Self.store ? annex : kept[$0])?.all.contains(version.pointer) == true
+                    && [kept[$0], $0 == Self.store ? annex : nil].flatMap { $0?.all ?? [] }.contains(version.pointer)
             })
         else { return .failed("Nobody answers.") }
         servers[index].disk?.local = version

@@ -2,6 +2,7 @@
 
 import random
 import shutil
+import signal
 import threading
 import time
 from collections.abc import Iterator
@@ -115,6 +116,28 @@ def forked_vault(scene: Scene) -> None:
     recovery.wait_until_saved(node, 0)
     troubles = ["node.yaml.newer" in each for each in node.troubles("outdated")]
     expect("afterwards: only the copy's settings are left to look at; the check", (troubles, versions.check(node, key)), ([True], 0))
+
+
+def overdue_deletion(scene: Scene) -> None:
+    """A file is withdrawn in a snapshot of the running keeper, and has been posted again since."""
+    [node] = scene.network()
+    scene.set_store(node, keep="10s")
+    [link] = files = scene.post(node, SMALL)
+    node.succeed("unpost", link)
+    recovery.wait_until_saved(node, 0)
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        snapshot = shutil.copytree(node.data, scene.folder / "snapshot", ignore=shutil.ignore_patterns("node.sock"))
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+    node.succeed("post", str(scene.folder / link.rpartition("/")[2]))
+    recovery.wait_until_saved(node, 0)
+    time.sleep(8)
+    versions.roll_back(node, snapshot)
+    recovery.start(node)
+    until(TIMEOUT, lambda: "Caught up" in node.log.read_text(), "it catches up")
+    time.sleep(PATIENCE)
+    scene.figures.expect("files that the snapshot has deleted", scene.not_stored(files), [])
 
 
 def copy_of_bucket(scene: Scene) -> None:
