@@ -2,6 +2,7 @@
 vanish with their processes."""
 
 import ctypes
+import json
 import os
 import re
 import struct
@@ -57,14 +58,14 @@ class Machine:
             raise Broken("a network namespace could not be made")
         self.pid = owner.pid
         # What a program is started with to run there.
-        self.inside = ["nsenter", "--target", str(self.pid), "--net", "--mount", "--wd=."]
+        self.inside = ["nsenter", "--target", str(self.pid), "--net", "--mount"]
 
     def attempt(self, script: str, home: Path = Path("/"), **variables: str) -> subprocess.CompletedProcess:
         """Runs shell commands in a folder, without the settings that this process has in its environment."""
         return subprocess.run(
-            [*self.inside, "timeout", str(TIMEOUT), "bash", "-eo", "pipefail", "-c", script], cwd=home, check=False,
+            [*self.inside, "env", "-C", home, "timeout", str(TIMEOUT), "bash", "-eo", "pipefail", "-c", script],
             env={"PATH": ENVIRONMENT["PATH"], "HOME": str(home), "LC_ALL": "C.UTF-8"} | variables,
-            stdin=subprocess.DEVNULL, capture_output=True, text=True,
+            check=False, stdin=subprocess.DEVNULL, capture_output=True, text=True,
         )  # fmt: skip
 
     def run(self, script: str, home: Path = Path("/"), **variables: str) -> str:
@@ -107,6 +108,10 @@ class Machine:
     def reach_only(self, *ports: int) -> None:
         """As in an office, connections to other ports get no answer."""
         self.firewall("input", f"iifname wan th sport != {{ {', '.join(map(str, ports))} }} drop")
+
+    def sent(self) -> int:
+        """The bytes that have left the machine so far."""
+        return json.loads(self.run("ip -json -statistics link show wan"))[0]["stats64"]["tx"]["bytes"]
 
     def count_from(self, addresses: Iterable[str]) -> None:
         """Begins to count the bytes that arrive from these addresses."""
