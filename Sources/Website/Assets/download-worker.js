@@ -3,8 +3,10 @@
 "use strict";
 
 /**
- * @typedef {{url: string, bytes: number, hasLied: boolean, busy: number, failures: number, restsUntil: number}} Holder
- * @typedef {{state: string, bytes: number, holders: Holder[], file?: Blob}} DownloadNews
+ * @typedef {{url: string, bytes: number, hasLied: boolean}} HolderNews
+ * @typedef {{state: string, bytes: number, holders: HolderNews[], file?: Blob}} DownloadNews
+ * @typedef {{run: number[], position: number, end: number, control: AbortController}} Transfer
+ *     A request for consecutive pieces, which have arrived up to `position` in the file.
  * @typedef {(bytes: Uint8Array, place: {at: number}) => number} StoreAccess
  * @typedef {{read: StoreAccess, write: StoreAccess, getSize(): number, flush(): void, close(): void}} Store
  */
@@ -16,6 +18,11 @@
     const REQUESTS_PER_HOLDER = 2;
     const REQUEST_BYTES = 4 << 20;
     const SILENCE_MILLISECONDS = 15000;
+    const REVIEW_MILLISECONDS = 100;
+    // In this time, the speed of a holder that has fallen silent drops to about a third.
+    const SPEED_MEMORY_MILLISECONDS = 500;
+    // A second request for a piece costs allowance and takes of the reader's line, so it has to be so much sooner.
+    const LEAST_GAIN = 1.5;
     const KEPT_MILLISECONDS = 86400000;
 
     /** @param {number} milliseconds */
@@ -56,21 +63,23 @@
     /**
      * Throws if the answer is an error, is longer than `limit`, or falls silent.
      * @param {string} url @param {number} limit @param {Record<string, string>} headers
+     * @param {AbortController} control @param {(bytes: Uint8Array) => void} [onProgress] gets all bytes so far.
      */
-    async function get(url, limit, headers = {}) {
-        const control = new AbortController();
+    async function get(url, limit, headers = {}, control = new AbortController(), onProgress = undefined) {
         const watch = () => setTimeout(() => control.abort(), SILENCE_MILLISECONDS);
         let timer = watch();
         try {
             const { signal } = control;
             const response = await fetch(url, { headers, signal, cache: "no-store", credentials: "omit" });
-            if (!response.ok || !response.body) throw new Error(`status ${response.status}`);
+            const isExpected = response.status === (headers.Range ? 206 : 200);
+            if (!isExpected || !response.body) throw new Error(`status ${response.status}`);
             const [reader, bytes] = [response.body.getReader(), new Uint8Array(limit)];
             for (let length = 0; ;) {
                 const { value } = await reader.read();
                 if (!value) return bytes.subarray(0, length);
                 bytes.set(value, length);
                 length += value.length;
+                onProgress?.(bytes.subarray(0, length));
                 clearTimeout(timer);
                 timer = watch();
             }
@@ -144,13 +153,48 @@
         }
     }
 
-    /**
-     * A holder that fails is left alone for ever longer.
-     * @param {Holder} holder @param {boolean} hasAnswered
-     */
-    function noteOutcome(holder, hasAnswered) {
-        holder.failures = hasAnswered ? 0 : holder.failures + 1;
-        holder.restsUntil = hasAnswered ? 0 : Date.now() + Math.min(300000, 500 * 2 ** holder.failures);
+    /** A node that has the file, with the requests to it. Times are in milliseconds. */
+    class Holder {
+        /** @param {string} url */
+        constructor(url) {
+            this.url = url;
+            this.bytes = 0;
+            this.hasLied = false;
+            this.failures = 0;
+            this.restsUntil = 0;
+            /** @type {Set<Transfer>} */
+            this.transfers = new Set();
+            /** The shortest wait for a first byte. */
+            this.latency = Infinity;
+            /** What has arrived while it had requests; the older, the less it counts. */
+            this.recent = { bytes: 0, time: 1, at: performance.now() };
+        }
+
+        /** @param {number} bytes that have arrived since the last call. */
+        measure(bytes) {
+            const at = performance.now();
+            const time = this.transfers.size > 0 ? at - this.recent.at : 0;
+            const weight = Math.exp(-time / SPEED_MEMORY_MILLISECONDS);
+            this.recent = { bytes: this.recent.bytes * weight + bytes, time: this.recent.time * weight + time, at };
+        }
+
+        /**
+         * How long one request takes for so many bytes, beside others. Infinite if the holder has sent nothing.
+         * @param {number} bytes @param {Transfer[]} others
+         */
+        timeFor(bytes, others) {
+            const all = others.reduce((sum, other) => sum + Math.min(bytes, other.end - other.position), bytes);
+            return bytes > 0 ? all * this.recent.time / this.recent.bytes : 0;
+        }
+
+        /**
+         * A holder that fails is left alone for ever longer.
+         * @param {boolean} hasAnswered
+         */
+        noteOutcome(hasAnswered) {
+            this.failures = hasAnswered ? 0 : this.failures + 1;
+            this.restsUntil = hasAnswered ? 0 : Date.now() + Math.min(300000, 500 * 2 ** this.failures);
+        }
     }
 
     /** Divides the missing pieces among the holders. */
@@ -161,8 +205,8 @@
             this.pieces = pieces;
             /** @type {Map<string, Holder>} By their origins, the best first. */
             this.holders = new Map();
-            /** @type {Map<number, number>} For each piece that is under way, when another holder may be asked too. */
-            this.claims = new Map();
+            /** @type {Set<number>} The pieces that an earlier attempt may have stored. */
+            this.unchecked = new Set();
             /** @type {Set<Promise<unknown>>} */
             this.jobs = new Set();
             this.listedAt = 0;
@@ -174,16 +218,34 @@
             await this.pieces.learnHashes(this.links());
             this.begin(this.recover());
             while (this.pieces.missing.size > 0) {
-                const honest = [...this.holders.values()].filter(holder => !holder.hasLied);
-                const ready = honest.filter(holder => holder.restsUntil <= Date.now()).slice(0, HOLDERS);
+                this.review();
+                const ready = this.chooseHolders();
                 for (let round = 1; round <= REQUESTS_PER_HOLDER; round++) {
-                    for (const holder of ready) if (holder.busy < round) this.ask(holder);
+                    for (const holder of ready) if (holder.transfers.size < round) this.ask(holder);
                 }
                 // New holders come, and the links of older nodes hold only for a minute.
                 if (Date.now() - this.listedAt > 45000) this.begin(this.listHolders());
                 this.tell(ready.length > 0 ? "fetching" : "waiting");
-                await Promise.race([...this.jobs, pause(500)]);
+                await Promise.race([...this.jobs, pause(REVIEW_MILLISECONDS)]);
             }
+            this.review();
+        }
+
+        /** Updates the speeds, and cancels the requests whose remaining pieces have come from other holders. */
+        review() {
+            for (const holder of this.holders.values()) {
+                holder.measure(0);
+                for (const { run, position, end, control } of holder.transfers) {
+                    if (position < end && !run.some(piece => this.pieces.missing.has(piece))) control.abort();
+                }
+            }
+        }
+
+        /** The page's node is among them if it has the file: only of that one is it known that the reader reaches it. */
+        chooseHolders() {
+            const own = this.holders.get(new URL(this.link).origin);
+            const all = new Set([...own ? [own] : [], ...this.holders.values()]);
+            return [...all].filter(holder => !holder.hasLied && holder.restsUntil <= Date.now()).slice(0, HOLDERS);
         }
 
         /**
@@ -206,51 +268,96 @@
             });
             for (const { url } of bytes ? JSON.parse(new TextDecoder().decode(bytes)) : []) {
                 const origin = new URL(url).origin;
-                const unused = { bytes: 0, hasLied: false, busy: 0, failures: 0, restsUntil: 0 };
-                this.holders.set(origin, Object.assign(this.holders.get(origin) ?? unused, { url }));
+                this.holders.set(origin, Object.assign(this.holders.get(origin) ?? new Holder(url), { url }));
             }
         }
 
         async recover() {
             const stored = [...this.pieces.missing].slice(0, Math.ceil(this.pieces.store.getSize() / this.pieces.size));
-            for (const piece of stored) this.claims.set(piece, Infinity);
+            this.unchecked = new Set(stored);
             for (const piece of stored) {
                 await this.pieces.recover(piece);
-                this.claims.delete(piece);
+                this.unchecked.delete(piece);
             }
+        }
+
+        /** For each missing piece that is under way, the milliseconds until it will probably be here. */
+        waits() {
+            const waits = new Map(Array.from(this.unchecked, piece => [piece, 0]));
+            for (const holder of this.holders.values()) {
+                for (const transfer of holder.transfers) {
+                    const others = [...holder.transfers].filter(other => other !== transfer);
+                    for (const piece of transfer.run.filter(each => this.pieces.missing.has(each))) {
+                        const wait = holder.timeFor(this.pieces.start(piece + 1) - transfer.position, others);
+                        waits.set(piece, Math.min(wait, waits.get(piece) ?? Infinity));
+                    }
+                }
+            }
+            return waits;
         }
 
         /**
-         * Near the end, a holder that is idle also gets the pieces of a slow one.
+         * The next pieces for a holder. Once all are under way, these are the ones that would come last, as far as this
+         * holder can send them sooner. So a slow or silent holder does not delay the end.
          * @param {Holder} holder
          */
-        ask(holder) {
-            const missing = [...this.pieces.missing];
-            let open = missing.filter(piece => !this.claims.has(piece));
-            if (open.length === 0 && holder.busy === 0) {
-                open = missing.filter(piece => Number(this.claims.get(piece)) < Date.now());
+        nextRun(holder) {
+            const [waits, most] = [this.waits(), Math.ceil(REQUEST_BYTES / this.pieces.size)];
+            const open = [...this.pieces.missing].filter(piece => !waits.has(piece));
+            if (open.length > 0) return open.slice(0, most).filter((piece, index) => piece === open[0] + index);
+            const running = [...holder.transfers];
+            for (const piece of running.flatMap(transfer => transfer.run)) waits.delete(piece);
+            const longest = Math.max(...waits.values());
+            const last = Math.max(...[...waits.keys()].filter(piece => waits.get(piece) === longest));
+            /** @type {number[]} */
+            const run = [];
+            for (let piece = last; run.length < most; piece--) {
+                const time = holder.latency + holder.timeFor((run.length + 1) * this.pieces.size, running);
+                if ((waits.get(piece) ?? 0) <= LEAST_GAIN * time) break;
+                run.unshift(piece);
             }
-            const most = Math.ceil(REQUEST_BYTES / this.pieces.size);
-            const run = open.slice(0, most).filter((piece, index) => piece === open[0] + index);
-            if (run.length === 0) return;
-            for (const piece of run) this.claims.set(piece, Date.now() + SILENCE_MILLISECONDS);
-            holder.busy += 1;
-            this.begin(this.fetch(run, holder).finally(() => {
-                holder.busy -= 1;
-                for (const piece of run) this.claims.delete(piece);
-            }));
+            return run;
         }
 
-        /** @param {number[]} run @param {Holder} holder */
-        async fetch(run, holder) {
-            const [start, end] = [this.pieces.start(run[0]), this.pieces.start(run[0] + run.length)];
-            const range = { Range: `bytes=${start}-${end - 1}` };
-            const bytes = await get(holder.url + "&part", end - start, range).catch(() => null);
-            noteOutcome(holder, bytes?.length === end - start);
-            if (bytes?.length !== end - start) return;
-            for (const [index, piece] of cut(bytes, this.pieces.size).entries()) {
-                if (await this.pieces.keep(run[index], piece)) holder.bytes += piece.length;
-                else holder.hasLied = true;
+        /** @param {Holder} holder */
+        ask(holder) {
+            const run = this.nextRun(holder);
+            if (run.length === 0) return;
+            const [position, end] = [this.pieces.start(run[0]), this.pieces.start(run[0] + run.length)];
+            const transfer = { run, position, end, control: new AbortController() };
+            holder.transfers.add(transfer);
+            this.begin(this.fetch(transfer, holder).finally(() => holder.transfers.delete(transfer)));
+        }
+
+        /**
+         * Keeps each piece as soon as it has arrived.
+         * @param {Transfer} transfer @param {Holder} holder
+         */
+        async fetch(transfer, holder) {
+            const [{ run, position: start, end, control }, askedAt] = [transfer, performance.now()];
+            /** @type {Promise<void>[]} */
+            const checks = [];
+            await get(holder.url + "&part", end - start, { Range: `bytes=${start}-${end - 1}` }, control, bytes => {
+                holder.latency = Math.min(holder.latency, performance.now() - askedAt);
+                holder.measure(start + bytes.length - transfer.position);
+                transfer.position = start + bytes.length;
+                for (const piece of run.slice(checks.length)) {
+                    const [from, to] = [this.pieces.start(piece) - start, this.pieces.start(piece + 1) - start];
+                    if (to <= bytes.length) checks.push(this.keep(piece, bytes.subarray(from, to), holder));
+                }
+            }).catch(() => null);
+            const isCancelled = transfer.position < end && !run.some(piece => this.pieces.missing.has(piece));
+            if (!isCancelled) holder.noteOutcome(transfer.position === end);
+            await Promise.all(checks);
+        }
+
+        /** @param {number} piece @param {Uint8Array} bytes @param {Holder} holder */
+        async keep(piece, bytes, holder) {
+            if (await this.pieces.keep(piece, bytes)) {
+                holder.bytes += bytes.length;
+            } else {
+                holder.hasLied = true;
+                for (const { control } of holder.transfers) control.abort();
             }
         }
 
@@ -263,7 +370,8 @@
 
         /** @param {string} state @param {Blob} [file] */
         tell(state, file) {
-            const holders = [...this.holders.values()].filter(holder => holder.bytes > 0 || holder.hasLied);
+            const holders = [...this.holders.values()].filter(holder => holder.bytes > 0 || holder.hasLied)
+                .map(({ url, bytes, hasLied }) => ({ url, bytes, hasLied }));
             const bytes = this.pieces.start(this.pieces.count - this.pieces.missing.size);
             postMessage({ state, bytes, holders, file });
         }
@@ -306,8 +414,9 @@
         } finally {
             store.close();
         }
-        await job.count();
         job.tell("done", await handle.getFile());
+        await job.count();
+        close();
     }
 
     onmessage = event => download(event.data).catch(() => postMessage({ state: "failed" }));

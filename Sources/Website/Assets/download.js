@@ -47,6 +47,8 @@
         link.href = URL.createObjectURL(news.file.slice(0, news.file.size, "application/octet-stream"));
         link.download = decodeURIComponent(button.pathname.split("/")[3]);
         link.click();
+        // The worker ends by itself, once a holder has counted the download.
+        worker = undefined;
         stop();
     }
 

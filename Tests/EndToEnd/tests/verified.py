@@ -1,17 +1,22 @@
 """A browser fetches a file from four holders of 50 Mbit/s. One is killed, one lies, and the page is reloaded. With
-`--long`, the file has 1 GiB, Firefox does the same, and the speed is compared with that of the plain link."""
+`--long`, the file has 1 GiB, Firefox does the same, and the speed is compared with that of the plain link.
+
+In the scene `bad_holders`, the other holders are slow, lossy or unreachable for the reader."""
 
 import csv
 import secrets
 import subprocess
 import time
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
 from harness import browsers
 from harness.authorities import Authority
 from harness.browser_window import Window, window
-from harness.figures import Figures, seconds
+from harness.figures import Figures, megabytes, seconds
+from harness.internet import NEEDS, Host, Internet
+from harness.machines import AUTHORITIES
 from harness.network import (
     ENVIRONMENT,
     Folder,
@@ -22,11 +27,22 @@ from harness.network import (
     sha256,
     until,
 )
-from harness.scenes import single
+from harness.scenes import Tier, single
 from harness.visitors import account, secure_nodes
 
 LONG = False
 MARK = "the right bytes"
+# What is wrong between a reader and each friend of the publisher.
+PATHS: dict[str, Callable[[Host, Host], None]] = {
+    "good": lambda reader, friend: None,
+    "lossy": lambda reader, friend: reader.set_path(friend, 240, loss=0.03),
+    "unreachable": lambda reader, friend: reader.set_path(friend, loss=1),
+    "small MTU": lambda reader, friend: reader.set_path(friend, mtu=1400),
+    # It comes last, because it outlasts the reader.
+    "slow": lambda reader, friend: friend.set_line(up=1),
+}
+# After so many seconds, download-worker.js gives up on a silent holder.
+SILENCE = 15
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
@@ -183,4 +199,42 @@ def speed(
         )
 
 
-SCENES = [single("download", measure, "nginx", *browsers.CHROMIUM)]
+def bad_holders(program: str, folder: Folder, figures: Figures) -> None:
+    figures.title("A browser's download from a publisher alone, and with two friends")
+    file = folder.file("film.bin", 34_000_000)
+    with Internet(program, folder) as internet:
+        alone, joined = (internet.node(name, internet.host("DE", up=50), port=443) for name in ("hut", "attic"))
+        friends = [internet.node(name, internet.host("DE", up=50), port=443, inviter=joined) for name in ("barn", "loft")]
+        link_alone, link = alone.post(file, 0)[0], joined.post(file, len(friends))[0]
+
+        def seconds_for(link: str, reader: Host) -> float:
+            home = folder.folder(f"reader{reader.number}")
+            reader.count_from(address for node in internet.nodes for address in node.site.addresses.values())
+            with reader.entered(), window("chromium", home, AUTHORITIES) as browser:
+                browser.open(link.rpartition("/")[0])
+                began = time.monotonic()
+                browser.press("Download")
+                browser.wait_for_text("Every piece matches", 120)
+                took = time.monotonic() - began
+                figures.expect("the file is right", sha256(saved(home, file)) == sha256(file), True)
+            figures.figure("received, with headers", megabytes(reader.counted()))
+            return took
+
+        time_alone = seconds_for(link_alone, internet.host("DE"))
+        figures.figure("time alone", seconds(time_alone))
+        for name, impair in PATHS.items():
+            figures.heading(f"paths to the friends: {name}")
+            reader = internet.host("DE")
+            for friend in friends:
+                impair(reader, friend.site)
+            listed = reader.run(f"curl -fsS '{link}.mirrorlist?direct'").count('"url"')
+            figures.expect("holders that the browser is told of", listed, 1 + len(friends))
+            took, limit = seconds_for(link, reader), time_alone + SILENCE / 2
+            figures.promise("no time-out is awaited", seconds(took), f"less than {seconds(limit)}", took < limit)
+            figures.aim_at_most("divided by the time alone", took / time_alone, 1.1)
+
+
+SCENES = [
+    single("download", measure, "nginx", *browsers.CHROMIUM),
+    single("bad_holders", bad_holders, *NEEDS, *browsers.CHROMIUM, tier=Tier.ALL),
+]
