@@ -193,4 +193,6 @@ def updater(visit: Visit) -> Facts:
     if response.status != 206 or [part["Content-Range"] for part in parts] != [f"bytes {one}/{LENGTH}" for one in ranges]:
         raise Broken(f"{len(ranges)} ranges are answered with status {response.status} and {len(parts)} parts")
     (visit.downloads / "parts").write_bytes(b"".join(part.get_payload(decode=True) for part in parts))
-    return facts_of(response.status, response.headers)
+    # The boundary is random, and so is its length.
+    length = int(response.headers["Content-Length"]) - (len(parts) + 1) * len(body.get_boundary())
+    return facts_of(response.status, response.headers) | {"Content-Length": length}
