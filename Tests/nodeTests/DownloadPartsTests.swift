@@ -56,6 +56,24 @@ import Testing
         #expect(pool.take(at: .zero + .seconds(1000)) == nil)
     }
 
+    @Test(arguments: [(0, true), (200, true), (2000, false)] as [(Int64, Bool)])
+    func `a request that another holder would end far sooner is given up`(kilobytes: Int64, isOvertaken: Bool) {
+        var pool = pool("a", "b")
+        _ = pool.isOvertaken("b", received: .megabytes(4), of: .megabytes(4), after: .seconds(1))
+        #expect(
+            pool.isOvertaken("a", received: ByteCount(kilobytes * 1000), of: .megabytes(4), after: .seconds(1))
+                == isOvertaken)
+    }
+
+    @Test func `who was overtaken is asked only when the others fail`() {
+        var pool = pool("a", "b")
+        #expect(pool.take(at: .zero) == "a")
+        pool.overtaken("a")
+        #expect((0..<3).map { _ in pool.take(at: .zero) } == ["b", "b", "b"])
+        pool.failed("b", at: .zero)
+        #expect(pool.take(at: .zero) == "a")
+    }
+
     @Test func `a list of mirrors without end is cut`() {
         var pool = HolderPool()
         pool.add((0..<1000).map { "\($0)" } + ["0"])

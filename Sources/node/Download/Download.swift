@@ -27,6 +27,7 @@ final class Download: Sendable {
         /// The holder did not send the pieces, for this reason. The duration comes from its Retry-After header.
         case unavailable(String, rest: Duration?)
         case corrupt(piece: Int)
+        case overtaken
     }
 
     private let manifest: Manifest
@@ -50,7 +51,7 @@ final class Download: Sendable {
     /// `parallelism`, because all parallel requests may fail at once.
     static let wrongDetourLimit = 3 * parallelism
     static let refreshInterval = Duration.seconds(10)
-    static let idleInterval = Duration.milliseconds(200)
+    static let idleInterval = Duration.milliseconds(100)
 
     init(
         _ manifest: Manifest, link: FileLink, into part: PartFile, present: Bitfield, httpClient: HTTPClient,
@@ -139,6 +140,11 @@ final class Download: Sendable {
                 state.pool.failed(url, rest: rest, at: now)
                 state.lastProblem = problem
             }
+        case .overtaken:
+            state.withLock { state in
+                state.queue.putBack(pieces)
+                state.pool.overtaken(url)
+            }
         case .corrupt(let piece):
             let node = FileLink(url)?.node ?? url
             remark("\(node) sent wrong data (piece \(piece)), and is not asked again.")
@@ -157,9 +163,35 @@ final class Download: Sendable {
     private func fetch(_ pieces: Range<Int>, from url: String) async throws -> Outcome {
         let range = manifest.geometry.bytes(of: pieces)
         let buffer = RunBuffer(capacity: Int(range.upperBound - range.lowerBound)) { self.arrived($0) }
+        let began = MonotonicClock.now()
+        @Sendable func isOvertaken(with received: ByteCount) -> Bool {
+            state.withLock {
+                $0.pool.isOvertaken(
+                    url, received: received, of: ByteCount(range.count), after: MonotonicClock.now() - began)
+            }
+        }
+        let fetching = Task { try await fetch(pieces, from: url, into: buffer) }
+        let watching = Task {
+            repeat { try await Task.sleep(for: Self.idleInterval) } while !isOvertaken(with: buffer.count)
+            fetching.cancel()
+        }
+        defer { watching.cancel() }
+        let outcome = try await withTaskCancellationHandler {
+            try await fetching.value
+        } onCancel: {
+            fetching.cancel()
+        }
+        try Task.checkCancellation()
+        if case .finished = outcome { _ = isOvertaken(with: ByteCount(range.count)) }
+        return if case .unavailable = outcome, fetching.isCancelled { .overtaken } else { outcome }
+    }
+
+    private func fetch(_ pieces: Range<Int>, from url: String, into buffer: RunBuffer) async throws -> Outcome {
+        let range = manifest.geometry.bytes(of: pieces)
         let whole = 0..<manifest.posting.length.bytes
-        let query = state.withLock { $0.detours[url] } ?? link.account.map { "by=\($0)" }
-        var asked = query.map { "\(url)?\($0)" } ?? url
+        // Without `direct`, all holders would send this reader to the one that they expect to be fastest.
+        let query = state.withLock { $0.detours[url] } ?? "direct" + (link.account.map { "&by=\($0)" } ?? "")
+        var asked = "\(url)?\(query)"
         var answer: HTTPClientResponse
         var hops = 0
         repeat {
@@ -185,7 +217,7 @@ final class Download: Sendable {
             let rest = answer.head.fields.value(of: "retry-after").flatMap { Int($0) }.map { Duration.seconds($0) }
             return .unavailable("\(FileLink(asked)?.node ?? asked) answers \(answer.head.status)", rest: rest)
         }
-        if let wrong = try store(buffer.take(), pieces) {
+        if let wrong = try store(buffer.content, pieces) {
             forget(ByteCount(range.upperBound - range.lowerBound))
             // After a redirect, another node sent the wrong data. The holder might redirect to a different node next
             // time, so it is excluded only if this happens again and again.
@@ -288,11 +320,5 @@ private final class RunBuffer: Sendable {
 
     var count: ByteCount { bytes.withLock { ByteCount($0.count) } }
     var isFull: Bool { bytes.withLock { $0.count == capacity } }
-
-    func take() -> [UInt8] {
-        bytes.withLock { bytes in
-            defer { bytes = [] }
-            return bytes
-        }
-    }
+    var content: [UInt8] { bytes.withLock(\.self) }
 }

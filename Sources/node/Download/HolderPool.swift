@@ -11,6 +11,10 @@ struct HolderPool: Equatable {
         var restsUntil = Instant.zero
         /// The holder sent a wrong piece, and is never asked again.
         var isExcluded = false
+        /// The bytes a second of its latest request.
+        var rate: Double?
+        /// Another holder has overtaken it, so it is asked only if the others cannot be.
+        var isSlow = false
     }
 
     private(set) var holders: [Holder] = []
@@ -21,6 +25,10 @@ struct HolderPool: Equatable {
     /// time, up to `longestRest`.
     static let firstRest = Duration.seconds(1)
     static let longestRest = Duration.seconds(30)
+    /// A request shows its speed only after this time.
+    private static let startTime = Duration.milliseconds(600)
+    /// After this, an untried holder is better than one that has sent nothing.
+    private static let silence = Duration.seconds(3)
 
     /// Adds holders that are not known yet, the preferred ones first.
     mutating func add(_ urls: [String]) {
@@ -55,6 +63,22 @@ struct HolderPool: Equatable {
         }
     }
 
+    /// Notes how a request is getting on.
+    /// - Returns: whether to give it up, because another holder would send all its bytes in half the time that is left.
+    mutating func isOvertaken(_ url: String, received: ByteCount, of size: ByteCount, after time: Duration) -> Bool {
+        guard let index = holders.firstIndex(where: { $0.url == url }) else { return false }
+        let rate = Double(received.bytes) / max(time.inSeconds, 1e-3)
+        if received == size || time >= Self.startTime { holders[index].rate = rate }
+        let others = holders.filter { $0.url != url && !$0.isExcluded && !$0.isSlow && $0.failuresInARow == 0 }
+        guard received < size, time >= Self.startTime, !others.isEmpty else { return false }
+        guard let best = others.compactMap(\.rate).max(), best > 0 else {
+            return received == .zero && time >= Self.silence
+        }
+        return Double((size - received).bytes) / rate > 2 * Double(size.bytes) / best + Self.startTime.inSeconds
+    }
+
+    mutating func overtaken(_ url: String) { change(url) { $0.isSlow = true } }
+
     /// The holder sent wrong data.
     mutating func exclude(_ url: String) {
         change(url) { $0.isExcluded = true }
@@ -63,8 +87,8 @@ struct HolderPool: Equatable {
     /// Whether all holders are excluded.
     var isExhausted: Bool { holders.allSatisfy(\.isExcluded) }
 
-    private func rank(_ index: Int) -> (Int, Int, Int) {
-        (holders[index].inFlight, holders[index].failuresInARow, index)
+    private func rank(_ index: Int) -> (Int, Int, Int, Int) {
+        (holders[index].isSlow ? 1 : 0, holders[index].inFlight, holders[index].failuresInARow, index)
     }
 
     private mutating func change(_ url: String, _ body: (inout Holder) -> Void) {
