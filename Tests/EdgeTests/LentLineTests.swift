@@ -35,6 +35,15 @@ struct LentLineTests {
         #expect(limit(after: (50, slow)) ?? 0 >= 90)
     }
 
+    @Test func `queues that end when the node gives way are the readers' own, until somebody takes the line`() {
+        var (queueing, drained) = (crowd, crowd)
+        (queueing.isQueueing, queueing.used, drained.used) = (true, .megabits(75), .megabits(40))
+        var rival = queueing
+        rival.used = .megabits(35)
+        #expect(limit(after: (4, queueing), (1, drained), (50, queueing)) ?? 0 >= 100)
+        #expect(limit(after: (4, queueing), (1, drained), (50, queueing), (12, rival)) == 25)
+    }
+
     @Test func `two connections give way only to the node's own readers`() {
         var few = LentRate.Conditions(speed: crowd.speed, yielding: 2, isQueueing: true)
         #expect(limit(after: (10, few)) == 125)

@@ -21,6 +21,7 @@ struct LentRate {
     /// The limit, and when a queue was last seen. Nil while the transfers need not give way.
     private var last: (rate: BitRate, queuedAt: Instant?)?
     private var updatedAt = Instant.zero
+    private var queues = ReaderQueues()
 
     /// So few connections press on the line no harder than any other program.
     private static let fewConnections = 2
@@ -49,7 +50,12 @@ struct LentRate {
             last = nil
             return isMeasured ? line * Self.forFew : nil
         }
-        guard let isQueueing = conditions.isQueueing else { return isMeasured ? line * Self.unobserved : nil }
+        guard var isQueueing = conditions.isQueueing else { return isMeasured ? line * Self.unobserved : nil }
+        if queues.explain(isQueueing, using: conditions.used.bytesPerSecond / line.bytesPerSecond, at: now),
+            !conditions.hasOwn
+        {
+            (isQueueing, last) = (false, (line * Self.most, nil))
+        }
         var (part, queuedAt) = (Self.usual, Instant?.none)
         if let (rate, moment) = last {
             (part, queuedAt) = (rate.bytesPerSecond / line.bytesPerSecond, moment)
