@@ -27,9 +27,18 @@ struct LocationData: Sendable {
 
     var isNothing: Bool { if case .nothing = contents { true } else { false } }
 
+    /// Tables for a trial network may give places to the ranges for documentation.
+    private static let examples = ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32"].compactMap {
+        AddressRange($0)
+    }
+
+    private static func mayHavePlace(_ address: IPAddress) -> Bool {
+        !address.isPrivate || examples.contains { $0.contains(address) }
+    }
+
     /// The place of an address; nil for private addresses, and for those that are not in the database or tables.
     func place(of address: IPAddress) -> Place? {
-        guard !address.isPrivate else { return nil }
+        guard Self.mayHavePlace(address) else { return nil }
         switch contents {
         case .nothing: return nil
         case .tables(let tables): return tables.place(of: address)
@@ -38,7 +47,7 @@ struct LocationData: Sendable {
     }
 
     func country(of address: IPAddress) -> String? {
-        guard !address.isPrivate else { return nil }
+        guard Self.mayHavePlace(address) else { return nil }
         switch contents {
         case .nothing: return nil
         case .tables(let tables): return tables.country(of: address)

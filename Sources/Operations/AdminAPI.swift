@@ -52,6 +52,8 @@ public enum AdminAPI {
         /// A takeover with the other side of a fork. It is separate, since an older daemon would ignore a parameter, and do the opposite.
         public static let otherRecords = "/v1/other-records"
         public static let recoveryChecks = "/v1/recovery-checks"
+        public static let linkChecks = "/v1/link-checks"
+        public static let standardPorts = "/v1/standard-ports"
         public static let used = "/v1/used"
         /// POST: returns a `RecoveryKeyView`.
         public static let recoveryKey = "/v1/recovery-key"

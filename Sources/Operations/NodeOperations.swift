@@ -12,6 +12,7 @@ public struct NodeOperations: Sendable {
     let vault: (any RecoveryOperations)?
     let joinRequests: (any ApplicationOperations)?
     let supporters: (any SupportOperations)?
+    let links: (any ReachOperations)?
     let moves: (any MoveOperations)?
 
     public init(
@@ -19,9 +20,9 @@ public struct NodeOperations: Sendable {
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
         lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil,
         recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil,
-        moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil
+        moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil, reach: (any ReachOperations)? = nil
     ) {
-        supporters = support
+        (supporters, links) = (support, reach)
         (vault, joinRequests, self.moves) = (recovery, applications, moves)
         self.notifications = notifications
         self.status = status

@@ -33,7 +33,7 @@ extension AdminAPI {
         Path.fileSearch: .harmless, Path.reports: .harmless, Path.restart: .harmless, Path.testNotifications: .harmless,
         Path.takeovers: .harmless, Path.otherRecords: .harmless, Path.recoveryKey: .harmless,
         Path.recoveryChecks: .harmless,
-        Path.used: .harmless, Path.purges: .harmless,
+        Path.used: .harmless, Path.purges: .harmless, Path.linkChecks: .harmless,
 
         Path.invites: .refused, Path.network: .refused, Path.requests: .refused, Path.ownRequest: .refused,
         Path.supporters: .refused, Path.ownSupport: .refused, Path.moves: .refused, Path.charter: .refused,
@@ -43,6 +43,6 @@ extension AdminAPI {
         Path.accounts: .guarded, Path.tokens: .guarded, Path.names: .guarded, Path.imports: .guarded,
         Path.trees: .guarded,
         Path.treeFiles: .guarded, Path.revocations: .guarded, Path.denials: .guarded, Path.bans: .guarded,
-        Path.allowance: .guarded, Path.lists: .guarded, Path.sources: .guarded,
+        Path.allowance: .guarded, Path.lists: .guarded, Path.sources: .guarded, Path.standardPorts: .guarded,
     ]
 }

@@ -230,6 +230,7 @@ public struct OverlayNode: Sendable {
         case .audited(let outcome):
             audited(outcome, at: now, into: &actions)
         }
+        lines.reviewReaders(at: now)
         lines.continueSampling(at: now)
         continueAudits(at: now, into: &actions)
         if catalogue.hasPosted != hadPosted { reportCapacity(at: now) }

@@ -42,6 +42,7 @@ extension Decision {
     /// The most holders that are checked before a client is redirected. Several are checked, because the best ones
     /// might not answer.
     private static let checkLimit = 3
+    private static let doubtLifetime = Duration.seconds(3600)
 
     /// The response to the client. If the chosen holder has not answered lately, the client first has to wait while
     /// holders are checked, unless it has already waited. It also waits before it is refused for lack of a suspected holder.
@@ -56,7 +57,11 @@ extension Decision {
     /// are the holders that the client was redirected to, but has apparently not reached. If the client has to wait for
     /// a check, the list also contains the best holders that have not answered lately.
     public func holdersToCheck(for query: RoutingQuery, at now: Instant) -> [NodeID] {
-        if query.avoided.isEmpty, !candidates.isEmpty, !mustCheckHolders(for: query, at: now) { return [] }
+        if query.avoided.isEmpty, !candidates.isEmpty, !mustCheckHolders(for: query, at: now) {
+            // A doubtful holder may have got a further URL.
+            let stale = candidates.firstIndex { $0.reach != .sure && !$0.node.isTrusted(at: now - Self.doubtLifetime) }
+            return stale.map { [candidates[$0].node.id] } ?? []
+        }
         let avoided = candidates.filter { query.avoided.contains($0.node.id.short) }
         let next = mustCheckHolders(for: query, at: now) ? candidates.prefix(Self.checkLimit) : []
         let known = (avoided + next.filter { !$0.node.isTrusted(at: now) }).map(\.node.id)

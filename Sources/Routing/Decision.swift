@@ -34,6 +34,25 @@ public struct RoutingQuery: Equatable, Sendable {
     /// Whether the client has to ask again if this node is chosen, so that no download begins now.
     public var isOnlyForRedirect = false
     public var wayBack: WayBack?
+    public var port = LinkPort.other
+    /// The node that has sent this client other parts of the file. Some clients refuse parts from several nodes, and others
+    /// follow no redirect at all.
+    public var staysAt: ShortID?
+    /// The holders from which this client has come back, for any file.
+    public var missed: [ShortID] = []
+    /// Whether one of them was doubtful.
+    public var needsSureHolder = false
+    /// The bytes of files that the client's connection to this node has carried.
+    public var carried = ByteCount.zero
+    /// Whether the client fetches a series of files, and has to connect to this node again after each redirect.
+    public var losesConnection = false
+
+    /// The port of the link that the client has opened.
+    public enum LinkPort: Sendable {
+        case standard, other
+        /// The request does not show it.
+        case ofOwnURL
+    }
 
     public init(
         file: FileID, bytes: Range<Int64>? = nil, client: Place?, family: AddressFamilies, isSecure: Bool = false,
@@ -83,6 +102,8 @@ public struct Decision: Equatable, Sendable {
     public internal(set) var equals = 1
     /// Nil unless this node could serve a large response itself.
     public internal(set) var wayBack: WayBack?
+    /// Whether a holder to which the reader is redirected is to report what becomes of it.
+    public internal(set) var isCounted = false
 
     /// The shortest time of all candidates, divided by this one's: 1 for the fastest, and less for the others.
     public func score(of candidate: Candidate) -> Double {
@@ -92,7 +113,7 @@ public struct Decision: Equatable, Sendable {
     /// Whether running downloads make this one much slower than it could be, wherever it goes.
     var areLinesFull: Bool {
         let best = candidates.reduce((now: Double.infinity, idle: Double.infinity)) {
-            (min($0.now, $1.seconds), min($0.idle, $1.idleSeconds))
+            (min($0.now, $1.seconds), min($0.idle, $1.time.idle))
         }
         return best.now > 1.5 * best.idle + 0.5
     }
@@ -164,8 +185,9 @@ public struct Candidate: Equatable, Sendable {
     /// How much of its allowance for readers the holder has spent, from 0 to 1.
     public let spent: Double
     /// The time that a reader with a fast line is expected to need for the download.
-    public let seconds: Double
-    let idleSeconds: Double
+    public var seconds: Double { time.now }
+    var time: DownloadEstimate.Time
+    public let reach: Reach
     /// Decides between holders that are about equally fast: the round trip in milliseconds, and up to
     /// `HolderSelection.scarcity` more as the holder's allowance runs out.
     let distance: Double
@@ -209,8 +231,6 @@ public struct Exclusion: Equatable, Sendable {
         case cannotAfford(remaining: ByteCount)
         /// The client was already redirected to this holder for this request.
         case alreadyTried
-        /// The holder cannot be reached over the client's address family.
-        case wrongFamily
         /// The client uses HTTPS, and the holder has no valid certificate.
         case withoutHTTPS
         /// The client has been redirected as often as is allowed.
@@ -225,7 +245,7 @@ public struct Exclusion: Equatable, Sendable {
             case .cannotAfford: .exhausted
             case .redirectedEnough: .redirectedEnough
             case .withoutHTTPS: .withoutHTTPS
-            case .notMember, .dead, .suspected, .notPermitted, .unreached, .alreadyTried, .wrongFamily: nil
+            case .notMember, .dead, .suspected, .notPermitted, .unreached, .alreadyTried: nil
             }
         }
     }

@@ -2,6 +2,7 @@ import Primitives
 
 /// The holders of a file for one client's request, and the choice among them.
 ///
+/// - Holders that the reader surely reaches come first, while they have room and allowance (`Reach`).
 /// - The holder at which the download will end first serves it (`DownloadEstimate`). Among holders that are about
 ///   equally fast, the nearest does.
 /// - If several of these are in one place, or the client's place is unknown, one is drawn in proportion to its remaining
@@ -16,7 +17,9 @@ struct HolderSelection {
     private let publisher: NodeID
     private let now: Instant
     private let isRedirected: Bool
-    private let wayBack: WayBack?
+    private let isSmall: Bool
+    private let query: RoutingQuery
+    private let needsStandardPort: Bool
     private let client: UnitVector?
     /// The client's network coordinate, estimated from members near the client; nil if there are none.
     private let estimatedCoordinate: NetworkCoordinate?
@@ -33,10 +36,16 @@ struct HolderSelection {
     private static let scarcity = 16.0
     /// A reader who has been redirected loses about this many seconds by going back.
     private static let returnTime = 0.3
+    /// Slow members cannot show how fast a publisher is, and its readers must not be slower than without them.
+    private static let leastOfPublisher = BitRate.megabits(40)
+    /// The readers who have failed at a doubtful holder need the end of a sure one's share: one of so many parts.
+    private static let reserveParts: Int64 = 8
+    /// A sure holder is full if a download takes twice as long as on its idle line, and this many seconds more.
+    private static let tolerableWait = 2.0
 
     init(
         _ query: RoutingQuery, for file: RoutingFile, from estimatedCoordinate: NetworkCoordinate?, own: NodeID,
-        at now: Instant, reusing earlier: consuming Decision?
+        needsStandardPort: Bool, at now: Instant, reusing earlier: consuming Decision?
     ) {
         self.estimatedCoordinate = estimatedCoordinate
         self.own = own
@@ -44,7 +53,8 @@ struct HolderSelection {
         publisher = file.publisher
         size = Router.size(of: query, in: file)
         estimate = DownloadEstimate(query, size: query.wantsAllParts ? file.length : size, length: file.length)
-        wayBack = query.wayBack
+        (self.query, self.needsStandardPort) = (query, needsStandardPort)
+        isSmall = (query.wantsAllParts ? file.length : size) < Router.smallResponse
         isRedirected = !query.tried.isEmpty
         client = query.client.map { UnitVector($0) }
         if var earlier = earlier.take() {
@@ -66,8 +76,11 @@ struct HolderSelection {
         exclusions.append(Exclusion(node: node, reason: reason))
     }
 
-    /// - Parameter secureURL: where the client is sent instead of the node's usual URL.
-    mutating func admit(_ entry: NodeEntry, at secureURL: String?, remaining: ByteCount) {
+    mutating func admit(_ entry: NodeEntry, remaining: ByteCount) {
+        let (index, reach) =
+            entry.entrances.best(for: query.family, isSecure: query.isSecure, needsStandardPort: needsStandardPort) ?? (
+                0, .sure
+            )
         let spent = entry.spent(remaining: remaining)
         var kilometres: Double?
         var roundTrip: Double?
@@ -75,16 +88,52 @@ struct HolderSelection {
             kilometres = entry.direction.map { client.kilometres(to: $0) }
             roundTrip = predicted(kilometres: kilometres, of: entry)
         }
-        let seconds = estimate.seconds(
+        let time = estimate.time(
             at: entry, beside: entry.line.load(isOwn: entry.node.id == publisher, at: now),
             roundTrip: (roundTrip ?? 0) / 1000, isHere: entry.node.id == own)
         let square = spent * spent
         candidates.append(
             Candidate(
-                node: secureURL.map { entry.node.reached(at: $0) } ?? entry.node, kilometres: kilometres,
-                roundTripMilliseconds: roundTrip, spent: spent, seconds: seconds.now, idleSeconds: seconds.idle,
+                node: index == 0 ? entry.node : entry.node.reached(at: entry.entrances[index].url),
+                kilometres: kilometres,
+                roundTripMilliseconds: roundTrip, spent: spent, time: time,
+                reach: self.reach(of: entry.node, at: reach),
                 distance: (roundTrip ?? 0) + Self.scarcity * square * square * square * square,
                 direction: entry.direction, remaining: remaining))
+    }
+
+    /// - Parameter entrance: what the holder's URL alone says.
+    private func reach(of node: RoutingNode, at entrance: Reach) -> Reach {
+        guard node.id != own else { return .sure }
+        if node.line.standing == .failing || entrance == .doubtful && query.needsSureHolder { return .unlikely }
+        // A reader may also come back because it wants the file twice.
+        return node.line.standing > .complete && query.missed.contains(node.id.short)
+            ? max(entrance, .doubtful) : entrance
+    }
+
+    /// Corrects each estimate by what is known of the other candidates. Call this when all are admitted.
+    mutating func compareEstimates() {
+        var (fastest, path, reconnecting) = (BitRate.zero, SlowPath?.none, 0.0)
+        for index in candidates.indices {
+            let line = candidates[index].node.line
+            if line.speed.isMeasured { fastest = max(fastest, line.speed.expected) }
+            if let other = line.path, other.rate < path?.rate ?? .infinity { path = other }
+        }
+        if query.losesConnection, let here = index(of: own) {
+            reconnecting = estimate.reconnecting(roundTrip: (candidates[here].roundTripMilliseconds ?? 0) / 1000)
+        }
+        guard fastest > .zero || path != nil || reconnecting > 0 else { return }
+        for index in candidates.indices {
+            let (id, speed) = (candidates[index].node.id, candidates[index].node.line.speed)
+            if id != own { candidates[index].time.start += reconnecting }
+            if let path, let milliseconds = candidates[index].roundTripMilliseconds {
+                candidates[index].time.send(forAtLeast: estimate.size * path.secondsPerByte(at: milliseconds / 1000))
+            }
+            // An unmeasured line beats a measured one only by what it has carried.
+            guard fastest > .zero, !speed.isMeasured else { continue }
+            let rate = max(speed.rate, fastest, id == publisher ? Self.leastOfPublisher : .zero)
+            candidates[index].time.send(forAtLeast: estimate.size / rate.bytesPerSecond)
+        }
     }
 
     /// The expected round trip in milliseconds. It is predicted from network coordinates if both the client and the
@@ -106,19 +155,39 @@ struct HolderSelection {
     }
 
     /// Chooses only among the preferred candidates, if there are any.
-    mutating func prefer(_ isPreferred: (RoutingNode) -> Bool) {
-        let count = candidates.count { isPreferred($0.node) }
+    mutating func prefer(_ isPreferred: (RoutingNode) -> Bool) { keep { isPreferred($0.node) } }
+
+    private mutating func keep(_ isPreferred: (Candidate) -> Bool) {
+        let count = candidates.count { isPreferred($0) }
         guard count > 0, count < candidates.count else { return }
         Self.rank(&candidates)
-        spares = candidates.filter { !isPreferred($0.node) } + spares
-        candidates.removeAll { !isPreferred($0.node) }
+        spares = candidates.filter { !isPreferred($0) } + spares
+        candidates.removeAll { !isPreferred($0) }
+    }
+
+    mutating func avoidUnlikelyHolders() { keep { $0.reach != .unlikely } }
+
+    /// Doubtful holders get readers only if the sure ones are full, or their allowance is about to end.
+    mutating func preferSureHolders(ownRemaining: ByteCount) {
+        guard candidates.contains(where: { $0.reach == .doubtful }) else { return }
+        let remaining = { [own] (holder: Candidate) in holder.node.id == own ? ownRemaining : holder.remaining }
+        let sure = candidates.filter { $0.reach == .sure }
+        let lasting = sure.filter { remaining($0) - size >= $0.node.share / Self.reserveParts }
+        if let most = sure.map(remaining).max(), !(hasCandidate(own) && (isRedirected || isSmall)) {
+            if lasting.isEmpty {
+                keep { remaining($0) > most }
+            } else if lasting.allSatisfy({ $0.time.now > 2 * $0.time.idle + Self.tolerableWait }) {
+                return
+            }
+        }
+        keep { $0.reach == .sure }
     }
 
     /// Passes over the holders that are running low while another has plenty. A small one would otherwise spend
     /// everything on readers nearby, and have nothing left for its next file, or for its first.
     /// - Parameter ownRemaining: what this node may send of the file, which can be more than it lends.
     mutating func spareLowHolders(ownRemaining: ByteCount) {
-        guard !isRedirected, size >= Router.smallResponse, candidates.count > 1 else { return }
+        guard !isRedirected, !isSmall, candidates.count > 1 else { return }
         let own = own
         func remaining(_ node: RoutingNode) -> ByteCount { node.id == own ? ownRemaining : node.remaining }
         let most = candidates.reduce(ByteCount.zero) { max($0, $1.remaining) }
@@ -140,7 +209,7 @@ struct HolderSelection {
         let here = index(of: own)
         let ownSeconds = here.map { candidates[$0].seconds }
         var equals = 1
-        if let here, isRedirected || size < Router.smallResponse {
+        if let here, isRedirected || isSmall {
             move(sender(ifFasterThan: candidates[here].seconds) ?? here, to: 0)
         } else {
             for index in 1..<fast where isAsNearAsFirst(index) {
@@ -192,7 +261,8 @@ struct HolderSelection {
     }
 
     private func sender(ifFasterThan seconds: Double) -> Int? {
-        guard let wayBack, seconds > DownloadEstimate.about(Double(wayBack.milliseconds) / 1000) + Self.returnTime
+        guard let wayBack = query.wayBack,
+            seconds > DownloadEstimate.about(Double(wayBack.milliseconds) / 1000) + Self.returnTime
         else { return nil }
         return candidates.firstIndex { $0.node.id.short == wayBack.node }
     }

@@ -10,6 +10,8 @@ struct NodeEntry: Sendable {
     /// `redirectedBytes`.
     private let spent: Double
     var line: LineModel
+    /// First the URL on its card, then those with `http`.
+    var entrances: [Entrance]
     private var redirectedBytes = RedirectedBytes()
 
     /// The bytes requested by clients that this router has redirected to the node since the node's last status. The
@@ -27,6 +29,7 @@ struct NodeEntry: Sendable {
     /// Takes over the older entry's `redirectedBytes`, unless `node` has a newer status, which already includes them.
     init(_ node: RoutingNode, after older: NodeEntry?) {
         self.node = node
+        entrances = older?.entrances ?? []
         direction = node.place.map { UnitVector($0) }
         estimatedCoordinate = node.coordinate.flatMap { $0.isSure ? $0 : nil }
         spent = Self.spent(remaining: node.remaining, of: node.share)

@@ -6,8 +6,8 @@ public struct Router: Sendable {
     let own: NodeID
     private var generator: SeededGenerator
     private(set) var nodes: [NodeID: NodeEntry] = [:]
-    /// The URLs for clients that use HTTPS; at most one for each node in `nodes`.
-    private var secureURLs: [NodeID: String] = [:]
+    /// The URLs of nodes in `nodes` besides those on their cards.
+    private var urls: [NodeID: (secure: String?, further: [String])] = [:]
     private(set) var files = FileTable<RoutingFile>()
     /// The traits of the files that have changed lately.
     private var traits: Set<RoutingFile.SharedTraits> = []
@@ -26,6 +26,7 @@ public struct Router: Sendable {
     var borrowed: [NodeID: ByteCount] = [:]
     /// See `takeLineDemand`.
     var recentDecisions = RecentDecisions()
+    var readerNews: [ReaderNews] = []
     var supporters = Supporters()
     private let layout = PassedByAddress()
 
@@ -53,12 +54,14 @@ public struct Router: Sendable {
             if let before { coordinateEstimator.remove(before) }
             coordinateEstimator.add(node)
             nodes[node.id] = NodeEntry(node, after: nodes[node.id])
+            if node.url != before?.url || node.families != before?.families { changeURLs(of: node.id) { _ in } }
         case .nodeGone(let id):
-            secureURLs[id] = nil
+            urls[id] = nil
             supporters.set(nil, of: id)
             guard let before = nodes.removeValue(forKey: id) else { return }
             coordinateEstimator.remove(before.node)
-        case .secureURL(let id, let url): secureURLs[id] = nodes[id] == nil && id != own ? nil : url
+        case .secureURL(let id, let url): changeURLs(of: id) { $0.secure = url }
+        case .furtherURLs(let id, let further): changeURLs(of: id) { $0.further = further }
         case .supporter(let id, let files): supporters.set(files, of: id)
         case .file(let file):
             set(file, for: file.id)
@@ -72,6 +75,18 @@ public struct Router: Sendable {
         case .invitations(let tree): invitations = tree
         case .withheld(let withheld): self.withheld = withheld
         }
+    }
+
+    private mutating func changeURLs(of id: NodeID, _ change: (inout (secure: String?, further: [String])) -> Void) {
+        guard nodes[id] != nil || id == own else { return }
+        var known = urls[id] ?? (nil, [])
+        change(&known)
+        let others = [known.secure].compactMap(\.self) + known.further
+        urls[id] = others.isEmpty ? nil : known
+        guard let node = nodes[id]?.node else { return }
+        let more = others.map { Entrance($0, named: node.families) }
+        nodes[id]?.entrances =
+            [Entrance(node.url, named: node.families)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
     }
 
     private mutating func set(_ file: RoutingFile?, for id: FileID) {
@@ -105,7 +120,7 @@ public struct Router: Sendable {
 
     /// Where readers reach a member; nil if it is unknown.
     public func url(of node: NodeID, isSecure: Bool) -> String? {
-        nodes[node].map { (isSecure ? secureURL(of: $0.node) : nil) ?? $0.node.url }
+        nodes[node].map { $0.entrances.first { $0.isSecure || !isSecure }?.url ?? $0.node.url }
     }
 
     /// Why a file is no longer offered; nil if it is offered now, or never was.
@@ -138,6 +153,7 @@ public struct Router: Sendable {
             if request == .first || request == .later && !query.isPlayer && node.line.reportedAt > .zero {
                 countDownload(query, of: file, from: node.id, decision, at: now)
             }
+            if decision.isCounted { note(.sent, with: node.id.short) }
             if request == .first {
                 nodes[node.id]?.debit(size, at: now)
                 if file.publisher == own, !decision.isLastResort { noteBorrowed(size, from: node.id) }
@@ -183,8 +199,7 @@ public struct Router: Sendable {
             guard let entry = nodes[holder.id], holder.id != own else { return false }
             let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
             return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)
-                && !entry.node.families.isDisjoint(with: query.family)
-                && (!query.isSecure || secureURL(of: entry.node) != nil)
+                && (!query.isSecure || entry.entrances.hasHTTPS)
         }
     }
 
@@ -202,7 +217,7 @@ public struct Router: Sendable {
         return nodes.contains { id, entry in
             entry.isReachable && entry.node.remaining >= least && file.isPermitted(id) && !supporters.contains(id)
                 && (id == own ? file.own == .none : !holders.contains(id))
-                && (!query.isSecure || id == own || secureURL(of: entry.node) != nil)
+                && (!query.isSecure || id == own || entry.entrances.hasHTTPS)
         }
     }
 
@@ -226,15 +241,18 @@ public struct Router: Sendable {
             let choice = absences[query.file].map { Choice.gone($0) } ?? .unknown
             return Decision(choice: choice, candidates: [], exclusions: [])
         }
+        let needsStandardPort =
+            query.port == .standard || query.port == .ofOwnURL && nodes[own]?.entrances.first?.hasStandardPort == true
         var selection = HolderSelection(
             query, for: file, from: query.client.flatMap { coordinateEstimator.estimatedCoordinate(of: $0) },
-            own: own, at: now, reusing: earlier)
+            own: own, needsStandardPort: needsStandardPort, at: now, reusing: earlier)
         considerOwn(of: file, for: query, at: now, in: &selection)
         for holder in file.holders where holder.id != own {
             consider(holder, of: file, for: query, at: now, in: &selection)
         }
         for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
+        selection.compareEstimates()
         if file.publisher == own, withheld.kept > .zero, selection.hasCandidate(own) {
             // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
             // Nodes that report their lines do, so they need only a margin for packet headers.
@@ -246,9 +264,18 @@ public struct Router: Sendable {
         }
         if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
         if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
-        if !isLastResort { selection.spareLowHolders(ownRemaining: query.ownRemaining - withheld(from: file)) }
+        selection.avoidUnlikelyHolders()
+        if let node = query.staysAt { selection.prefer { $0.id.short == node } }
+        if !isLastResort {
+            let ownRemaining = query.ownRemaining - withheld(from: file)
+            selection.preferSureHolders(ownRemaining: ownRemaining)
+            selection.spareLowHolders(ownRemaining: ownRemaining)
+        }
         var decision = selection.decision(drawing: &generator)
         decision.isLastResort = isLastResort
+        decision.isCounted =
+            query.tried.isEmpty && selection.size >= Self.smallResponse && query.bytes?.lowerBound ?? 0 == 0
+            && !selection.isEmpty
         decision.isShortageHidden = isShortageHidden(of: file, for: query, isLastResort: isLastResort)
         return decision
     }
@@ -260,12 +287,12 @@ public struct Router: Sendable {
         for holder in file.holders where holder.id != own {
             guard let entry = nodes[holder.id], mayHaveMore(entry.node, for: file, query) else { continue }
             switch reason(
-                against: entry.node, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
+                against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
             {
             case nil:
                 selection.forgetExclusion(of: holder.id)
                 selection.admit(
-                    entry, at: query.isSecure ? secureURL(of: entry.node) : nil, remaining: entry.node.remaining)
+                    entry, remaining: entry.node.remaining)
             case .unproven?:
                 selection.forgetExclusion(of: holder.id)
                 selection.exclude(holder.id, .unproven)
@@ -284,7 +311,7 @@ public struct Router: Sendable {
             selection.exclude(own, reason)
         } else if let entry = nodes[own] {
             selection.admit(
-                entry, at: query.isSecure ? secureURL(of: entry.node) : nil, remaining: entry.remaining(at: now))
+                entry, remaining: entry.remaining(at: now))
         } else {
             selection.exclude(own, .notMember)
         }
@@ -305,26 +332,26 @@ public struct Router: Sendable {
         guard let entry = nodes[holder.id] else { return selection.exclude(holder.id, .notMember) }
         let remaining = entry.remaining(at: now)
         if let reason = reason(
-            against: entry.node, holder, of: file, for: query, size: selection.size, remaining: remaining)
+            against: entry, holder, of: file, for: query, size: selection.size, remaining: remaining)
         {
             selection.exclude(holder.id, reason)
         } else {
-            selection.admit(entry, at: query.isSecure ? secureURL(of: entry.node) : nil, remaining: remaining)
+            selection.admit(entry, remaining: remaining)
         }
     }
 
     private func reason(
-        against node: RoutingNode, _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery,
+        against entry: borrowing NodeEntry, _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery,
         size: ByteCount,
         remaining: ByteCount
     ) -> Exclusion.Reason? {
+        let node = entry.node
         if !node.isAlive { return node.isSuspected ? .suspected : .dead }
         if !file.isPermitted(holder.id) { return .notPermitted }
-        if node.families.isDisjoint(with: query.family) { return .wrongFamily }
         if query.tried.contains(holder.id.short) { return .alreadyTried }
         if !holder.isComplete { return .incomplete }
         if remaining < size { return .cannotAfford(remaining: remaining) }
-        if query.isSecure, secureURL(of: node) == nil { return .withoutHTTPS }
+        if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }
         if query.tried.count >= Self.mostRedirects { return .redirectedEnough }
         // The following reasons can be temporary, so a client may wait for the node. They are checked last: if another
         // reason excludes the node, waiting would not help.
@@ -332,11 +359,6 @@ public struct Router: Sendable {
         if node.isPassedOver { return .passedOver }
         if node.isSilent { return .silent }
         return nil
-    }
-
-    /// The URL for clients that use HTTPS; nil if the node has no valid certificate.
-    private func secureURL(of node: RoutingNode) -> String? {
-        node.url.utf8.starts(with: "https://".utf8) ? node.url : secureURLs[node.id]
     }
 
     private static func range(of query: RoutingQuery, in file: RoutingFile) -> Range<Int64> {

@@ -84,10 +84,10 @@ public struct RoutingNode: Equatable, Sendable {
         self.statusVersion = statusVersion
     }
 
-    /// The same node, but with the URL for clients that use HTTPS.
-    func reached(at secureURL: String) -> RoutingNode {
+    /// The same node, but with another of its URLs.
+    func reached(at url: String) -> RoutingNode {
         var node = self
-        node.url = secureURL
+        node.url = url
         return node
     }
 
@@ -103,6 +103,8 @@ public enum RoutingChange: Equatable, Sendable {
     /// The node's URL for clients that use HTTPS: `"https://cdn.example.org:8080"`. Nil if the node does not answer
     /// there with a valid certificate.
     case secureURL(NodeID, String?)
+    /// The other URLs at which the node has answered, with another port or address family.
+    case furtherURLs(NodeID, [String])
     /// The files of this node that a supporter has. A supporter is a node like a member, but only this node knows it.
     case supporter(NodeID, files: Set<FileID>)
     case file(RoutingFile)

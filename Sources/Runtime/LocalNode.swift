@@ -49,8 +49,7 @@ public enum LocalNode {
         // A name that does not resolve now might resolve when the node starts.
         if let given = settings.advertise, given.address == nil, await !canLookUp(host: given.host) { return nil }
         do throws(SettingsError) {
-            _ = try AdvertisedAddresses(settings)
-            return nil
+            return settings.warning(onLinksWith: try AdvertisedAddresses(settings).url)
         } catch {
             return error.description
         }

@@ -49,6 +49,13 @@ struct VirtualClient {
     var tried: [ShortID] = []
     /// The parameter `back` of the client's URL.
     var wayBack: WayBack?
+    /// The node that has redirected the client and counts it, and the holder at which it has arrived.
+    var sender: ShortID?
+    var countedAt: Run?
+    /// Whether a firewall lets the client reach only the ports 80 and 443.
+    var isFirewalled = false
+    /// It has not reached a holder, and has opened the link again.
+    var hasComeBack = false
     /// The client has waited for a look-up of the file.
     var hasWaited = false
     /// The result of the look-up that the client waited for.

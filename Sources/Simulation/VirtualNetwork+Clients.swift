@@ -48,11 +48,31 @@ extension VirtualNetwork {
 
     mutating func arrive(_ id: ClientID, at index: Int) {
         guard let client = clients[id], client.outcome == nil else { return }
+        guard !client.isFirewalled || nodes[index].machine.hasStandardPort else { return comeBack(id, from: index) }
         guard !nodes[index].troubles.isHTTPClosed,
             let isKnown = nodes[index].process?.publicServer.knows(client.file)
         else { return conclude(id, .cutOff(by: nodes[index].id)) }
         let run = currentRun(of: index)
+        if let sender = client.sender, client.tried.count == 1 {
+            clients[id]?.countedAt = run
+            note(.arrived, with: sender, at: run)
+        }
         if isKnown { decide(id, at: run) } else { search(id, client.file, at: run) }
+    }
+
+    /// A reader whose connection hangs opens the link once more.
+    private mutating func comeBack(_ id: ClientID, from index: Int) {
+        guard let client = clients[id], !client.hasComeBack else { return conclude(id, .cutOff(by: nodes[index].id)) }
+        clients[id]?.hasComeBack = true
+        clients[id]?.tried = []
+        clients[id]?.hasWaited = false
+        schedule(.client(id, at: client.entry), after: Self.patience)
+    }
+
+    private mutating func note(_ event: ReaderNews.Event, with member: ShortID, at run: Run) {
+        guard isRunning(run) else { return }
+        nodes[run.node].process?.publicServer.router.note(event, with: member)
+        scheduleTally(at: run)
     }
 
     /// The node looks up the file's holders. The client waits for the result, but no longer than `lookUpTimeout`.
@@ -86,9 +106,12 @@ extension VirtualNetwork {
             file: client.file, bytes: bytes(for: client, at: run), client: client.place, family: .v4,
             tried: client.tried, ownRemaining: usage.promise, hasWaited: client.hasWaited)
         if !client.tried.isEmpty, client.received == 0 { query.wayBack = client.wayBack }
+        (query.port, query.needsSureHolder) = (.ofOwnURL, client.hasComeBack)
         guard let decision = decide(query, at: run) else { return }
         var response = decision.response(to: query, at: now)
         if response != .wait { clients[id]?.wayBack = response == .serve ? nil : decision.wayBack }
+        if client.tried.isEmpty { clients[id]?.sender = decision.isCounted ? nodes[run.node].id.short : nil }
+        if case .redirect = response { clients[id]?.countedAt = nil }
         let unchecked = decision.holdersToCheck(for: query, at: now)
         if !unchecked.isEmpty {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
@@ -110,11 +133,14 @@ extension VirtualNetwork {
     private mutating func decide(_ query: RoutingQuery, at run: Run) -> Decision? {
         lookUpHolders(of: query.file, at: run)
         let decision = nodes[run.node].process?.publicServer.router.decide(query, at: now)
-        if nodes[run.node].process?.publicServer.isTallying == false {
-            nodes[run.node].process?.publicServer.isTallying = true
-            schedule(.tally(run), after: VirtualNetworkSettings.reportInterval)
-        }
+        scheduleTally(at: run)
         return decision
+    }
+
+    private mutating func scheduleTally(at run: Run) {
+        guard nodes[run.node].process?.publicServer.isTallying == false else { return }
+        nodes[run.node].process?.publicServer.isTallying = true
+        schedule(.tally(run), after: VirtualNetworkSettings.reportInterval)
     }
 
     /// Tells the overlay what readers need of lines, and which nodes get many of them. Runs every second meanwhile.
@@ -239,6 +265,9 @@ extension VirtualNetwork {
 
     /// Records the final outcome of a request. Then removes the client if `isPassing` is set.
     mutating func conclude(_ id: ClientID, _ outcome: VirtualClient.Outcome) {
+        if let sender = clients[id]?.sender, let run = clients[id]?.countedAt.take() {
+            note(.ended(isComplete: outcome == .served(by: nodes[run.node].id)), with: sender, at: run)
+        }
         guard let client = clients[id], client.outcome == nil, !resumes(id, after: outcome) else { return }
         clients[id]?.outcome = outcome
         if outcome == .gaveUp, let transfer = client.transfer { settle(transfer) }

@@ -41,16 +41,8 @@ extension VirtualNetwork {
         {
             let roundTrip = roundTrip(from: source.node, to: run.node)
             let line = min(nodes[source.node].uplink.rateOfNext, conditions.links.capacity ?? .max)
-            // TCP doubles its window in each round trip, until the line is full.
-            var (arrived, window) = (ByteCount.zero, ByteCount.kibibytes(16))
-            time = roundTrip * 2
-            while arrived < request.size, time < SampleRequest.timeLimit {
-                let part = min(window, request.size - arrived)
-                time += max(
-                    roundTrip * part.fraction(of: window), .seconds(Double(part.bytes) / Double(max(1, line.bytes))))
-                timing.note(part, after: time)
-                (arrived, window) = (arrived + part, window * 2)
-            }
+            let arrived = TransferPath(roundTrip: roundTrip, loss: conditions.links.loss)
+                .send(request.size, over: line, into: &timing, taking: &time)
             numbers += 1
             let rate = ByteCount(Int64(Double(arrived.bytes) / time.inSeconds))
             watchLine(of: source)
@@ -62,5 +54,30 @@ extension VirtualNetwork {
         pay(
             .init(size: Self.headCost, kind: .replication, then: .event(.line(.sampled(timing)), run), delay: time),
             at: run)
+    }
+}
+
+extension TransferPath {
+    /// TCP doubles its window in each round trip, and sends each window as fast as the line allows.
+    /// - Returns: the bytes that have arrived within the time for a sample.
+    func send(_ size: ByteCount, over line: ByteCount, into timing: inout SampleTiming, taking time: inout Duration)
+        -> ByteCount
+    {
+        let step = ByteCount.kibibytes(4)
+        var (arrived, flight, nextRound) = (ByteCount.zero, min(window, .kibibytes(16)), roundTrip * 2)
+        while arrived < size, time < SampleRequest.timeLimit {
+            time = max(time, nextRound)
+            nextRound = time + roundTrip
+            let end = min(size, arrived + flight)
+            while arrived < end, time < SampleRequest.timeLimit {
+                let part = min(step, end - arrived)
+                time += .seconds(Double(part.bytes) / Double(max(1, line.bytes)))
+                timing.note(part, after: time)
+                arrived += part
+            }
+            flight = min(window, flight * 2)
+        }
+        timing.outcome = .arrived
+        return arrived
     }
 }

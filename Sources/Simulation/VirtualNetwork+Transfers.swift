@@ -147,7 +147,8 @@ extension VirtualNetwork {
 
     mutating func path(from index: Int, to client: VirtualClient) -> TransferPath {
         TransferPath(
-            roundTrip: roundTrip(from: index, to: client.location), limits: conditions.links.capacity, client.downlink)
+            roundTrip: roundTrip(from: index, to: client.location), loss: client.isPassing ? conditions.links.loss : 0,
+            limits: conditions.links.capacity, client.downlink)
     }
 
     /// Returns false if the receiver is a node whose branch has already received several copies from the source.

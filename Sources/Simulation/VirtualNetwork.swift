@@ -79,7 +79,8 @@ struct VirtualNetwork {
             nodeID: id, agreementKey: .zero, network: founder, version: UInt64(wallTime.milliseconds),
             name: machine.name.isEmpty ? "node \(index)" : machine.name,
             endpoints: [Endpoint(address: .v4(0xC000_0200 + UInt32(index)), port: 8080)],
-            url: "http://192.0.2.\(index):8080", place: machine.place, share: machine.share,
+            url: "http://192.0.2.\(index)" + (machine.hasStandardPort ? "" : ":8080"), place: machine.place,
+            share: machine.share,
             period: machine.period,
             certificate: id == founder
                 ? nil

@@ -14,7 +14,8 @@ import Testing
     private func reader(
         _ bytes: Range<Int64> = 0..<1_000_000, client: UInt32 = 0xC000_0201, userAgent: String = "a browser"
     ) -> RecentRedirects.Reader {
-        RecentRedirects.Reader(file: file, bytes: bytes, client: .v4(client), userAgent: Array(userAgent.utf8)[...])
+        RecentRedirects.Reader(
+            file: file, bytes: bytes, by: .init(client: .v4(client), userAgent: Array(userAgent.utf8)[...]))
     }
 
     @Test

@@ -54,7 +54,8 @@ struct RoutedTests {
         let prefix = "http://other.example:81\(world.path)?via="
         #expect(location.hasPrefix(prefix))
         #expect(
-            world.tokens.tried(in: location.dropFirst(prefix.count), for: world.file, at: EdgeWorld.wallTime)
+            world.tokens.tried(
+                in: location.dropFirst(prefix.count).prefix { $0 != "&" }, for: world.file, at: EdgeWorld.wallTime)
                 == [other.short])
         #expect(response["Cache-Control"] == "no-store")
         #expect(response["ETag"] == "\"\(world.file)\"")

@@ -23,6 +23,8 @@ extension NetworkTests {
                     var targets: Set<String> = []
                     for _ in 0..<40 {
                         var request = HTTPClientRequest("GET", link)
+                        // One reader stays at one node.
+                        request.fields = [HeaderField(name: "User-Agent", value: "\(UUID())")]
                         // Smaller parts are never redirected.
                         (request.authority, request.range) = (authority.path, 0..<100_000)
                         let answer = try await client.send(request)

@@ -20,6 +20,17 @@ struct LineGaugeTests {
         #expect(gauge.speed == .measured(.megabits(100)) && gauge.isInDoubt && gauge.heldReadersBackAt == nil)
     }
 
+    @Test func `what paused players have yet to get is no backlog`() {
+        var (line, fast) = (
+            LineTransfers(), LineTransfers.Transfer(of: FileID(.zero), size: .megabytes(12), for: .reader, isOwn: false)
+        )
+        for _ in 0..<16 { line.begin(fast) }
+        line.beginInterval()
+        for rest: Int64 in [5, 2] { line.advance(&fast, leaving: .megabytes(rest)) }
+        let reading = line.reading(rate: .megabits(100), connections: LineLoad(downloads: 1, backlog: .megabytes(1)))
+        #expect(reading.load == LineLoad(downloads: 1, backlog: .megabytes(3)))
+    }
+
     @Test func `fast transfers raise the speed`() {
         #expect(gauge(.measured(.megabits(100)), carrying: 110).speed == .measured(.megabits(110)))
         #expect(gauge(.unknown, carrying: 900).speed == .atLeast(.megabits(900)))

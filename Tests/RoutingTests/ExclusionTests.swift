@@ -47,7 +47,6 @@ struct ExclusionTests {
             decision(Table.node(2, nil, remaining: .megabytes(9)))
                 == nobody(.exhausted, .cannotAfford(remaining: .megabytes(9))))
         #expect(decision(Table.node(2, nil), tried: [2]) == nobody(.unreachable, .alreadyTried))
-        #expect(decision(Table.node(2, nil, families: .v6)) == nobody(.unreachable, .wrongFamily))
         #expect(decision(Table.node(2, nil), tried: [5, 0]) == nobody(.redirectedEnough, .redirectedEnough))
     }
 

@@ -102,7 +102,7 @@ private func complaint(
             "networkName": "all.Friends.example.", "tlsCertificate": "/tls/a.pem",
             "tlsKey": "/tls/a.key", "tlsAuthority": "/tls/ours.pem",
             "accessLog": "/var/log/access.log", "periodStarts": "fri", "counts": "In + Out", "accrues": "yes",
-            "interface": "eth0", "notify": "logger -t 'a: b'", "torrents": "no",
+            "interface": "eth0", "notify": "logger -t 'a: b'", "torrents": "no", "standardPorts": "yes",
         ]
         #expect(Set(values.keys) == Set(Settings.Key.allCases.filter { !$0.isInFileOnly }.map(\.rawValue)))
         let keyed = try values.map { name, text in (try #require(Settings.Key(rawValue: name)), text) }

@@ -106,6 +106,11 @@ struct AdminRoutes: Sendable {
             }
         }
         accept(AdminAPI.Path.recoveryChecks) { try await node.recovery.check($0) }
+        router.post(RouterPath(AdminAPI.Path.linkChecks)) { _, _ in try await answer(node.reach.checkLinks()) }
+        accept(AdminAPI.Path.standardPorts) { (request: StandardPortsRequest) in
+            try await node.reach.change(request)
+            return request
+        }
         accept(AdminAPI.Path.used) { (request: UsedRequest) in
             try await node.recovery.correct(request)
             return request

@@ -25,12 +25,11 @@ final class RecentRedirects: Sendable {
         /// Hashes differ between processes, so a client cannot choose requests that look like another client's.
         fileprivate let hash: Int
 
-        init(file: FileID, bytes: Range<Int64>, client: IPAddress, userAgent: ArraySlice<UInt8>) {
+        init(file: FileID, bytes: Range<Int64>, by client: KnownReaders.Reader) {
             var hasher = Hasher()
             hasher.combine(file)
             hasher.combine(bytes)
             hasher.combine(client)
-            userAgent.withUnsafeBytes { hasher.combine(bytes: $0) }
             hash = hasher.finalize()
         }
     }

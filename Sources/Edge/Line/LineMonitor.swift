@@ -88,7 +88,7 @@ public struct LineMonitor: Sendable {
     }
 
     private func reading(of delivered: Int64, from first: Look, to last: Look) -> LineReading {
-        let (transfers, seconds, sent) = (line.transfers, (last.at - first.at).inSeconds, line.takeSent())
+        let (transfers, seconds, sent) = (line.endInterval(), (last.at - first.at).inSeconds, line.takeSent())
         guard delivered > 0 || !last.sockets.isEmpty else {
             // What was handed to the kernel may still be in a buffer, so it proves no higher speed.
             let rate = min(BitRate(bytesPerSecond: Double(sent) / seconds), shared.services.routing.ownSpeed.rate)

@@ -23,6 +23,8 @@ public struct LinePorts: Sendable {
     private let own: UInt16
     private let ofWebServer: [UInt16]
     private let isPrivate: Bool
+    /// Further ports on which the node itself listens.
+    public var further: Set<UInt16> = []
 
     /// - Parameters:
     ///   - own: the port on which the node listens.
@@ -38,7 +40,7 @@ public struct LinePorts: Sendable {
     /// Nil if the system does not tell.
     func sockets() -> [SendingSocket]? {
         var sockets: [SendingSocket] = []
-        for port in [own] + ofWebServer {
+        for port in further.union([own] + ofWebServer) {
             guard let listed = Self.list(port) else { return nil }
             sockets += listed.lazy.filter { usesLine(from: port, to: $0.peer) }.map(SendingSocket.init)
         }

@@ -31,6 +31,14 @@ final class SharedLine: Sendable {
 
     var transfers: LineTransfers { running.withLock { $0 } }
 
+    /// The transfers for a reading.
+    func endInterval() -> LineTransfers {
+        running.withLock { transfers in
+            defer { transfers.beginInterval() }
+            return transfers
+        }
+    }
+
     /// Each transfer's part of the limits, in bytes per second; nil if there are none.
     var part: Int? { [rate.part, lent.part].compactMap { $0 }.min() }
 

@@ -58,3 +58,8 @@ public protocol MoveBackend: Sendable {
     /// - Parameter name: `PeerProtocol.moveName` or `arrivalsName`.
     func answer(_ name: String, _ body: [UInt8], signedBy: NodeID) async throws(HTTPError) -> [UInt8]
 }
+
+/// Tries the URLs of members that ask for it.
+public protocol LinkCheckBackend: Sendable {
+    func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer
+}

@@ -12,6 +12,10 @@ struct CurrentRequest {
     var ranges: RangeParts?
     /// How often a request for a web seed has been made to wait.
     var heldTimes = 0
+    /// The member that has sent the reader here, and is told what becomes of it.
+    var sender: ShortID?
+    /// The holder from which the reader has come back, if this download is to show that it is no crawler.
+    var witnessAgainst: ShortID?
     var hasWaitedForMove = false
     /// Whether the response costs nothing.
     var isUnpaid = false

@@ -83,12 +83,13 @@ extension HTTPRequestHead {
             switch RangeRequest(
                 (index == 0 ? [] : Array(unit)) + item.filter { $0 != UInt8(ascii: " ") }, length: length)
             {
-            case .part(let range, _) where !ranges.contains(where: range.overlaps): ranges.append(range)
+            case .part(let range, _): ranges.append(range)
             case .unsatisfiable: continue
-            case .part, .whole: return nil
+            case .whole: return nil
             }
         }
-        return ranges
+        let sorted = ranges.sorted { $0.lowerBound < $1.lowerBound }
+        return zip(sorted, sorted.dropFirst()).contains { $0.overlaps($1) } ? nil : ranges
     }
 
     private func rangeField(for file: FileID, modified: Int64?) -> Range<Int>? {

@@ -7,8 +7,10 @@ import Routing
 struct RangeParts {
     private typealias Part = (delimiter: String, bytes: Range<Int64>)
 
-    /// zsync asks for 20 at once.
-    static let limit = 64
+    /// electron-updater asks for up to 1,000 at once.
+    static let limit = 1024
+    /// Nodes before version 0.5 answer more ranges with the whole file.
+    static let limitOfOlderNodes = 64
 
     let mediaType: String
     /// Of the whole body.
@@ -18,7 +20,7 @@ struct RangeParts {
     private let request: FileRequest
 
     init(_ ranges: [Range<Int64>], of request: FileRequest, type: String) {
-        let boundary = String(UInt64.random(in: 0 ... .max), radix: 36)
+        let boundary = String(UInt64.random(in: 1 << 63 ... .max), radix: 36)
         var parts: [Part] = ranges.map {
             let range = "bytes \($0.lowerBound)-\($0.upperBound - 1)/\(request.file.length.bytes)"
             return ("\r\n--\(boundary)\r\nContent-Type: \(type)\r\nContent-Range: \(range)\r\n\r\n", $0)
@@ -30,6 +32,8 @@ struct RangeParts {
 
     /// Whether a part before the current one has been sent.
     var isUnderWay: Bool { rest.startIndex > 1 }
+
+    var isAtEnd: Bool { rest.isEmpty }
 
     /// Adds the next part's delimiter to `head`. Nil at the end.
     mutating func next(after head: inout ByteBuffer) -> FileRequest? {

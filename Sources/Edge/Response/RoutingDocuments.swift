@@ -152,7 +152,6 @@ extension Exclusion.Reason {
         case .unreached: "is not reached at its address"
         case .cannotAfford(let remaining): "cannot afford it with \(remaining) left"
         case .alreadyTried: "was tried before"
-        case .wrongFamily: "cannot be reached over the client's kind of address"
         case .withoutHTTPS: "has no valid certificate for HTTPS"
         case .redirectedEnough: "the client was redirected often enough"
         }

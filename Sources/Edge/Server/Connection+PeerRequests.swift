@@ -173,7 +173,7 @@ extension Connection {
                 || [
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
-                    PeerProtocol.applicationName, PeerProtocol.supportName,
+                    PeerProtocol.applicationName, PeerProtocol.supportName, PeerProtocol.linkCheckName,
                 ].contains(
                     body.name)
             var traffic: TrafficClass = isOptional ? .answers : .overlay
@@ -193,6 +193,9 @@ extension Connection {
                 if body.isBeyondAllowance { $0.write(field: "Potluck-Exhausted: ", "1") }
                 if body.name == PeerRequest.proof, let url = connection.services.secureURL() {
                     $0.write(field: "Potluck-Secure-URL: ", url.utf8)
+                }
+                if body.name == PeerRequest.proof, case let urls = connection.services.furtherURLs(), !urls.isEmpty {
+                    $0.write(field: "Potluck-Further-URLs: ", urls.joined(separator: " ").utf8)
                 }
                 if response.status == .unavailable {
                     $0.write(field: "Retry-After: ", decimal: Duration.busyPause.secondsRoundedUp)
@@ -243,6 +246,12 @@ extension Connection {
         {
             try checkMembership(of: signer, services)
             return PeerResponse(status: .ok, body: await source.status(of: torrent).wireBytes)
+        }
+        if body.name == PeerProtocol.linkCheckName, let checks = services.linkChecks,
+            let check = try? LinkCheck(wireBytes: bytes)
+        {
+            try checkMembership(of: signer, services)
+            return PeerResponse(status: .ok, body: try await checks.perform(check, for: signer).wireBytes)
         }
         if body.name == PeerProtocol.bucketsName, let buckets = services.buckets {
             try checkMembership(of: signer, services)

@@ -16,43 +16,13 @@ extension Connection {
         if request.isForWebSeed || isSentAtPath(request) || current.home != nil {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
-        let (response, query, back) = route(request)
-        guard response == .serve else { return respond(response, to: request, query, back: back) }
+        let (response, query, notes) = route(request)
+        guard response == .serve else { return respond(response, to: request, query, notes) }
         do throws(SendFailure) {
             try send(request)
         } catch {
             serveElsewhere(request, because: error)
         }
-    }
-
-    /// Chooses the node that serves the reader.
-    func route(_ request: FileRequest, isOnlyForRedirect: Bool = false) -> (ClientAction, RoutingQuery, WayBack?) {
-        let now = services.now()
-        var query = query(for: request)
-        query.hasWaited = request.isResolved
-        query.isOnlyForRedirect = isOnlyForRedirect
-        // If another node has redirected the client here, the `via` parameter lists the nodes already tried. So
-        // `recentRedirects` is consulted only for clients without such a list.
-        let reader =
-            query.tried.isEmpty
-            ? RecentRedirects.Reader(
-                file: request.file.id, bytes: request.bytes, client: request.client,
-                userAgent: head.only("user-agent").map { head.bytes[$0] } ?? []) : nil
-        if let reader { query.avoided = shared.recentRedirects.avoided(by: reader, at: now) }
-        let decision =
-            head.method == .head
-            ? services.routing.explain(query, at: now)
-            : services.routing.decide(query, at: now, replacing: &lastDecision)
-        let unchecked = decision.holdersToCheck(for: query, at: now)
-        if !unchecked.isEmpty { services.backend.redirecting(to: unchecked, ByteCount(request.bytes.count)) }
-        let response = decision.response(to: query, at: now)
-        if case .redirect(let node) = response, let reader, head.method == .get {
-            shared.recentRedirects.redirected(reader, to: node.id.short, at: now)
-        }
-        if decision.isShortageHidden, head.method == .get {
-            services.routing.traffic.turnedAway(from: request.file.id)
-        }
-        return (response, query, decision.wayBack)
     }
 
     /// Chooses another holder, because this node cannot send the file after all.
@@ -72,12 +42,9 @@ extension Connection {
         guard !isBoundToPath(request) || current.path?.mayLeavePath == true else {
             return refuseAtPath(request, because: failure)
         }
-        var query = query(for: request)
-        query.ownRemaining = .zero
-        let choice = services.routing.decide(query, at: services.now()).choice
-        let response = ClientAction(choice, hasWaited: request.isResolved)
+        let (response, query, notes) = route(request, isElsewhere: true)
         switch (response, failure) {
-        case (.redirect, _), (_, .unaffordable): respond(response, to: request, query)
+        case (.redirect, _), (_, .unaffordable): respond(response, to: request, query, notes)
         case (_, .unreadable): refuseUnreadable()
         case (_, .overQuota(let reason, let pause, let sentence)):
             shared.count(reason)
@@ -85,40 +52,14 @@ extension Connection {
         }
     }
 
-    func query(for request: FileRequest) -> RoutingQuery {
-        var tried = head.queryValue("via").map { token in
-            services.via().tried(in: head.text(token), for: request.file.id, at: services.wallTime())
-        }
-        if tried?.isEmpty ?? true, head.queryValue("direct") != nil { tried = [services.own.short] }
-        var query = RoutingQuery(
-            file: request.file.id, bytes: request.bytes, client: place(of: request.client),
-            family: AddressFamilies(request.client), isSecure: isSecure, tried: tried ?? [],
-            ownRemaining: services.allowance.remaining, network: request.client.network)
-        query.isPlayer =
-            head.only("sec-fetch-dest").map { head.matches($0, "video") || head.matches($0, "audio") } ?? false
-        // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
-        if !query.tried.isEmpty, request.bytes.lowerBound == 0, let back = head.queryValue("back") {
-            query.wayBack = WayBack(head.text(back))
-        }
-        return query
-    }
-
-    func place(of client: IPAddress) -> Place? {
-        guard client == peer else { return services.place(client) }
-        if let peerPlace { return peerPlace }
-        let place = services.place(client)
-        peerPlace = .some(place)
-        return place
-    }
-
     private func respond(
-        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, back: WayBack? = nil
+        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: RedirectNotes
     ) {
         switch response {
         case .redirect(let node):
             redirect(
                 request, to: node, after: query.tried, by: linkAccount,
-                since: current.path?.modified ?? head.namedSince, back: back)
+                since: current.path?.modified ?? head.namedSince, notes)
         case .wait: wait(for: request.link)
         case .notFound where mayWaitForMove, .retry where mayWaitForMove: waitForMove(request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
@@ -149,6 +90,12 @@ extension Connection {
             askToRetry(
                 after: min(untilServed, untilPeriodEnds),
                 "The nodes that have this file are busy with other readers; try again in a moment.")
+        } else if services.routing.noteRefusal(ifForLackOfHTTPS: query, at: services.now()) {
+            let pause = min(.seconds(3600), untilPeriodEnds)
+            askToRetry(
+                after: pause,
+                "The nodes that could still send this file have no certificate for https; tell its publisher, or try again in \(Self.text(pause))."
+            )
         } else {
             let untilRenewed = services.untilAffordable(ByteCount(request.bytes.count))
             let pause = max(.seconds(1), min(untilRenewed, services.routing.untilLent(query) ?? untilRenewed))
@@ -185,9 +132,9 @@ extension Connection {
 
     func redirect(
         _ request: FileRequest, to node: RoutingNode, after tried: [ShortID], by account: String?, since: Int64?,
-        back: WayBack?
+        _ notes: RedirectNotes
     ) {
-        if head.method == .get,
+        if head.method == .get, node.id != services.own,
             let budget = budgetID(of: request.file, name: request.link.name, account: account)
         {
             services.budgets?.redirected(Int64(request.bytes.count), of: budget, to: node.id)
@@ -196,7 +143,7 @@ extension Connection {
             for: request.file.id, tried: tried, then: node.id.short, at: services.wallTime())
         respond(.found, contentType: "text/plain; charset=utf-8", body: Self.redirectText) { buffer in
             buffer.writeStaticString("Location: ")
-            var url = node.url
+            var url = node.id == services.own ? "" : node.url
             url.withUTF8 { buffer.write(url: $0) }
             // Keep the name in the link, if it has one: the other node sends the file under this name.
             let link = request.link
@@ -206,7 +153,11 @@ extension Connection {
             if let account { buffer.write(url: "&by=\(account)".utf8) }
             if head.queryValue("part") != nil { buffer.writeStaticString("&part") }
             if let since { buffer.write(url: "&since=\(since)".utf8) }
-            if let back {
+            if notes.isCounted {
+                buffer.writeStaticString("&from=")
+                buffer.write(hexadecimal: services.own.short.word)
+            }
+            if let back = notes.back {
                 buffer.writeStaticString("&back=")
                 buffer.write(decimal: Int64(back.milliseconds))
                 buffer.writeStaticString(".")
@@ -278,16 +229,6 @@ extension HTTPError {
             }
         self.init(status, "\(reason)")
         goneReason = reason
-    }
-}
-
-extension IPAddress {
-    /// The prefix that routing uses to tell networks apart.
-    fileprivate var network: UInt64 {
-        switch sitePrefix.first {
-        case .v4(let word): UInt64(word)
-        case .v6(let high, _): high
-        }
     }
 }
 

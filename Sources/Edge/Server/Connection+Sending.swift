@@ -187,9 +187,13 @@ extension Connection {
         }
         var delimiter = ByteBuffer()
         if let next = current.ranges?.next(after: &delimiter) {
-            phase = .idle
-            if (try? send(next, .partialContent, after: delimiter)) == nil { close() }
-            return
+            // Parts that the socket takes at once would otherwise fill the stack.
+            phase = .asking
+            return loop.assumeIsolated().execute { [self, delimiter] in
+                guard case .asking = phase else { return }
+                phase = .idle
+                if (try? send(next, .partialContent, after: delimiter)) == nil { close() }
+            }
         }
         finishResponse()
         advance()

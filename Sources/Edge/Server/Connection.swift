@@ -47,6 +47,8 @@ final class Connection: ChannelDuplexHandler {
     // Memory that one request after the other uses.
     var decodedPath: [UInt8] = []
     var lastDecision: Decision?
+    /// The bytes of files that readers have got over this connection.
+    var carried = ByteCount.zero
     /// Response bytes that are already charged to the allowance ("paid"), but not yet handed to the channel.
     var outgoing = ByteBuffer()
     var date = HTTPDate()

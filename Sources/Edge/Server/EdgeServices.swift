@@ -9,6 +9,7 @@ public import Transport
 /// change at a time, so the event loops hardly wait for it.
 public final class RoutingTable: Sendable {
     private let router: Mutex<Router>
+    private let refusalForHTTPS = Mutex<(holders: [NodeID], at: Instant)?>(nil)
     /// Counts the bytes sent to readers. The count determines how many copies a file needs.
     public let traffic = FileDemandCounter()
 
@@ -79,6 +80,21 @@ public final class RoutingTable: Sendable {
 
     /// See `Router.takeUse`.
     public func takeUse(ofSupporter node: NodeID) -> SupporterUse? { router.withLock { $0.takeUse(ofSupporter: node) } }
+
+    func note(_ event: ReaderNews.Event, with member: ShortID) { router.withLock { $0.note(event, with: member) } }
+
+    /// See `Router.gaps`.
+    public var gaps: [NodeID: [ReaderGap]] { router.withLock { $0.gaps } }
+
+    /// The holders that could have served the last refused reader if they had a certificate.
+    public var lastRefusalForHTTPS: (holders: [NodeID], at: Instant)? { refusalForHTTPS.withLock(\.self) }
+
+    /// Returns whether that is why the reader is refused.
+    func noteRefusal(ifForLackOfHTTPS query: RoutingQuery, at now: Instant) -> Bool {
+        let holders = explain(query, at: now).exclusions.filter { $0.reason == .withoutHTTPS }.map(\.node)
+        if !holders.isEmpty { refusalForHTTPS.withLock { $0 = (holders, now) } }
+        return !holders.isEmpty
+    }
 
     public var ownLine: LineReport? { router.withLock { $0.ownLine } }
 
@@ -152,6 +168,7 @@ public struct EdgeServices: Sendable {
     public var support: (any SupportBackend)?
     public var moves: (any MoveBackend)?
     public var indexes: (any IndexBackend)?
+    public var linkChecks: (any LinkCheckBackend)?
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?
     public var budgets: FileBudgets?
@@ -174,6 +191,8 @@ public struct EdgeServices: Sendable {
     public var isBehindHTTPS: @Sendable () -> Bool = { false }
     /// The URL at which this node answers over HTTPS; nil if there is none.
     public var secureURL: @Sendable () -> String? = { nil }
+    /// Its URLs with other ports or address families.
+    public var furtherURLs: @Sendable () -> [String] = { [] }
     /// Called on the event loop with a line for each response to a reader; nil if there is no access log.
     public var accessLog: (@Sendable ([UInt8]) -> Void)?
     /// Called for every response, on the event loop.

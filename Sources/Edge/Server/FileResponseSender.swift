@@ -407,6 +407,7 @@ final class FileResponseSender {
         countTraffic(atLeast: 1)
         reservation.giveBack(sent: bodyOnWire, shared)
         countSent(bodyOnWire, isComplete ? timer?.speed(taken: written - untaken, at: connection.services.now()) : nil)
+        connection.noteEnd(of: request, sent: bodyOnWire, isComplete: isComplete)
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)
         if budget.sent > 0 { connection.logAccess(status, body: bodyOnWire) }
         if isLoading {

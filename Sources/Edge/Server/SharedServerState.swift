@@ -20,6 +20,7 @@ final class SharedServerState: Sendable {
     let downloads: ConcurrencyLimiter<AddressRange>
     let negativeCache = NegativeCache()
     let recentRedirects = RecentRedirects()
+    let knownReaders = KnownReaders()
     let quotas = ClientQuotas()
     let answerQuotas = AnswerQuotas()
     let line: SharedLine

@@ -18,12 +18,12 @@ extension Connection {
         let request = FileRequest(
             file: file, range: head.rangeRequest(for: file.id, length: file.length.bytes), client: client,
             link: RequestedLink(file.id, name: Array(named.name.utf8)), isResolved: hasWaited)
-        let (action, _, back) = route(request, isOnlyForRedirect: true)
+        let (action, _, notes) = route(request, isOnlyForRedirect: true)
         switch action {
         case .redirect(let node):
             redirect(
                 request, to: node, after: [], by: named.account, since: named.since(ifPostedAt: file.postedAt),
-                back: back)
+                notes)
         case .wait:
             ask { [backend = services.backend] in
                 await backend.resolve(file.id)

@@ -229,6 +229,9 @@ public struct MembershipProtocol: Sendable {
     /// Another member, or this node itself.
     public subscript(id: NodeID) -> Member? { id == own.id ? own : table.index(of: id).map { table.members[$0] } }
 
+    /// Nil for this node itself.
+    public func member(_ id: ShortID) -> Member? { table.index(of: id).map { table.members[$0] } }
+
     /// The whole table, including this node, all cards first. It is sent to new members.
     public var news: [MemberNews] {
         let all = ([own.id.short] + table.members.ids).map { table.news(of: $0).map(\.value) }

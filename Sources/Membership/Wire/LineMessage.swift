@@ -13,6 +13,10 @@ public struct LineMessage: Hashable, Sendable {
         case sampled(LineSample)
         /// Tells a tracker that the lines of a file's holders are full.
         case crowded(FileID)
+        /// All readers that the receiver has sent since the sender's start. Nodes before version 0.5 drop this and the next.
+        case readers(ReaderCounts)
+        /// Asks for those, and says whether the sender keeps its readers away.
+        case readersWanted(areFailing: Bool)
     }
 
     public var subject: Subject
@@ -35,6 +39,10 @@ extension LineMessage: WireCodable {
         case .crowded(let file):
             writer.write(5 as UInt8)
             writer.write(file)
+        case .readers(let counts): writer.write(kind: 6, counts)
+        case .readersWanted(let areFailing):
+            writer.write(7 as UInt8)
+            writer.write(areFailing)
         }
         writer.write(report)
     }
@@ -46,6 +54,8 @@ extension LineMessage: WireCodable {
         case 3: subject = .sampleWanted
         case 4: subject = .sampled(try reader.value())
         case 5: subject = .crowded(try reader.fileID())
+        case 6: subject = .readers(try reader.value())
+        case 7: subject = .readersWanted(areFailing: try reader.bool())
         default: throw .malformed("a message about lines of an unknown kind")
         }
         report = try reader.value()

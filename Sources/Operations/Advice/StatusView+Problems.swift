@@ -44,9 +44,10 @@ extension StatusView {
                 "move", move?.obstacle.map(addingOption), end: "This node is in one network with its members again."),
             Problem("readersHeldBack", line?.warning, end: "This node's speed no longer holds readers back."),
         ]
+        let ofPartners = (support?.problems(option: option) ?? []) + (reach?.problems(option: option) ?? [])
         return alerts + [Problem("ban", banned, end: "This node is no longer excluded.")].compactMap(\.self)
             + SilentMemberAdvice(status: self, option: option).problems + others.compactMap(\.self)
-            + applications(option) + (support?.problems(option: option) ?? [])
+            + applications(option) + ofPartners
     }
 
     /// Each of the first requests is a problem of its own, so that `notify` tells of it, but a flood sends few messages.

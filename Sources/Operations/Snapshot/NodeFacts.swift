@@ -1,6 +1,7 @@
 public import Allowance
 public import Catalogue
 public import Primitives
+public import Routing
 
 /// Facts about a running node that are not part of the overlay's state.
 public struct NodeFacts: Equatable, Sendable {
@@ -77,6 +78,8 @@ public struct NodeFacts: Equatable, Sendable {
     public var applications = ApplicationsView(isOn: false, requests: [])
     public var ownApplication: OwnApplicationView?
     public var support = SupportView()
+    /// See `Router.gaps`.
+    public var gaps: [NodeID: [ReaderGap]] = [:]
     public var move: MoveView?
     public var recovery: RecoveryView?
     /// Nil if the network has no name.

@@ -82,7 +82,7 @@ extension NodeSnapshot {
             spent: isThisNode ? usage.spent.sum.fraction(of: usage.limits.share) : candidate.spent,
             load: Int(candidate.node.load), remaining: candidate.node.remaining,
             speed: SpeedView(candidate.node.line.speed), downloads: candidate.node.line.report.load.downloads,
-            seconds: candidate.seconds)
+            seconds: candidate.seconds, isDoubtful: candidate.reach == .sure ? nil : true)
     }
 }
 
@@ -115,7 +115,6 @@ extension Exclusion.Reason {
         case .unreached: "cannot be reached at its URL"
         case .cannotAfford(let remaining): "has only \(remaining) left to send for now"
         case .alreadyTried: "was already tried for this download"
-        case .wrongFamily: "cannot be reached over the downloader's version of IP"
         case .withoutHTTPS: "has no valid certificate for https"
         case .redirectedEnough: "would be a third redirect"
         }

@@ -34,7 +34,7 @@ public struct NodeSnapshot: Sendable {
             store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names,
             needsDeputy: needsDeputy ? true : nil,
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
-            support: facts.support == SupportView() ? nil : facts.support)
+            support: facts.support == SupportView() ? nil : facts.support, reach: reach)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer
@@ -137,7 +137,8 @@ public struct NodeSnapshot: Sendable {
             roomForOthers: isThisNode ? roomForOthers : status?.freeDisk.byteCount, silentSince: silentSince(member),
             leadsElsewhere: silenceOverHTTP(member)?.leadsElsewhere == true ? true : nil,
             invitedBy: card.certificate.map { name(of: $0.issuer) }, ban: ban(of: card.nodeID),
-            speed: SpeedView(overlay.speed(of: card.nodeID)))
+            speed: SpeedView(overlay.speed(of: card.nodeID)), cannotServe: gaps(of: card.nodeID),
+            readers: readers(sentTo: card.nodeID))
     }
 
     /// Whether the member answers at its URL; nil if that is not known.

@@ -103,6 +103,10 @@ public struct Alert: Codable, Hashable, Sendable {
         case exposedPassword
         /// A supporter has files of this node that are missing here.
         case onlyAtSupporter
+        /// Some readers cannot use this node's links.
+        case links
+        /// Readers are refused although members without a certificate have allowance left.
+        case membersWithoutHTTPS
     }
 
     public var kind: Kind
@@ -169,6 +173,8 @@ extension Alert.Kind {
         case .onlyAtSupporter: "No supporter has a file that is missing here."
         case .outdated: "This node's records are the newest."
         case .indexes: "This node's records and names can be copied again."
+        case .links: "All links of this node work again."
+        case .membersWithoutHTTPS: "No readers were refused for lack of a certificate lately."
         case .sources: "All sources can be read again."
         case .bucket: "All buckets work again."
         case .notify: "Notifications no longer fail."

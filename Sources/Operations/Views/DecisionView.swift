@@ -64,6 +64,8 @@ public struct CandidateView: Codable, Equatable, Sendable {
     public var downloads: Int?
     /// The time that a reader with a fast line is expected to need for the file.
     public var seconds: Double?
+    /// True if this reader may not reach the node.
+    public var isDoubtful: Bool?
 }
 
 /// A holder that cannot serve the file, and the reason.

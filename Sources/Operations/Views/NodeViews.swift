@@ -1,4 +1,5 @@
 public import Primitives
+public import Routing
 
 /// `GET /v1/status`: an overview of this node.
 public struct StatusView: Codable, Equatable, Sendable {
@@ -71,6 +72,7 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var move: MoveView?
     /// Nil unless this node has supporters, wants some, or is one.
     public var support: SupportView?
+    public var reach: ReachView?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.
@@ -232,6 +234,9 @@ public struct PeerView: Codable, Equatable, Sendable {
     public var ban: BanView?
     /// Nil if it is unknown.
     public var speed: SpeedView?
+    /// For a member, only those readers whom this node's own links serve.
+    public var cannotServe: [ReaderGap]?
+    public var readers: SentReadersView?
 
     public enum Condition: String, Codable, Sendable, CaseIterable {
         case alive, suspect, dead, left

@@ -44,6 +44,15 @@ public struct LineGauge: Sendable {
         LineReport(speed: speed, used: reading.rate, load: reading.load, ownLoad: reading.ownLoad)
     }
 
+    /// For a member, which takes it as fresh: without what has been sent since the last reading.
+    func report(at now: Instant) -> LineReport {
+        let sent = ByteCount(Int64(reading.rate.bytesPerSecond * min(now - readAt, LineReading.interval).inSeconds))
+        var report = report
+        report.load.backlog = max(.zero, report.load.backlog - sent)
+        report.ownLoad.backlog = min(report.ownLoad.backlog, report.load.backlog)
+        return report
+    }
+
     var known: KnownLine {
         var known = KnownLine(report, at: readAt)
         if trialReadings > 0, bound ?? .fastest > found.rate * 1.5 { known.doubt = .mayBeFaster }

@@ -18,7 +18,9 @@ struct Lines: Sendable {
     var share = ByteCount.zero
     /// What the overlay has yet to do.
     var actions: [Action] = []
-    private var members: [NodeID: MemberLine] = [:]
+    var members: [NodeID: MemberLine] = [:]
+    /// At most one for each member.
+    var readerDeadlines: [(member: NodeID, due: Instant)] = []
     /// The fastest sample that this node has received.
     private var received: BitRate
     private var messages = TokenBucket()
@@ -63,7 +65,8 @@ struct Lines: Sendable {
         return stored
     }
 
-    var nextDeadline: Instant? { sampling == nil ? waiting.first?.due : nil }
+    var nextDeadline: Instant? { readerDeadlines.reduce(nextSample) { min($0 ?? $1.due, $1.due) } }
+    private var nextSample: Instant? { sampling == nil ? waiting.first?.due : nil }
 
     func known(_ member: NodeID) -> KnownLine {
         guard let line = members[member] else { return .unknown }
@@ -84,7 +87,7 @@ struct Lines: Sendable {
     /// Makes sure that something is known about a holder's line, before readers come.
     mutating func meet(_ member: Member, at now: Instant) {
         guard let line = members[member.id], !line.isKnown, line.isSampleDue(at: now) else { return }
-        enqueueSample(of: member, isOnlyIfUnknown: true, at: now)
+        enqueueSample(of: member.id, share: member.sampledShare, isOnlyIfUnknown: true, at: now)
     }
 
     /// Keeps the knowledge about a holder of a file that is being read fresh.
@@ -100,18 +103,23 @@ struct Lines: Sendable {
             member.id, age: holder.isChosen ? Self.chosenAge : holder.downloads > 0 ? Self.busyAge : Self.idleAge,
             at: now)
         meet(member, at: now)
+        if members[member.id]?.sent.standing == .failing {
+            return changeReaders(of: member.id, at: now) {
+                $0.sent.retry(canSample: $0.file != nil && SampleRequest.size(forShare: $0.share) != nil, at: now)
+            }
+        }
         // In a crowd, a sample would say little and cost the readers time.
         guard holder.downloads <= 1, gauge.report.load.downloads <= 1, let line = members[member.id], line.isKnown,
             line.isSampleDue(at: now),
             !isQueued(member.id), let rate = Self.sampleRate(share: member.card.value.monthlyShare, among: count),
             members[member.id]?.ownSamples.spend(rate, at: now) == true
         else { return }
-        enqueueSample(of: member, isOnlyIfUnknown: false, at: now)
+        enqueueSample(of: member.id, share: member.sampledShare, isOnlyIfUnknown: false, at: now)
     }
 
     mutating func ask(_ member: NodeID, age: Duration = idleAge, at now: Instant) {
         // Once half of the budget is spent, the rest has to last.
-        let age = messages.isLow(messageRate, at: now) ? age * 10 : age
+        let age = areMessagesLow(at: now) ? age * 10 : age
         guard admit(member), members[member]?.needsQuestion(age: age, at: now) == true else { return }
         members[member]?.noteQuestion(at: now)
         send(.question, to: member, at: now)
@@ -128,12 +136,20 @@ struct Lines: Sendable {
         switch message.subject {
         case .answer, .crowded: break
         case .question: send(.answer, to: member.id, at: now)
+        case .readers(let counts):
+            changeReaders(of: member.id, at: now) { line in
+                line.sent.take(counts)
+                return nil
+            }
+        case .readersWanted(let areFailing):
+            members[member.id]?.received.failingAt = areFailing ? now : nil
+            reportReaders(to: member.id, at: now)
         case .sampleWanted:
             // Receiving can cost allowance too, so this node's own share limits what a member can ask for.
             guard let rate = Self.sampleRate(share: share, among: 2),
                 members[member.id]?.wantedSamples.spend(rate, at: now) == true
             else { break }
-            enqueueSample(of: member, isOnlyIfUnknown: false, at: now)
+            enqueueSample(of: member.id, share: member.sampledShare, isOnlyIfUnknown: false, at: now)
         case .sampled(let sample):
             let before = gauge.found
             let wasWanted = wanted.map { $0.member == member.id && now - $0.at < .seconds(60) } ?? false
@@ -154,15 +170,17 @@ struct Lines: Sendable {
     /// Messages about lines may take an eighth of the allowance for messages between nodes. Beyond that, they are dropped.
     mutating func send(_ subject: LineMessage.Subject, to member: NodeID, at now: Instant) {
         guard messages.spend(messageRate, at: now) else { return }
-        actions.append(.send(LineMessage(subject, report: gauge.report), to: member))
+        actions.append(.send(LineMessage(subject, report: gauge.report(at: now)), to: member))
     }
+
+    func areMessagesLow(at now: Instant) -> Bool { messages.isLow(messageRate, at: now) }
 
     private var messageRate: TokenRate {
         TokenRate(
             monthly: min(AllowanceLimits(share: share).guaranteed(.overlay).bytes / 8 / Self.messageBytes, 1 << 30))
     }
 
-    private mutating func admit(_ member: NodeID) -> Bool {
+    mutating func admit(_ member: NodeID) -> Bool {
         if members.index(forKey: member) != nil { return true }
         guard members.count < Self.memberLimit else { return false }
         members[member] = MemberLine()
@@ -196,7 +214,7 @@ struct Lines: Sendable {
 
     /// Begins the next sample, if one is due.
     mutating func continueSampling(at now: Instant) {
-        while let due = nextDeadline, due <= now {
+        while let due = nextSample, due <= now {
             let next = waiting.removeFirst()
             guard let line = members[next.member], let file = line.file, !next.isOnlyIfUnknown || !line.isKnown else {
                 continue
@@ -213,8 +231,12 @@ struct Lines: Sendable {
 
     mutating func endSample(_ timing: SampleTiming, roundTrip: Duration?, at now: Instant) {
         guard let (request, rivals) = sampling.take(), let line = members[request.holder] else { return }
-        let speed = timing.speed(roundTrip: roundTrip)
+        let speed = timing.outcome == .broken ? nil : timing.speed(roundTrip: roundTrip)
         members[request.holder]?.noteSample(speed, beside: max(rivals, line.rivals(at: now)), at: now)
+        // The member may no longer have the file.
+        if speed == nil, timing.outcome != .broken { members[request.holder]?.file = nil }
+        if speed != nil { members[request.holder]?.path = timing.slowPath(roundTrip: roundTrip) }
+        changeReaders(of: request.holder, at: now) { $0.sent.take(timing.outcome, at: now) }
         actions.append(.changed(request.holder))
         guard let speed else { return }
         // A line receives at least as fast as it sends.
@@ -224,23 +246,24 @@ struct Lines: Sendable {
         send(.sampled(LineSample(rate: speed.rate, limit: limit)), to: request.holder, at: now)
     }
 
-    private func isQueued(_ member: NodeID) -> Bool {
+    func isQueued(_ member: NodeID) -> Bool {
         sampledMember == member || waiting.contains { $0.member == member }
     }
 
-    private mutating func enqueueSample(of member: Member, isOnlyIfUnknown: Bool, at now: Instant) {
-        guard waiting.count < Self.waitingLimit, !isQueued(member.id), members[member.id]?.file != nil,
-            let size = SampleRequest.size(forShare: min(member.card.value.share, member.card.value.monthlyShare))
+    mutating func enqueueSample(of member: NodeID, share: ByteCount, isOnlyIfUnknown: Bool, at now: Instant) {
+        guard waiting.count < Self.waitingLimit, !isQueued(member), members[member]?.file != nil,
+            let size = SampleRequest.size(forShare: share)
         else { return }
-        ask(member.id, age: Self.chosenAge, at: now)
-        let isFresh = members[member.id]?.reportedAt.map { now - $0 < Self.chosenAge } ?? false
-        waiting.append((member.id, size, isOnlyIfUnknown, isFresh ? now : now + Self.answerWait))
-        actions.append(.changed(member.id))
+        members[member]?.share = share
+        ask(member, age: Self.chosenAge, at: now)
+        let isFresh = members[member]?.reportedAt.map { now - $0 < Self.chosenAge } ?? false
+        waiting.append((member, size, isOnlyIfUnknown, isFresh ? now : now + Self.answerWait))
+        actions.append(.changed(member))
     }
 
     /// How often each of `count` nodes may have a line sampled, so that all together take 0.3 % of this share. Nil if
     /// that is less than once a month.
-    private static func sampleRate(share: ByteCount, among count: Int) -> TokenRate? {
+    static func sampleRate(share: ByteCount, among count: Int) -> TokenRate? {
         guard let size = SampleRequest.size(forShare: share) else { return nil }
         let monthly = Int(min(share.bytes / 333 / size.bytes, 1 << 20)) / max(1, count)
         return monthly > 0 ? TokenRate(burst: min(8, (monthly + 1) / 2), every: .month / monthly) : nil

@@ -15,6 +15,13 @@ struct MemberLine: Sendable {
     /// Limit the samples that this node takes on its own accord, and those that the member asks for.
     var ownSamples = TokenBucket()
     var wantedSamples = TokenBucket()
+    /// Limits those that missing readers cause.
+    var trials = TokenBucket()
+    /// See `Member.sampledShare`.
+    var share = ByteCount.zero
+    var path: SlowPath?
+    var sent = SentReaders()
+    var received = ReceivedReaders()
 
     private var askedAt: Instant?
     private var unanswered = 0
@@ -32,11 +39,13 @@ struct MemberLine: Sendable {
     }
 
     var known: KnownLine {
-        KnownLine(
+        var known = KnownLine(
             report ?? LineReport(speed: sampled ?? .unknown), at: reportedAt ?? .zero,
             sampled: sampled?.isMeasured == true ? sampled?.expected : nil,
             // A single outage says nothing about the next.
             outagesPerDay: max(0, outages.count - 1))
+        (known.path, known.standing) = (path, sent.standing)
+        return known
     }
 
     /// Whether anybody is known to have measured the line, or it has proven not to be slow.
@@ -78,9 +87,6 @@ struct MemberLine: Sendable {
                 speed.rate = min(max(speed.rate, believed), speed.rate * Double(min(rivals, 64) + 1))
             }
             sampled = speed
-        } else {
-            // The member may no longer have it.
-            file = nil
         }
         samplePause.note(from: before ?? .unknown, to: sampled ?? .unknown)
     }
@@ -88,6 +94,7 @@ struct MemberLine: Sendable {
     mutating func noteOutage(at now: Instant) {
         fadeOutages(at: now)
         outages.count += 1
+        sent.noteOutage()
     }
 
     /// Outages fade within about a day, so that their count is the daily rate.

@@ -23,6 +23,13 @@ extension OverlayNode {
         node == membership.own.id ? lines.gauge.speed : lines.known(node).speed
     }
 
+    public func readers(sentTo member: NodeID) -> SentReaders? { lines.members[member]?.sent }
+
+    /// The members that have said in the last half hour that their readers fail at this node.
+    public func membersWithFailingReaders(at now: Instant) -> [NodeID] {
+        lines.members.filter { $0.value.received.failingAt.map { now - $0 < .seconds(1800) } == true }.keys.sorted()
+    }
+
     func knownLine(of node: NodeID) -> KnownLine {
         node == membership.own.id ? lines.gauge.known : lines.known(node)
     }
@@ -41,6 +48,11 @@ extension OverlayNode {
                 guard let member = membership[holder.id], Self.mayServe(member) else { continue }
                 if let route = catalogue.route(of: holder.file) { noteFile(of: route, at: holder.id) }
                 lines.follow(holder, member, among: membership.memberCount, at: now)
+            }
+            for news in demand.readers {
+                if let member = membership.member(news.member), member.isPresent {
+                    lines.take(news, of: member, at: now)
+                }
             }
             askForSampleIfNeeded(isPassedOver: demand.holders.contains(where: \.isChosen), at: now)
             for file in demand.crowded { reportCrowd(for: file, at: now) }

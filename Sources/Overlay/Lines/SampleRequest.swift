@@ -1,4 +1,5 @@
 public import Primitives
+import Routing
 
 /// A short download from the beginning of a file, by which this node measures a holder's line. Holders of every version
 /// answer it, as they do a request for a copy.
@@ -14,6 +15,8 @@ public struct SampleRequest: Equatable, Sendable {
 
     /// The download is ended after this time, and what has arrived is used.
     public static let timeLimit = Duration.seconds(3)
+    /// If nothing arrives between the two limits, the download has stalled.
+    public static let stallLimit = Duration.seconds(8)
     public static let sizes = ByteCount.kibibytes(256)...ByteCount.mebibytes(2)
 
     /// The size of the samples of a holder with this share; nil if it cannot afford any.
@@ -29,13 +32,24 @@ public struct SampleTiming: Equatable, Sendable {
         let seconds: Double
     }
 
+    public enum Outcome: Sendable {
+        case arrived
+        /// It says nothing of readers: the holder is away, or has declined.
+        case refused
+        /// It has stalled or broken off, or something in front of the holder has answered with an error.
+        case broken
+    }
+
+    public var outcome = Outcome.refused
     private var marks: [Mark] = []
     private var received = 0.0
 
     /// The fewest bytes between two marks, which bounds their number.
-    private static let step = 8_192.0
+    private static let step = 1_400.0
     /// If a quarter of the sample takes fewer seconds than this, busy processors have as much effect as the line.
     private static let shortestQuarter = 0.02
+    /// From a round trip of so many seconds on, a path can be told from a line.
+    private static let longPath = 0.05
 
     public init() {}
 
@@ -52,7 +66,25 @@ public struct SampleTiming: Equatable, Sendable {
     /// because a disk or a lost packet can hold up one of them. While TCP is still starting, none takes longer than a
     /// round trip.
     public func speed(roundTrip: Duration?) -> LineSpeed? {
-        guard marks.count >= 4, let first = marks.first, let last = marks.last else { return nil }
+        limit(roundTrip: roundTrip).map { slowPath(roundTrip: roundTrip) == nil ? $0 : .atLeast($0.rate) }
+    }
+
+    /// Nil unless the path has held the sample back. Behind a full line, bytes arrive without a pause for several round trips.
+    /// If lost packets keep TCP's window small, they arrive in one burst for each round trip.
+    func slowPath(roundTrip: Duration?) -> SlowPath? {
+        guard let speed = limit(roundTrip: roundTrip), speed.isMeasured, let first = marks.first,
+            case let round = min(first.seconds, roundTrip?.inSeconds ?? first.seconds / 2), round >= Self.longPath
+        else { return nil }
+        var flowsSince = first.seconds
+        for (before, mark) in zip(marks, marks.dropFirst()) {
+            if mark.seconds - before.seconds > round / 3 { flowsSince = mark.seconds }
+            if mark.seconds - flowsSince >= 2 * round { return nil }
+        }
+        return SlowPath(rate: speed.rate, roundTrip: .seconds(round))
+    }
+
+    private func limit(roundTrip: Duration?) -> LineSpeed? {
+        guard marks.count >= 4, received >= 24_000, let first = marks.first, let last = marks.last else { return nil }
         let quarter = (last.received - first.received) / 4
         let times = (1...4).map { time(of: first.received + quarter * Double($0)) }
         let median = zip(times, times.dropFirst()).map { $1 - $0 }.sorted()[1]

@@ -9,6 +9,8 @@ struct DownloadEstimate {
     let readerRate: Double
     /// The round trips that TCP needs to reach its full speed.
     private let startRounds: Double
+    /// The same at this node, whose connection may have carried files already.
+    private let startRoundsHere: Double
     /// A player that seeks has just given up a download, which still counts at its holder.
     private let abandoned: Double
 
@@ -22,6 +24,7 @@ struct DownloadEstimate {
     private static let window = 4_194_304.0
     /// A new connection, its TLS handshake, and the request.
     private static let redirectRounds = 3.0
+    private static let usualRoundTrip = 0.03
     /// A download that breaks off counts as one that takes this many times as long (a guess).
     private static let breakWeight = 100.0
 
@@ -29,16 +32,39 @@ struct DownloadEstimate {
         self.size = Double(size.bytes)
         let playing = max(Self.slowestPlayer, Double(length.bytes) / Self.shortestFilm)
         readerRate = query.isPlayer ? min(playing, Self.fastReader) : Self.fastReader
-        startRounds = Double(min(6, Int64.bitWidth - (size.bytes >> 14).leadingZeroBitCount))
+        func rounds(_ size: ByteCount) -> Double {
+            Double(min(6, Int64.bitWidth - (size.bytes >> 14).leadingZeroBitCount))
+        }
+        startRounds = rounds(size)
+        startRoundsHere = query.losesConnection ? 0 : max(0, startRounds - rounds(query.carried))
         abandoned = query.isPlayer && size < length ? 1 : 0
     }
 
     /// The longest time that is about as short as `seconds`. Estimates are no more exact than that.
     static func about(_ seconds: Double) -> Double { seconds * 1.15 + 0.05 }
 
-    /// - Returns: the time until the last byte, and what it would be if the line were idle.
-    func seconds(at holder: borrowing NodeEntry, beside load: LineModel.Load, roundTrip: Double, isHere: Bool)
-        -> (now: Double, idle: Double)
+    /// The parts of the time until the last byte.
+    struct Time: Equatable {
+        var start: Double
+        /// With the downloads that are running, and on an idle line.
+        var sending: Double
+        var sendingIfIdle: Double
+        let outagesPerDay: Double
+
+        private var risk: Double { 1 + breakWeight * min(1, sending * outagesPerDay / 86_400) }
+        var now: Double { start + sending * risk }
+        var idle: Double { start + sendingIfIdle * risk }
+
+        mutating func send(forAtLeast seconds: Double) {
+            (sending, sendingIfIdle) = (max(sending, seconds), max(sendingIfIdle, seconds))
+        }
+    }
+
+    /// What a client loses that has to connect to this node again after a redirect.
+    func reconnecting(roundTrip: Double) -> Double { max(roundTrip, Self.usualRoundTrip) * Self.redirectRounds }
+
+    func time(at holder: borrowing NodeEntry, beside load: LineModel.Load, roundTrip: Double, isHere: Bool)
+        -> Time
     {
         let line = holder.line.speed
         let single = min(line, holder.node.line.sampled?.bytesPerSecond ?? line)
@@ -50,8 +76,8 @@ struct DownloadEstimate {
             let shared = (size + min(load.backlog, rivals * size)) / line
             sending = max(idle, load.rate < line ? min(shared, size / (line - load.rate)) : shared)
         }
-        let start = roundTrip * (startRounds + (isHere ? 0 : Self.redirectRounds))
-        let risk = 1 + Self.breakWeight * min(1, sending * holder.node.line.outagesPerDay / 86_400)
-        return (start + sending * risk, start + idle * risk)
+        return Time(
+            start: roundTrip * (isHere ? startRoundsHere : startRounds + Self.redirectRounds), sending: sending,
+            sendingIfIdle: idle, outagesPerDay: holder.node.line.outagesPerDay)
     }
 }

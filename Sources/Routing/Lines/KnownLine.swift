@@ -11,6 +11,9 @@ public struct KnownLine: Equatable, Sendable {
     /// How often the member has vanished lately.
     public var outagesPerDay: Double
     public var doubt: Doubt?
+    /// Set if the path between the member and this node has held the last sample back.
+    public var path: SlowPath?
+    public var standing = HolderStanding.complete
 
     public enum Doubt: Sendable {
         /// The line may well be faster than `report` says. It wins against lines of the same speed, so that readers find

@@ -15,8 +15,9 @@ public struct LineDemand: Equatable, Sendable {
     public internal(set) var holders: [Holder] = []
     /// The files whose readers keep finding the lines of all holders full.
     public internal(set) var crowded: [FileID] = []
+    public internal(set) var readers: [ReaderNews] = []
 
-    public var isEmpty: Bool { holders.isEmpty && crowded.isEmpty }
+    public var isEmpty: Bool { holders.isEmpty && crowded.isEmpty && readers.isEmpty }
 }
 
 /// Collects the decisions from which a `LineDemand` is made.
@@ -66,6 +67,7 @@ extension Router {
             }
         }
         demand.crowded = recentDecisions.reset()
+        demand.readers = exchange(&readerNews, with: [])
         return demand
     }
 }

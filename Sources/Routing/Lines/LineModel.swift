@@ -66,9 +66,12 @@ struct LineModel: Sendable {
         guard let older, Double(updatedAt.nanoseconds - older.updatedAt.nanoseconds) / 1e9 < Self.memory else { return }
         turnout = older.turnout
         let seconds = max(1, Double(updatedAt.nanoseconds - older.requested.since.nanoseconds) / 1e9)
-        turnout.compare(all, with: older.load(isOwn: false, at: updatedAt), requested: older.requested.bytes / seconds)
+        let expected = older.load(isOwn: false, at: updatedAt)
+        turnout.compare(all, with: expected, requested: older.requested.bytes / seconds)
         if updatedAt.nanoseconds - older.underWay.since.nanoseconds < Self.wayNanoseconds {
-            all += older.underWay.load.scaled(by: min(1, turnout.weight / older.turnout.weight))
+            // Those that the report shows already must not count twice.
+            let unseen = min(1, max(0, expected.backlog - all.backlog) / max(1, older.underWay.load.backlog))
+            all += older.underWay.load.scaled(by: unseen * min(1, turnout.weight / older.turnout.weight))
         }
     }
 

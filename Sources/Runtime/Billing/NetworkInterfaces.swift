@@ -11,6 +11,16 @@ struct NetworkInterfaces {
     ]
     private static let hardwareKinds: Set = ["", "ipoib", "wwan"]
 
+    /// The global IPv6 addresses that are neither temporary, nor deprecated, nor still being tested.
+    var lastingIPv6: [IPAddress] {
+        rows("net/if_inet6").compactMap { row in
+            guard row.count > 4, row[3] == "00", let flags = Int(row[4], radix: 16), flags & 0x69 == 0,
+                let high = UInt64(row[0].prefix(16), radix: 16), let low = UInt64(row[0].dropFirst(16), radix: 16)
+            else { return nil }
+            return .v6(high: high, low: low)
+        }
+    }
+
     /// Differs after each start of the machine.
     var boot: String? { rows("sys/kernel/random/boot_id").first?.first }
 

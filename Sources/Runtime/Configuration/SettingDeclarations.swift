@@ -39,6 +39,11 @@ public struct SettingDeclarations: Sendable {
             + "address of this machine, or [::] for IPv6 too. Behind a web server on this machine, use 127.0.0.1: this "
             + "limits only TCP, and UDP still arrives on every address. Default: [::]:8080.")
 
+    public let standardPorts: Setting<Bool> = Setting(
+        "standardPorts", example: "false", .yesOrNo(.toggle), default: { _ in false }, change: .byReloading,
+        "Whether the node answers on ports 80 and 443 too, which are the only ones that some readers can reach. No web "
+            + "server may use them. Default: false.")
+
     public let url: Setting<String?> = Setting(
         "url", example: "http://potluck.example.org:8080",
         .optional(

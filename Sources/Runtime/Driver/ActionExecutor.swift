@@ -27,7 +27,7 @@ struct ActionExecutor: Sendable {
     let peerRequests: PeerRequestService
     let writeQueue: DurableWriteQueue
     let leaving: LeavingGate
-    let secureURLs: MemberSecureURLs
+    let memberURLs: MemberURLs
     let library: Library
     let alerts: ActiveAlerts
     let logger: Logger
@@ -156,11 +156,11 @@ struct ActionExecutor: Sendable {
 
     private func prove(_ member: NodeID) {
         guard let card = statementVerifier.card(of: member) else { return inbox.post(.proved(member, .untried)) }
-        Task { [client, inbox, routing, secureURLs] in
-            let (outcome, claimed) = await client.proveWithSecureURL(card)
+        Task { [client, inbox, memberURLs] in
+            let (outcome, secure, further) = await client.proveWithURLs(card)
             inbox.post(.proved(member, outcome))
             guard outcome == .answered else { return }
-            routing.apply(.secureURL(member, await secureURLs.checked(claimed, of: card)))
+            await memberURLs.follow(secure: secure, further: further, of: card)
         }
     }
 

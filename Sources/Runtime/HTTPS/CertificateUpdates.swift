@@ -17,7 +17,7 @@ struct CertificateUpdates: Service {
     let settings: Settings
     let card: OwnContactCard
     let certificates: CertificatesInUse
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let networkName: NetworkName?
     let requests: CertificateRequests
     let alerts: ActiveAlerts
@@ -129,7 +129,9 @@ struct CertificateUpdates: Service {
     /// is to be requested.
     private func hosts(for purpose: CertificatesInUse.Purpose) -> [CertificateSubject]? {
         switch purpose {
-        case .ownHost: return settings.tls == nil ? ownHost.map { [$0] } : nil
+        case .ownHost:
+            guard settings.tls == nil, let ownHost else { return nil }
+            return [ownHost] + (secureAddress.findIPv6(settings).map { [.address($0)] } ?? [])
         case .networkName:
             guard let host = networkName?.host else { return nil }
             let operators = settings.tls == nil ? nil : certificates[.ownHost]

@@ -14,13 +14,15 @@ actor ExtraPorts {
     private let server: PublicServer
     private let own: UInt16
     /// The ports that stay open. The others are open only while a certificate authority checks this node.
-    private let kept: Set<UInt16>
+    private var kept: Set<UInt16>
     private var listeners: [UInt16: PublicServer.ExtraListener] = [:]
     /// Why each port could not be opened at the last attempt.
     private var obstacles: [UInt16: Obstacle] = [:]
 
     /// Why neither port can be opened; nil if one can.
     var obstacle: Obstacle? { obstacles[80] == nil ? nil : obstacles[443] }
+
+    func obstacle(at port: UInt16) -> Obstacle? { obstacles[port] }
 
     init(_ server: PublicServer, beside own: UInt16, keeping kept: Set<UInt16>) {
         self.server = server
@@ -36,6 +38,8 @@ actor ExtraPorts {
             obstacles[port] = nil
             return true
         } catch {
+            // Another caller may have opened it meanwhile.
+            if listeners[port]?.isOpen == true { return true }
             obstacles[port] = SocketError.number(of: error) == EACCES ? .rights : .otherPrograms
             return false
         }
@@ -45,6 +49,15 @@ actor ExtraPorts {
     func openKept() async -> Obstacle? {
         for port in kept.sorted() { _ = await open(port) }
         return kept.sorted().compactMap { obstacles[$0] }.first
+    }
+
+    /// Changes the ports that stay open. Returns those that are.
+    func keep(_ ports: Set<UInt16>) async -> Set<UInt16> {
+        for port in exchange(&kept, with: ports).subtracting(ports) {
+            await listeners.removeValue(forKey: port)?.close()
+        }
+        _ = await openKept()
+        return ports.filter { $0 == own || listeners[$0]?.isOpen == true }
     }
 
     /// Closes the ports that were opened for a check.

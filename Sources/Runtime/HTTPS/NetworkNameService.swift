@@ -42,7 +42,6 @@ struct NetworkNameService: Service {
             await checkRegularly()
             await answers
         }
-        await ports.closeAll()
     }
 
     /// Runs a name server for the network's name. The server gets queries only if the name's DNS zone is delegated to

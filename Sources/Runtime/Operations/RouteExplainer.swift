@@ -11,7 +11,7 @@ struct RouteExplainer: RouteOperations {
     let peers: PeerRequestService
     let server: PublicServer
     let locator: AddressLocator
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let allowance: LockedAllowance
     let clock: SystemClock
 
@@ -19,9 +19,10 @@ struct RouteExplainer: RouteOperations {
         if routing.file(file) == nil { _ = await peers.resolve(file) }
         // If this node has a certificate, the links that it prints begin with https. So the decision is explained for a
         // reader who uses HTTPS.
-        let query = RoutingQuery(
+        var query = RoutingQuery(
             file: file, client: locator.place(of: address), family: AddressFamilies(address),
             isSecure: secureAddress.url != nil, ownRemaining: allowance.remaining)
+        query.port = NodeURL(secureAddress.url ?? "")?.authority.port == 443 ? .standard : .ofOwnURL
         return routing.explain(query, at: clock.now)
     }
 

@@ -23,7 +23,7 @@ struct StatusReader: StatusOperations {
     let serverCounts: @Sendable () -> EdgeCounts
     let datagrams: DatagramTransport
     let reports: FileReportInbox
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let networkName: NetworkName?
     let withdrawnNames: FileNameHistory
     let postedFileNames: FileNameHistory
@@ -41,6 +41,7 @@ struct StatusReader: StatusOperations {
     let moves: MoveDesk
     let support: SupportDesk
     let parked: ParkedOverlay
+    let routing: Edge.RoutingTable
     private let startedAt = SystemClock.wallTime
 
     /// How long `node status` waits for the checks that it repeats.
@@ -69,6 +70,7 @@ struct StatusReader: StatusOperations {
             hadMembers: statementVerifier.hasCertificates, leftNetworks: leftNetworks,
             postedFileNames: postedFileNames.all, ends: withdrawnNames.ends)
         facts.secureURL = secureAddress.url
+        facts.gaps = routing.gaps
         facts.networkURL = networkName?.url
         facts.networkName = networkName?.report
         facts.reports = receivedReports(naming: overlay.membership)

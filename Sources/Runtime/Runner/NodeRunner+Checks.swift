@@ -52,8 +52,7 @@ extension NodeRunner {
     }
 
     func httpsServices(_ network: Network) -> [any Service] {
-        let ports = ExtraPorts(
-            network.server, beside: settings.listen.port, keeping: settings.networkName == nil ? [] : [80, 443])
+        let ports = network.reach.ports
         let updates = CertificateUpdates(
             settings: settings, card: card, certificates: certificates, secureAddress: secureAddress,
             networkName: network.networkName,

@@ -20,6 +20,8 @@ extension NodeRunner {
         let budgets: FileBudgetService
         let bill: BillService
         let liveSettings: LiveSettings
+        let reach: ReachService
+        let memberURLs: MemberURLs
         let vault: VaultService
         /// Nil if the network has no name.
         let names: NameService?
@@ -30,7 +32,7 @@ extension NodeRunner {
         let support: SupportService
 
         var services: [any Service] {
-            [buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
+            [reach, buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
                 + (names.map { [$0] } ?? [])
         }
     }
@@ -73,8 +75,11 @@ extension NodeRunner {
                 indexes, name: $0, catchUp: catchUp, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
         let support = SupportDesk(of: self)
+        let checker = LinkChecker(
+            MemberURLs(client: client, routing: routing), client: client, verifier: statementVerifier,
+            isPrivate: settings.isPrivate)
         let server = try await server(
-            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support)
+            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, checker)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -110,7 +115,8 @@ extension NodeRunner {
                 writeQueue: writeQueue,
                 alerts: alerts, clock: clock),
             bill: bill,
-            liveSettings: liveSettings, vault: vault, names: names,
+            liveSettings: liveSettings, reach: ReachService(of: self, server, client, liveSettings),
+            memberURLs: checker.urls, vault: vault, names: names,
             recovery: try Recovery(vault, buckets, database, innerRestart), joiner: joiner,
             applicant: try Applicant(joiner, database, logger: logger),
             follower: Follower(
@@ -158,7 +164,7 @@ extension NodeRunner {
                 inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
             auditor: auditor(client, network.buckets), routing: routing,
             peerRequests: network.peerRequests, writeQueue: writeQueue,
-            leaving: leaving, secureURLs: MemberSecureURLs(client: client), library: library, alerts: alerts,
+            leaving: leaving, memberURLs: network.memberURLs, library: library, alerts: alerts,
             logger: logger)
     }
 

@@ -17,7 +17,7 @@ extension NodeRunner {
             lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
             recovery: network.recovery,
             applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant),
-            moves: MoveCommands(follower: network.follower), support: network.support.offers)
+            moves: MoveCommands(follower: network.follower), support: network.support.offers, reach: network.reach)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -51,7 +51,7 @@ extension NodeRunner {
             bill: network.bill, savings: { [website] in website.savings },
             buckets: network.buckets, recovery: network.recovery, names: network.names,
             applications: network.peerRequests.applications, applicant: network.applicant,
-            moves: network.peerRequests.moves, support: network.support.desk, parked: overlay)
+            moves: network.peerRequests.moves, support: network.support.desk, parked: overlay, routing: routing)
     }
 
     func publishing(_ network: Network) -> FilePublisher {

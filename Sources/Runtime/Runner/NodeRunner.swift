@@ -51,7 +51,7 @@ struct NodeRunner {
     let ownRequestToken = OwnRequestToken()
     let serverCertificates = ServerCertificates()
     let certificates: CertificatesInUse
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let website: Website
     let roster: SupporterRoster
     let supportedPublishers: SupportedPublishers
@@ -124,7 +124,7 @@ struct NodeRunner {
             identity: identity, name: settings.name, limits: limits, at: addresses,
             in: settings.location ?? locator.place(of: addresses))
         certificates = CertificatesInUse(serverCertificates)
-        secureAddress = OwnHTTPSURL(card, listeningOn: settings.listen, certificates)
+        secureAddress = OwnURLs(card, listeningOn: settings.listen, certificates)
         let own = try card.signed(for: membership, at: SystemClock.wallTime)
         membership.cardVersion = own.value.version
         // Nodes need no invite to join an open network. The founder's settings decide whether the network is open.
@@ -295,7 +295,8 @@ struct NodeRunner {
                         serviceName: "console"),
                     .init(service: tasks, serviceName: "periodic tasks"),
                     .init(
-                        service: LineService(server: server, card: card, settings: settings, inbox: inbox),
+                        service: LineService(
+                            server: server, card: card, urls: secureAddress, settings: settings, inbox: inbox),
                         serviceName: "line"),
                 ] + checks.map { .init(service: $0, serviceName: "check") } + [
                     .init(service: publicService, serviceName: "public server"),

@@ -16,7 +16,7 @@ struct MachineCheck: Service {
 
     let settings: LiveSettings
     let card: OwnContactCard
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let currentNetwork: CurrentNetwork
     let server: PublicServer
     let alerts: ActiveAlerts

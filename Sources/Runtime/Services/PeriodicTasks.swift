@@ -31,7 +31,8 @@ struct PeriodicTasks: Service {
     private static let networkAlerts: Set<Alert.Kind> = [
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
-        .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup,
+        .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup, .links,
+        .membersWithoutHTTPS,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.

@@ -18,7 +18,7 @@ struct SupportDesk: Sendable {
     let publishers: SupportedPublishers
     let copies: SupportedCopies
     let card: OwnContactCard
-    let secureAddress: OwnHTTPSURL
+    let secureAddress: OwnURLs
     let inbox: Inbox
     let routing: Edge.RoutingTable
     let allowance: LockedAllowance

@@ -5,17 +5,25 @@ struct TransferPath {
     let roundTrip: Duration
     /// The most bytes a second for one connection; nil if only the sender's uplink limits it.
     let cap: ByteCount?
+    /// The most bytes in flight.
+    let window: ByteCount
 
-    /// The most bytes in flight: Linux's largest send buffer by default (`tcp_wmem`).
+    private static let lossyRoundTrip = Duration.milliseconds(120)
+    /// Linux's largest send buffer by default (`tcp_wmem`).
     private static let window = ByteCount.mebibytes(4)
     /// Ten segments (RFC 6928).
     private static let initialWindow = 14_600.0
 
-    /// - Parameter limits: the rates of the lines on the path, in bytes a second.
-    init(roundTrip: Duration, limits: ByteCount?...) {
+    /// - Parameters:
+    ///   - loss: the part of all packets that a path of `lossyRoundTrip` or more loses. Shorter ones lose far fewer.
+    ///   - limits: the rates of the lines on the path, in bytes a second.
+    init(roundTrip: Duration, loss: Double = 0, limits: ByteCount?...) {
         self.roundTrip = roundTrip
         let nanoseconds = roundTrip.wholeNanoseconds
-        let byWindow = nanoseconds > 0 ? ByteCount(Self.window.bytes * 1_000_000_000 / nanoseconds) : nil
+        // Mathis et al., “The macroscopic behavior of the TCP congestion avoidance algorithm”, 1997.
+        let byLoss = 1.22 * 1460 / (loss.squareRoot() * min(1, roundTrip / Self.lossyRoundTrip))
+        window = ByteCount(Int64(min(byLoss, Double(Self.window.bytes))))
+        let byWindow = nanoseconds > 0 ? ByteCount(window.bytes * 1_000_000_000 / nanoseconds) : nil
         cap = (limits + [byWindow]).compactMap(\.self).min()
     }
 

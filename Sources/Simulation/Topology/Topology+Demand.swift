@@ -34,6 +34,8 @@ extension Topology {
         var timeout: Duration?
         /// Whether readers request the rest of a broken download.
         var resumes = true
+        /// The part of the readers that reaches only the ports 80 and 443, if their link has such a port.
+        var firewalled = 0.0
 
         /// A reader's line. It follows from the location alone, so the lines have no influence on the requests.
         func downlink(at location: NetworkLocation) -> ByteCount? {

@@ -26,6 +26,7 @@ extension Topology {
         var host: Int?
         /// The index of the earlier node that has signed this node's certificate. The first node is the founder.
         var invitedBy = 0
+        var hasStandardPort = false
     }
 
     /// Whether a member is honest, or how it deceives others.

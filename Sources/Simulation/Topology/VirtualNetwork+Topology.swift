@@ -106,6 +106,10 @@ extension VirtualNetwork {
         let id = ask(
             clientRequest.file, at: entry(of: clientRequest), from: clientRequest.location, isPassing: true,
             downlink: workload.demand.downlink(at: clientRequest.location))
+        if let entry = clients[id]?.entry, nodes[entry].machine.hasStandardPort {
+            var chance = SeededGenerator(seed: ~clientRequest.location.word)
+            clients[id]?.isFirewalled = chance.unit() < workload.demand.firewalled
+        }
         if let timeout = workload.demand.timeout { schedule(.answered(id, .gaveUp), after: timeout) }
     }
 

@@ -45,15 +45,25 @@ extension PeerClient {
     public func sample(_ request: SampleRequest, at url: String) async -> SampleTiming {
         let timing = Mutex(SampleTiming())
         let began = ContinuousClock.now
-        _ = await downloadSigned(
+        let result = await downloadSigned(
             PeerProtocol.path(of: request.file) + "?sample",
             RangeExpectation(bytes: 0..<request.size.bytes, length: request.length), from: request.holder, at: url,
-            within: SampleRequest.timeLimit, slowest: Self.slowestFetch
+            within: SampleRequest.stallLimit, slowest: Self.slowestFetch
         ) { bytes in
             timing.withLock { $0.note(ByteCount(bytes.count), after: .now - began) }
-            return true
+            return .now - began < SampleRequest.timeLimit
         }
-        return timing.withLock { $0 }
+        var found = timing.withLock { $0 }
+        found.outcome =
+            switch result {
+            case .success, .failure(.declined): .arrived
+            case .failure(.failed(let error)):
+                [.timedOut, .stalled, .connectionLost, .truncated].contains(error) ? .broken : .refused
+            case .failure(.unavailable(let status)): [403, 500, 502, 504].contains(status) ? .broken : .refused
+            case .failure(.malformed): .broken
+            case .failure(.unaffordable): .refused
+            }
+        return found
     }
 
     private func downloadSigned(

@@ -65,7 +65,7 @@ public struct PeerClient: Sendable {
     }
 
     private func call(
-        _ request: PeerRequest, to card: ContactCard, at url: String, within limit: Duration
+        _ request: PeerRequest, to card: ContactCard, at url: String, address: IPAddress? = nil, within limit: Duration
     ) async -> Result<VerifiedAnswer, CallFailure> {
         let body = request.wireBytes
         guard let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count)) else {
@@ -74,6 +74,7 @@ public struct PeerClient: Sendable {
         let path = PeerProtocol.path(of: request)
         let result = await post(body, to: path, at: url, receiver: card.nodeID, paying: traffic) {
             $0.timeLimit = limit
+            $0.address = address
             if case .prove = request { $0.opensConnection = true }
             $0.refusesPrivate = refusesPrivate
         }
@@ -95,15 +96,21 @@ public struct PeerClient: Sendable {
     /// this request.
     public func prove(_ card: ContactCard) async -> DialBackResult.Outcome { await prove(card, at: card.url).outcome }
 
-    /// Like `prove`, but also returns the HTTPS URL that the member claims to have. That URL is not checked yet.
-    public func proveWithSecureURL(
-        _ card: ContactCard
-    ) async -> (outcome: DialBackResult.Outcome, secureURL: String?) {
+    /// Like `prove`, but also returns the other URLs that the member claims to have. These are not checked yet.
+    public func proveWithURLs(_ card: ContactCard) async -> (
+        outcome: DialBackResult.Outcome, secure: String?, further: [String]
+    ) {
         let (outcome, head) = await prove(card, at: card.url)
-        guard outcome == .answered, let url = head?.fields.value(of: PeerProtocol.secureURLField),
-            url.hasPrefix("https://"), url.utf8.count <= ContactCard.urlLimit, ContactCard.isPlain(url)
-        else { return (outcome, nil) }
-        return (outcome, url)
+        func urls(in field: String) -> [String] {
+            (head?.fields.value(of: field) ?? "").split(separator: " ").prefix(PeerProtocol.furtherURLLimit).map(
+                String.init
+            )
+            .filter { $0.utf8.count <= ContactCard.urlLimit && ContactCard.isPlain($0) }
+        }
+        return (
+            outcome, urls(in: PeerProtocol.secureURLField).first { $0.hasPrefix("https://") },
+            urls(in: PeerProtocol.furtherURLsField)
+        )
     }
 
     /// Whether the member itself answers at this URL. Over HTTPS, the host's certificate must be valid too.
@@ -111,13 +118,13 @@ public struct PeerClient: Sendable {
         await prove(card, at: url).outcome == .answered
     }
 
-    private func prove(
-        _ card: ContactCard, at url: String
+    func prove(
+        _ card: ContactCard, at url: String, address: IPAddress? = nil
     ) async -> (outcome: DialBackResult.Outcome, head: AnswerHead?) {
         guard let own = statementVerifier.card(of: identity.nodeID) else { return (.untried, nil) }
         var random = SystemRandomNumberGenerator()
         let nonce = Bytes32(random.next(), random.next(), random.next(), random.next())
-        switch await call(.prove(nonce: nonce, by: own), to: card, at: url, within: Self.proofLimit) {
+        switch await call(.prove(nonce: nonce, by: own), to: card, at: url, address: address, within: Self.proofLimit) {
         case .success(let answer):
             guard case .proof(let proof) = answer.content.value, proof.node == card.nodeID, proof.nonce == nonce,
                 proof.url == card.url

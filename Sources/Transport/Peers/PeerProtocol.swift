@@ -32,6 +32,8 @@ public enum PeerProtocol {
     public static let moveName = "move"
     /// Names the nodes that move into the network (`Arrivals`). Older nodes refuse it.
     public static let arrivalsName = "arrivals"
+    /// Asks a member to try the signer's URLs as a reader would (`LinkCheck`). Older nodes refuse it.
+    public static let linkCheckName = "link-check"
     /// A publisher's order to its supporter (`SupportOrder`).
     public static let supportName = "support"
     /// The requests that pass between a publisher and its supporters, which are not in one network.
@@ -53,6 +55,10 @@ public enum PeerProtocol {
     /// The field with a node's HTTPS URL. A node sends this field with its proof that it answers at the URL on its
     /// card. The receiver still has to check the HTTPS URL (`PeerClient.answers`).
     public static let secureURLField = "potluck-secure-url"
+    /// The same for its URLs with other ports or address families, separated by spaces.
+    public static let furtherURLsField = "potluck-further-urls"
+    /// Two hosts with two ports and two schemes, less the URL on the card.
+    static let furtherURLLimit = 7
     /// The field with which a node marks its answer to an announcement while it refuses other requests for lack of
     /// allowance. It counts like the status 503. That status itself would make a node of version 0.3.0 hold back its
     /// next announcements for up to ten minutes, withdrawals included.

@@ -154,6 +154,8 @@ struct JoinCommand: AsyncParsableCommand {
             Terminal.remark("It has reached \(name), and has learned the members' present addresses.")
         }
         if let advice = joined.advice { Terminal.print(advice) }
+        guard !joined.wasMember, let view = try? await CheckCommand.check(daemon) else { return }
+        for line in CheckCommand.lines(view, option: daemon.option) { Terminal.remark(line) }
     }
 
     /// Whether the text is a bare word: not an invite, and without a dot, a port or a scheme. Such a word may still be

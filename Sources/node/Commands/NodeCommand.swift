@@ -43,6 +43,7 @@ struct NodeCommand: AsyncParsableCommand {
                     NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
                     RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self, WebServerCommand.self,
+                    StandardPortsCommand.self,
                 ]),
             CommandGroup(
                 name: "SHARING FILES",
@@ -54,7 +55,8 @@ struct NodeCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "MONITORING",
                 subcommands: [
-                    StatusCommand.self, PeersCommand.self, AllowanceCommand.self, WhyCommand.self, NotifyCommand.self,
+                    StatusCommand.self, PeersCommand.self, AllowanceCommand.self, WhyCommand.self, CheckCommand.self,
+                    NotifyCommand.self,
                 ]),
             CommandGroup(name: "SIMULATION", subcommands: [SimulateCommand.self]),
         ])

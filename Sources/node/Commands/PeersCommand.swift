@@ -37,7 +37,9 @@ struct PeersCommand: AsyncParsableCommand {
         let option = try commonOptions.data.option()
         try await commonOptions.show(AdminAPI.Path.peers) { (peers: [PeerView]) in
             Terminal.print(invitedBy ? Self.inviters(peers) : Self.table(peers))
-            for line in Self.unreached(peers) + Self.remarks(peers, option: option) { Terminal.print(line) }
+            for line in Self.unreached(peers) + Self.readers(peers) + Self.remarks(peers, option: option) {
+                Terminal.print(line)
+            }
         }
     }
 
@@ -50,6 +52,16 @@ struct PeersCommand: AsyncParsableCommand {
                     + "the router or web server, so that this address leads to the node."
                 : "\(name) does not answer over HTTP at \(peer.url), so no reader is sent there. Its operator should check "
                     + "whether it is running, and whether a firewall blocks it."
+        }
+    }
+
+    /// Which of this node's readers each member cannot serve, and what has become of the others.
+    static func readers(_ peers: [PeerView]) -> [String] {
+        peers.filter { !$0.isThisNode }.flatMap { peer in
+            (peer.cannotServe ?? []).map {
+                "\(peer.name.printable) cannot serve \($0.readers). Its operator should \($0.remedy())."
+            }
+                + (peer.readers.map { ["Sent to \(peer.name.printable): \($0.summary)."] } ?? [])
         }
     }
 

@@ -54,7 +54,28 @@ struct SettingsOptions: ParsableArguments, CustomReflectable {
         // Scripts answer by position, so the terms have to be the third question.
         let terms = try askAboutTerms()
         if limits != nil { flags.values.merge(LimitQuestions.askHowToCount(try settings())) { $1 } }
+        if limits != nil { try offerStandardPorts() }
         return terms
+    }
+
+    /// Without an answer, the node has only its usual port.
+    private mutating func offerStandardPorts() throws {
+        let settings = try settings()
+        guard !settings.standardPorts, overrides[Settings.Key.url.rawValue] == nil,
+            overrides[Settings.Key.listen.rawValue] == nil
+        else { return }
+        let reason = "Many offices and schools let readers reach only ports 80 and 443."
+        if let server = WebServer.installed {
+            return Terminal.remark(
+                "\(reason) To serve these through \(server), run `\(program) standard-ports --behind https://<name>` later."
+            )
+        }
+        while let answer = Terminal.ask("\(reason) Use these too? Your firewall has to allow them. [Y/n]")?
+            .trimmingCharacters(in: .whitespaces).lowercased()
+        {
+            if ["", "y", "yes"].contains(answer) { flags.values[Settings.Key.standardPorts.rawValue] = "true" }
+            if ["", "y", "yes", "n", "no"].contains(answer) { return }
+        }
     }
 
     /// Asks whether a new node may agree to the certificate authority's terms (RFC 8555, section 7.3).

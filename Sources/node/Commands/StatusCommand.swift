@@ -79,6 +79,7 @@ struct StatusCommand: AsyncParsableCommand {
         sheet.append("Place", status.place?.description ?? unknownPlace(status))
         sheet.append("Network", network(status))
         sheet.append("Members", members(status, option))
+        for (label, text) in status.reach?.facts(option: option) ?? [] { sheet.append(label, text) }
         if status.needsDeputy == true {
             sheet.append(
                 "Deputies",

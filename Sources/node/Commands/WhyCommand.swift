@@ -55,6 +55,11 @@ struct WhyCommand: AsyncParsableCommand {
             let names = HumanReadable.list(equals.map(\.shown))
             lines.append("\(names) are equally good; \(equals.count == 2 ? "either" : "any") may be chosen.")
         }
+        if case let names = decision.candidates.filter({ $0.isDoubtful == true }).map(\.node.shown), !names.isEmpty {
+            lines.append(
+                "This reader may not reach \(HumanReadable.names(names)), so other nodes come first; `\(program) status` says why."
+            )
+        }
         if let sentence = nearerButSlower(decision.candidates) { lines.append(sentence) }
         if let end = decision.refusedHereUntil, decision.choice != .here {
             lines.append("This node does not serve that reader until \(HumanReadable.time(end)): \(overuse).")

@@ -26,6 +26,16 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
         let source: String
     }
 
+    /// The first whose program is on this machine.
+    static var installed: WebServer? {
+        allCases.first { server in
+            let programs = server == .apache ? ["apache2", "httpd"] : [server.rawValue]
+            return ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin"].contains { folder in
+                programs.contains { FileManager.default.fileExists(atPath: "\(folder)/\($0)") }
+            }
+        }
+    }
+
     private static let example = (host: "potluck.example.org", node: "127.0.0.1:8080")
 
     private var template: (site: String, oldLinks: String) {

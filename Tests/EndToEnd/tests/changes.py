@@ -18,7 +18,7 @@ PHASES = "before", "after", "waiting"
 # The paths of the API that change no records, or that decide about the restore itself.
 WITHOUT_CHANGE = {
     "status", "peers", "exchange", "files", "estimate", "file-search", "printed-files", "why", "reports", "restart", "purges",
-    "test-notifications", "takeovers", "other-records", "recovery-key", "recovery-checks", "used",
+    "test-notifications", "takeovers", "other-records", "recovery-key", "recovery-checks", "used", "link-checks",
 }  # fmt: skip
 
 
@@ -103,6 +103,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "provider's figure": Operation(
             "allowance", lambda p: ["allowance", "--spent", f"{uses(p)}MB"], lambda p: f"{uses(p)}000000" in str(value("allowance")), True, True),
         "limit": Operation("allowance", lambda p: ["allowance", "--rate", f"{uses(p)}0Mbit"], lambda p: f"{uses(p)}0Mbit" in settings(anna), True, True),
+        "ports": Operation("standard-ports", lambda _: ["standard-ports", "--off"], lambda _: "\nstandardPorts: false" in settings(anna), True, True),
         "list": Operation("lists", lambda p: ["lists", f"list-{p}", "--add", "ben"], lambda p: f"list-{p}" in settings(anna), True),
         "source": Operation("sources", lambda p: ["source", "add", f"site-{p}", folder(f"site-{p}")], lambda p: f"site-{p}" in settings(anna), True),
         "join": Operation("network", lambda _: ["join", other.succeed("invite")], None),

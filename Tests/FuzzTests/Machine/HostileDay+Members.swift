@@ -138,7 +138,8 @@ extension HostileScenario {
             let load = LineLoad(downloads: Int(choices.byte()) << 8, backlog: anyCount())
             let subjects: [LineMessage.Subject] = [
                 .answer, .question, .sampleWanted, .sampled(LineSample(rate: rate, limit: .sendersLine)),
-                .crowded(anyFile()),
+                .crowded(anyFile()), .readers(ReaderCounts(arrived: load.downloads, finished: Int(UInt32.max))),
+                .readersWanted(areFailing: true),
             ]
             let report = LineReport(speed: .measured(rate), used: rate, load: load, ownLoad: load)
             return .line(LineMessage(choices.pick(subjects), report: report))

@@ -83,6 +83,10 @@ enum Samples {
                 .sampled(LineSample(rate: .megabits(8), limit: .eitherLine)),
                 report: LineReport(
                     speed: .measured(.megabits(20)), load: LineLoad(downloads: 3, backlog: .megabytes(9))))),
+        .line(
+            LineMessage(.readers(ReaderCounts(arrived: 3, finished: 2, broken: 1)), report: LineReport(speed: .unknown))
+        ),
+        .line(LineMessage(.readersWanted(areFailing: true), report: LineReport(speed: .unknown))),
         .line(LineMessage(.crowded(FileID(Bytes32(1, 2, 3, 4))), report: LineReport(speed: .unknown))),
         .indirectProbe(number: 3, target: member.nodeID.short), .indirectReply(number: 4),
         .suspicion(number: 5, version: 6), .buckets(minute: 7, hashes: Array(repeating: 8, count: 256)),

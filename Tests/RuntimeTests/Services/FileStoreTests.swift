@@ -278,7 +278,7 @@ import Testing
             #expect(
                 alerts.current.map(\.sentence) == [
                     "Files without a record in the database were set aside in \(folder.orphansPath); look at them, and "
-                        + "move them away once the node has all its records. They may be the only copies."
+                        + "move them away once the node has all its records. They may be the only copies. Each is named by the ID in its link."
                 ])
             try FileManager.default.removeItem(atPath: folder.orphansPath + "/\(holdings[0].file)")
             PeriodicTasks.check(folder, alerts)

@@ -3,7 +3,9 @@ internal import Primitives
 
 extension TopologyReader {
     private static let fileKeys = ["name", "count", "length", "publisher", "posted", "withdrawn", "replicas"]
-    private static let demandKeys = ["requests", "zipf", "rhythm", "ask", "crowds", "downlink", "timeout", "resume"]
+    private static let demandKeys = [
+        "requests", "zipf", "rhythm", "ask", "crowds", "downlink", "timeout", "resume", "firewalled",
+    ]
     private static let crowdKeys = ["file", "at", "for", "requests"]
 
     // MARK: Files
@@ -66,6 +68,7 @@ extension TopologyReader {
         demand.dailyVariation = try entries.read("rhythm", TopologyValueParsers.part) ?? demand.dailyVariation
         demand.entry = try entries.read("ask", TopologyValueParsers.entry) ?? demand.entry
         demand.downlinks = try entries.read("downlink", downlinks) ?? demand.downlinks
+        demand.firewalled = try entries.read("firewalled", TopologyValueParsers.part) ?? 0
         demand.timeout = try entries.read("timeout", TopologyValueParsers.positiveDuration)
         demand.resumes = try entries.read("resume", TopologyValueParsers.flag) ?? demand.resumes
         for item in try entries["crowds"]?.items() ?? [] { demand.flashCrowds.append(try crowd(item)) }

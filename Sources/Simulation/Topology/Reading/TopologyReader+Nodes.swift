@@ -2,7 +2,8 @@ internal import Primitives
 
 extension TopologyReader {
     private static let nodeKeys = [
-        "name", "count", "location", "spread", "allowance", "share", "disk", "uplink", "skew", "honesty", "starts",
+        "name", "count", "location", "spread", "allowance", "share", "disk", "uplink", "port", "skew", "honesty",
+        "starts",
         "host", "keep",
     ]
 
@@ -54,6 +55,7 @@ extension TopologyReader {
         var share = ByteCount.gigabytes(8) ... .gigabytes(8)
         var period = Duration.month
         var disk = ByteCount.gigabytes(8) ... .gigabytes(8)
+        var port = 8080
         var uplink = ByteCount.megabytes(8) ... .megabytes(8)
         var skew = Duration.zero ... .zero
         var honesty = Topology.Honesty.honest
@@ -91,6 +93,7 @@ extension TopologyReader {
             }
             keep = try entries.read("keep", TopologyValueParsers.keep) ?? nil
             disk = try entries.read("disk", TopologyValueParsers.sizes) ?? disk
+            port = try entries.read("port", TopologyValueParsers.count(1...65_535)) ?? port
             uplink = try entries.read("uplink", TopologyValueParsers.rates) ?? uplink
             skew = try entries.read("skew", TopologyValueParsers.shifts) ?? skew
             honesty = try entries.read("honesty", TopologyValueParsers.honesty) ?? honesty
@@ -114,7 +117,8 @@ extension TopologyReader {
             period: template.period,
             disk: draw(template.disk, using: &generator), uplink: draw(template.uplink, using: &generator),
             clockSkew: draw(template.skew, using: &generator), honesty: template.honesty,
-            startsAt: draw(template.starts, using: &generator), host: host)
+            startsAt: draw(template.starts, using: &generator), host: host,
+            hasStandardPort: [80, 443].contains(template.port))
     }
 
     private func host(_ written: YAMLValue) throws(TopologyError) -> Int {

@@ -1,0 +1,76 @@
+import Edge
+import Membership
+import Overlay
+import Primitives
+import Synchronization
+import Transport
+
+/// Tries a member's URLs when it asks for that, as a reader would. It takes only the URLs that the member announces in a proof
+/// of the URL on its card.
+final class LinkChecker: LinkCheckBackend {
+    /// For one member, and for all together.
+    private static let rates = (
+        one: TokenRate(burst: 8, every: .seconds(300)), all: TokenRate(burst: 40, every: .seconds(60))
+    )
+
+    let urls: MemberURLs
+    private let client: PeerClient
+    private let verifier: StatementVerifier
+    private let isPrivate: Bool
+    private let clock = SystemClock()
+    private let buckets = Mutex((members: [NodeID: TokenBucket](), all: TokenBucket()))
+
+    init(_ urls: MemberURLs, client: PeerClient, verifier: StatementVerifier, isPrivate: Bool) {
+        (self.urls, self.client, self.verifier, self.isPrivate) = (urls, client, verifier, isPrivate)
+    }
+
+    func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer {
+        guard let card = verifier.card(of: member), admit(member, at: clock.now) else {
+            throw HTTPError(.tooManyRequests, "This node has made enough checks for now; ask another one.")
+        }
+        let (outcome, secure, further) = await client.proveWithURLs(card)
+        let all = Set([card.url, secure ?? card.url] + further)
+        let trials = await withTaskGroup(of: LinkCheck.Trial?.self) { group in
+            for url in all {
+                for isIPv6 in [false, true] {
+                    group.addTask { await self.trial(check, of: card, at: url, isIPv6: isIPv6, after: outcome) }
+                }
+            }
+            return await group.reduce(into: [LinkCheck.Trial]()) { if let trial = $1 { $0.append(trial) } }
+        }
+        if outcome == .answered {
+            let tried = trials.filter { ![.untried, .busy].contains($0.outcome) }
+            let known = Dictionary(tried.map { ($0.url, $0.outcome == .answered) }) { $0 || $1 }
+            await urls.follow(secure: secure, further: further, of: card, known: known)
+        }
+        return LinkCheck.Answer(trials.isEmpty ? [LinkCheck.Trial(at: card.url, isIPv6: false, outcome)] : trials)
+    }
+
+    private func admit(_ member: NodeID, at now: Instant) -> Bool {
+        buckets.withLock { buckets in
+            buckets.members = buckets.members.filter { !$0.value.isFull(at: now) }
+            return buckets.members[member, default: TokenBucket()].spend(Self.rates.one, at: now)
+                && buckets.all.spend(Self.rates.all, at: now)
+        }
+    }
+
+    /// Nil if the host has no address of this family.
+    /// - Parameter first: the outcome at the URL on the card.
+    private func trial(
+        _ check: LinkCheck, of card: ContactCard, at url: String, isIPv6: Bool, after first: DialBackResult.Outcome
+    ) async -> LinkCheck.Trial? {
+        guard let host = NodeURL(url)?.authority.host,
+            let addresses = await AdvertisedAddresses.onOtherThread(
+                within: 3, { AdvertisedAddresses.all(of: host) ?? [] }),
+            let address = addresses.first(where: { $0.isIPv4 != isIPv6 })
+        else { return nil }
+        let hasFamily = AdvertisedAddresses.interfaceAddresses().contains {
+            isIPv6 ? !$0.isIPv4 && (isPrivate || !$0.isPrivate) : $0.isIPv4
+        }
+        guard hasFamily || address.isLoopback, isPrivate || !address.isPrivate else {
+            return LinkCheck.Trial(at: url, isIPv6: isIPv6, .untried)
+        }
+        guard first == .answered || addresses.count > 1 else { return LinkCheck.Trial(at: url, isIPv6: isIPv6, first) }
+        return await client.perform(check, of: card, at: url, address: address)
+    }
+}

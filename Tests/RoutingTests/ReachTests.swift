@@ -1,0 +1,84 @@
+import Primitives
+import Routing
+import Testing
+
+/// This node is in Sydney. A friend in Berlin has an IPv4 address and port 8080, and the reader is next door.
+@Suite("A holder that the reader may not reach") struct ReachTests {
+    private var router = Table.router([Table.node(2, Table.berlin)], ownCopy: .complete)
+    private var query = Table.query(from: Table.potsdam)
+    private let friend = Table.id(2)
+
+    private var url: String? {
+        if case .redirect(let node) = router.explain(query, at: Table.now).choice { node.url } else { nil }
+    }
+
+    @Test(arguments: [false, true]) mutating func `gets readers only when the sure one's allowance ends`(
+        isByFamily: Bool
+    ) {
+        #expect(router.choice(query) == friend)
+        if isByFamily { query.family = .v6 } else { query.port = .standard }
+        #expect(router.choice(query) == Table.own)
+        query.ownRemaining = .megabytes(120)
+        #expect(router.choice(query) == friend)
+        query.needsSureHolder = true
+        #expect(router.choice(query) == Table.own, "the rest is for those who come back")
+        query.ownRemaining = .zero
+        #expect(router.choice(query) == friend, "nobody is refused")
+    }
+
+    @Test mutating func `gets readers when the sure one's line is full`() {
+        query.port = .standard
+        router.apply(.node(Table.node(0, Table.sydney, line: KnownLine(LineReport(speed: .measured(.megabits(20)))))))
+        let chosen = (0..<6).map { _ in router.decide(query, at: Table.now).chosen }
+        #expect(chosen.prefix(2) == [Table.own, Table.own] && chosen.contains(friend))
+    }
+
+    @Test mutating func `becomes sure by a further URL, but never with http for https`() {
+        (query.port, query.family) = (.standard, .v6)
+        router.apply(.furtherURLs(friend, ["http://192.0.2.2", "http://[2001:db8::2]:8080", "http://[2001:db8::2]"]))
+        #expect(url == "http://[2001:db8::2]" && router.gaps[friend] == [.https])
+        (query.isSecure, query.ownRemaining) = (true, .zero)
+        #expect(url == nil)
+        router.apply(.secureURL(friend, "https://192.0.2.2:8080"))
+        #expect(url == "https://192.0.2.2:8080" && router.gaps[friend] == [.standardPorts, .ipv6])
+    }
+
+    @Test mutating func `is the last resort while downloads fail there`() {
+        var line = KnownLine.unknown
+        line.standing = .suspected
+        router.apply(.node(Table.node(2, Table.berlin, line: line)))
+        #expect(router.choice(query) == friend)
+        line.standing = .failing
+        router.apply(.node(Table.node(2, Table.berlin, line: line)))
+        (query.staysAt, query.ownRemaining) = (friend.short, .megabytes(20))
+        #expect(router.choice(query) == Table.own)
+        query.ownRemaining = .zero
+        #expect(router.choice(query) == friend)
+    }
+
+    @Test mutating func `keeps a reader's small ranges while it can serve`() {
+        query.bytes = 5000..<6000
+        #expect(router.choice(query) == Table.own)
+        query.staysAt = friend.short
+        #expect(router.choice(query) == friend)
+        router.apply(.node(Table.node(2, Table.berlin, isAlive: false)))
+        #expect(router.choice(query) == Table.own)
+    }
+}
+
+@Suite("A distant holder") struct DistantHolderTests {
+    private func choice(far: KnownLine) -> NodeID? {
+        let near = Table.node(2, Table.berlin, line: KnownLine(LineReport(speed: .measured(.megabits(50)))))
+        let nodes = [near, Table.node(3, Table.dallas, line: far)]
+        let file = Table.file(length: .megabytes(60), holders: nodes.map { RoutingHolder(id: $0.id, isComplete: true) })
+        return Table.router(nodes, file: file).choice(Table.query(from: Table.potsdam))
+    }
+
+    @Test func `wins only by a speed that it has shown, and not behind a lossy path`() {
+        var fast = KnownLine(LineReport(speed: .atLeast(.megabits(200))))
+        #expect(choice(far: .unknown) == Table.id(2))
+        #expect(choice(far: fast) == Table.id(3))
+        fast.path = SlowPath(rate: .megabits(4), roundTrip: .milliseconds(120))
+        #expect(choice(far: fast) == Table.id(2))
+    }
+}
