@@ -122,7 +122,7 @@ def forked_feed(scene: Scene) -> None:
     start(ben)
     expect_feeds("first", "saved")
     scene.expect("a change warns of the fork", anna.command("account", "add", "later").stderr.count("another copy"), 1)
-    scene.expect("  so does the website", "another copy" in account(anna, "guest").page("/-/files").text, True)
+    scene.expect("  so does the website", "another copy" in account(anna, "guest").page("/-/account").text, True)
     anna.succeed("take-over")
     expect_feeds("first", "silent")
     scene.expect("  and no longer after `take-over`", anna.command("account", "add", "last").stderr.count("another copy"), 0)

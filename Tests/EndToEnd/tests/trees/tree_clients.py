@@ -131,7 +131,8 @@ def hls(scene: TreeScene) -> None:
     wanted = scene.run("ffmpeg -i talk/index.m3u8 -f md5 -", place)
     with scene.served_by_others(sum(path.stat().st_size for path in place.glob("talk/*.ts"))):
         header = f"X-Forwarded-For: {next(scene.addresses['US'])}"
-        found = scene.run(f"ffmpeg -xerror -headers '{header}' -i {link}index.m3u8 -f md5 -", place)
+        # As a browser's player. Under its own name, ffmpeg is served without redirects, as the test `clients` shows.
+        found = scene.run(f"ffmpeg -xerror -user_agent Mozilla/5.0 -headers '{header}' -i {link}index.m3u8 -f md5 -", place)
         scene.figures.expect("ffmpeg plays the same frames as from the disk", found == wanted, True)
     readings = [scene.get(link + name, "US", Origin="https://blog.example") for name in ("index.m3u8", "index0.ts")]
     origins = {reading.response.headers["Access-Control-Allow-Origin"] for reading in readings}
