@@ -31,6 +31,17 @@ struct LineGaugeTests {
         #expect(reading.load == LineLoad(downloads: 1, backlog: .megabytes(3)))
     }
 
+    @Test(arguments: [(30, false), (120, true)])
+    func `a distant sample contradicts the holder only if it flows for long`(packetsWithoutPause: Int, isMeasured: Bool)
+    {
+        var (timing, time) = (SampleTiming(), Duration.milliseconds(240))
+        for packet in 1...120 {
+            time += .milliseconds(packet.isMultiple(of: packetsWithoutPause) ? 100 : 10)
+            timing.note(.kibibytes(16), after: time)
+        }
+        #expect(timing.speed(roundTrip: .milliseconds(120), reported: .megabits(50))?.isMeasured == isMeasured)
+    }
+
     @Test func `fast transfers raise the speed`() {
         #expect(gauge(.measured(.megabits(100)), carrying: 110).speed == .measured(.megabits(110)))
         #expect(gauge(.unknown, carrying: 900).speed == .atLeast(.megabits(900)))

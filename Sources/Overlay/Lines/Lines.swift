@@ -231,11 +231,12 @@ struct Lines: Sendable {
 
     mutating func endSample(_ timing: SampleTiming, roundTrip: Duration?, at now: Instant) {
         guard let (request, rivals) = sampling.take(), let line = members[request.holder] else { return }
-        let speed = timing.outcome == .broken ? nil : timing.speed(roundTrip: roundTrip)
+        let reported = line.report?.speed.rate ?? .zero
+        let speed = timing.outcome == .broken ? nil : timing.speed(roundTrip: roundTrip, reported: reported)
         members[request.holder]?.noteSample(speed, beside: max(rivals, line.rivals(at: now)), at: now)
         // The member may no longer have the file.
         if speed == nil, timing.outcome != .broken { members[request.holder]?.file = nil }
-        if speed != nil { members[request.holder]?.path = timing.slowPath(roundTrip: roundTrip) }
+        if speed != nil { members[request.holder]?.path = timing.slowPath(roundTrip: roundTrip, reported: reported) }
         changeReaders(of: request.holder, at: now) { $0.sent.take(timing.outcome, at: now) }
         actions.append(.changed(request.holder))
         guard let speed else { return }

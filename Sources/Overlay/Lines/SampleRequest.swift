@@ -65,20 +65,25 @@ public struct SampleTiming: Equatable, Sendable {
     /// TCP starts slowly and shapers allow a burst, so the first quarter is left out. Of the others, the median counts,
     /// because a disk or a lost packet can hold up one of them. While TCP is still starting, none takes longer than a
     /// round trip.
-    public func speed(roundTrip: Duration?) -> LineSpeed? {
-        limit(roundTrip: roundTrip).map { slowPath(roundTrip: roundTrip) == nil ? $0 : .atLeast($0.rate) }
+    /// - Parameter reported: what the holder says that its line has carried.
+    public func speed(roundTrip: Duration?, reported: BitRate = .zero) -> LineSpeed? {
+        limit(roundTrip: roundTrip).map {
+            slowPath(roundTrip: roundTrip, reported: reported) == nil ? $0 : .atLeast($0.rate)
+        }
     }
 
     /// Nil unless the path has held the sample back. Behind a full line, bytes arrive without a pause for several round trips.
     /// If lost packets keep TCP's window small, they arrive in one burst for each round trip.
-    func slowPath(roundTrip: Duration?) -> SlowPath? {
+    func slowPath(roundTrip: Duration?, reported: BitRate) -> SlowPath? {
         guard let speed = limit(roundTrip: roundTrip), speed.isMeasured, let first = marks.first,
             case let round = min(first.seconds, roundTrip?.inSeconds ?? first.seconds / 2), round >= Self.longPath
         else { return nil }
+        // A sample can fill the line briefly before its first loss, so it takes more to contradict the holder.
+        let rounds = speed.rate < reported * 0.7 ? 6.0 : 2
         var flowsSince = first.seconds
         for (before, mark) in zip(marks, marks.dropFirst()) {
             if mark.seconds - before.seconds > round / 3 { flowsSince = mark.seconds }
-            if mark.seconds - flowsSince >= 2 * round { return nil }
+            if mark.seconds - flowsSince >= rounds * round { return nil }
         }
         return SlowPath(rate: speed.rate, roundTrip: .seconds(round))
     }
