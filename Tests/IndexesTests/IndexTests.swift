@@ -174,3 +174,27 @@ private let key = RecoveryKey(seed: Bytes32(1, 2, 3, 4))
             ])
     }
 }
+
+@Suite("The mark for the next version") struct SpendingMarkTests {
+    private let share = ByteCount.gigabytes(8)
+    private let end = WallTime(milliseconds: 1000)
+
+    @Test func `stays ahead, by little while the run has sent little`() {
+        var marks: [SpendingMark] = []
+        for sent in stride(from: 0, through: 7_000_000_000, by: 1_000_000).map({ ByteCount($0) }) {
+            let mark = SpendingMark(spent: .gigabytes(1) + sent, of: share, periodEnds: end, after: marks.last)
+            let price = mark.spent(inPeriodUntil: end) - .gigabytes(1) - sent
+            #expect(.zero < price && price <= min(max(.megabytes(4), sent / 16), .megabytes(200)))
+            if mark != marks.last { marks.append(mark) }
+        }
+        #expect(marks.count <= 100)
+    }
+
+    @Test func `begins anew with a period, and follows a lowered limit`() {
+        let first = SpendingMark(spent: .zero, of: share, periodEnds: end, after: nil)
+        let last = SpendingMark(spent: .gigabytes(4), of: share, periodEnds: end, after: first)
+        #expect(last.spent(inPeriodUntil: end + .month) == .zero)
+        #expect(SpendingMark(spent: .zero, of: share, periodEnds: end + .month, after: last).way == .megabytes(4))
+        #expect(SpendingMark(spent: .gigabytes(4), of: share / 8, periodEnds: end, after: last).way == .megabytes(25))
+    }
+}

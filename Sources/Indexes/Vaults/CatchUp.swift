@@ -61,7 +61,7 @@ public struct CatchUp: Sendable {
         /// The owner puts this copy into service, with its own records or with those of the other side of a fork.
         case takeOver(keepsRecords: Bool, at: WallTime)
         /// The records are about to be read for a version, with these settings.
-        case reading(settingsDigest: String?, at: WallTime)
+        case reading(settingsDigest: String?, mark: SpendingMark? = nil, at: WallTime)
         /// A place has the vault.
         case confirmed
         /// The store that has it.
@@ -180,7 +180,7 @@ public struct CatchUp: Sendable {
             follow(steps)
         case .counted(let bound): uncounted.removeAll { $0 == bound }
         case .takeOver(let keepsRecords, let time): takeOver(keepingRecords: keepsRecords, at: time)
-        case .reading(let digest, let time): noteReading(digest, at: time)
+        case .reading(let digest, let mark, let time): noteReading(digest, mark, at: time)
         case .confirmed: state.isKeptElsewhere = true
         case .stored(let url): state.store = url
         }
@@ -244,13 +244,13 @@ public struct CatchUp: Sendable {
         state.acceptRecords()
     }
 
-    private mutating func noteReading(_ digest: String?, at time: WallTime) {
+    private mutating func noteReading(_ digest: String?, _ mark: SpendingMark?, at time: WallTime) {
         guard mayMakeVersions else { return }
         if followsSettings, state.settingsDigest ?? digest != digest { merged = merged ?? [] }
         let before = state
         state.noteReading(at: time)
         firstVersion = firstVersion ?? (before, state.readAt)
-        (state.settingsDigest, followsSettings) = (digest, true)
+        (state.settingsDigest, state.mark, followsSettings) = (digest, mark, true)
     }
 
     /// Reports of the database may overtake each other, and its steps only grow.

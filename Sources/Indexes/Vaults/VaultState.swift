@@ -30,6 +30,8 @@ public struct VaultState: Codable, Equatable, Sendable {
     var choice: Choice?
     /// When the owner has last said what is spent. Earlier estimates do not count.
     public var correctedAt: Int64?
+    /// That of the latest version that this copy has made; nil if the node has no limit.
+    public internal(set) var mark: SpendingMark?
     /// The URL of the store that has the vault.
     public var store: String?
     /// Of `node.yaml`, when the vault was read.

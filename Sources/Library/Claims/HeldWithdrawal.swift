@@ -1,5 +1,7 @@
+public import Catalogue
 import Claims
 import Foundation
+import Operations
 import Primitives
 public import Storage
 
@@ -34,6 +36,26 @@ struct HeldWithdrawal: Codable {
         for claim in try change.liveClaims(on: file)
         where (name == nil || name == Name(of: claim)) && claim.since.milliseconds <= time {
             try change.withdraw(claim)
+        }
+    }
+}
+
+extension Library {
+    /// Ends the claims that another copy of this node has ended. A source goes on offering what it has.
+    /// - Returns: the number of their files.
+    public func repeatWithdrawals(_ withdrawals: [Withdrawal]) async throws -> Int {
+        let snapshot = try await node.current()
+        let meant = withdrawals.filter { snapshot.posting(here: $0.file)?.sequence ?? .max <= $0.sequence }
+        return try await withdrawing { change in
+            var files = Set<FileID>()
+            for withdrawal in meant {
+                for claim in try change.liveClaims(on: withdrawal.file)
+                where claim.kind != .source && claim.since <= withdrawal.at {
+                    try change.withdraw(claim)
+                    files.insert(claim.file)
+                }
+            }
+            return files.count
         }
     }
 }

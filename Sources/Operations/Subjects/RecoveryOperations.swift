@@ -34,8 +34,12 @@ public struct TakeoverView: Codable, Equatable, Sendable {
     public let buckets: [String]
     /// Whether the node has stopped waiting for newer records.
     public let keepsRecords: Bool
+    /// How many files have ended because the dropped side had withdrawn them; nil if that side was not read.
+    public let withdrawnFiles: Int?
 
-    public init(buckets: [String], keepsRecords: Bool) { (self.buckets, self.keepsRecords) = (buckets, keepsRecords) }
+    public init(buckets: [String], keepsRecords: Bool, withdrawnFiles: Int? = nil) {
+        (self.buckets, self.keepsRecords, self.withdrawnFiles) = (buckets, keepsRecords, withdrawnFiles)
+    }
 }
 
 extension NodeOperations {

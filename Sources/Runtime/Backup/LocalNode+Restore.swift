@@ -220,6 +220,15 @@ extension LocalNode {
         _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits)
     }
 
+    /// Leaves the rest of the ledger as it is, since this happens after each crash.
+    static func raiseSpent(to mark: SpendingMark, in database: Database, _ limits: Settings) throws {
+        guard var ledger = try database.load(withHoldings: false).ledger else { return }
+        let missing = min(mark.spent(inPeriodUntil: ledger.period.ends), limits.share) - ledger.leased.sum
+        guard missing > .zero else { return }
+        ledger.leased[.serving] += missing
+        try database.write([.ledger(ledger)])
+    }
+
     /// Records how much was sent in the current period.
     private static func count(
         _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings

@@ -222,12 +222,16 @@ final class CatchUpService: Service {
         counted.withLock { counted in
             let missing = most - (counted.periodEnds == period.ends ? counted.bytes : .zero)
             guard missing > .zero else { return }
-            _ = context.allowance.record(
-                min(missing, max(.zero, usage.limits.share - usage.spent.sum)), likely: .zero, for: .serving,
-                in: usage.periodNumber)
+            count(missing: missing, after: usage)
             counted = (period.ends, most)
         }
         handle(.counted(bound))
+    }
+
+    func count(missing: ByteCount, after usage: AllowanceSnapshot) {
+        _ = context.allowance.record(
+            min(missing, max(.zero, usage.limits.share - usage.spent.sum)), likely: .zero, for: .serving,
+            in: usage.periodNumber)
     }
 }
 

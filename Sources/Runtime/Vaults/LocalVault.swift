@@ -46,14 +46,17 @@ struct LocalVault: Sendable {
             return (state, false)
         }
         if state.isKeptElsewhere, version.note.readAt.milliseconds > state.correctedAt ?? 0,
-            let boot = try database.setting(.runningBoot), boot != NetworkInterfaces().boot
+            let boot = try database.setting(.runningBoot)
         {
-            // A snapshot of a running machine starts as after a power cut. Unless a later version exists, the node has sent
-            // no more than this one's bound.
-            try LocalNode.raiseSpent(to: version.note.bound, in: database, settings)
-            logger.notice(
-                "The machine has lost power or was set back, so the node counts all that it may have sent; `\(program) allowance --used` corrects that."
-            )
+            // A snapshot of a running node starts as after a crash. If no later version exists, the node has not passed its mark,
+            // unless no place could be reached. A power cut is rare enough to allow for that too.
+            if let mark = state.mark { try LocalNode.raiseSpent(to: mark, in: database, settings) }
+            if boot != NetworkInterfaces().boot {
+                try LocalNode.raiseSpent(to: version.note.bound, in: database, settings)
+                logger.notice(
+                    "The machine has lost power or was set back, so the node counts all that it may have sent; `\(program) allowance --used` corrects that."
+                )
+            }
         }
         // The database has been emptied.
         if try database.membership() == nil { state.noteRestore(writer: VaultState.newWriter()) }

@@ -77,14 +77,18 @@ final class Recovery: RecoveryOperations {
     }
 
     func check(_ request: RecoveryCheckRequest) async throws -> RecoveryCheckView {
-        guard !isChecking.exchange(true, ordering: .acquiring) else {
-            throw AdminError(.conflict, "Another check is under way; try again later.")
-        }
-        defer { isChecking.store(false, ordering: .releasing) }
-        var result = try await RecoveryCheck(catchUp: catchUp).run(with: request.key)
+        var result = try await checking { try await RecoveryCheck(catchUp: catchUp).run(with: request.key) }
         guard let overlay = await catchUp.context.inbox.ask({ $0 }) else { throw CancellationError() }
         result.recovery = await view(of: overlay)
         return result
+    }
+
+    private func checking<Value>(_ body: () async throws -> Value) async throws -> Value {
+        guard !isChecking.exchange(true, ordering: .acquiring) else {
+            throw AdminError(.conflict, "Another check of the vault is under way; try again later.")
+        }
+        defer { isChecking.store(false, ordering: .releasing) }
+        return try await body()
     }
 
     func admitChange() async throws { try await catchUp.context.library.gate.pass() }
@@ -113,13 +117,16 @@ final class Recovery: RecoveryOperations {
         let taken = keepingRecords ? nil : (try? await buckets.takeOver()) ?? []
         // Its own side has to be there, where it then stays as an earlier version.
         if taken?.isEmpty == false { await vault.storing.hasten(within: .seconds(20)) }
+        let withdrawn =
+            keepingRecords ? try await checking { await DroppedSide(catchUp: catchUp).repeatWithdrawals() } : nil
         catchUp.handle(.takeOver(keepsRecords: keepingRecords, at: SystemClock.wallTime))
         try await catchUp.save()
         if let taken { return TakeoverView(buckets: taken, keepsRecords: false) }
         await catchUp.context.library.completeHeldWithdrawals()
         defer { vault.storing.wake() }
         do {
-            return TakeoverView(buckets: try await buckets.takeOver(), keepsRecords: before.isUndecided)
+            return TakeoverView(
+                buckets: try await buckets.takeOver(), keepsRecords: before.isUndecided, withdrawnFiles: withdrawn)
         } catch let error as AdminError where before.isUndecided {
             throw AdminError(error.kind, "This node's records count from now on. \(error.sentence)")
         }

@@ -41,6 +41,7 @@ final class VaultService: Service {
         /// The times of the versions that members have kept instead of this node's.
         var refusals: [NodeID: WallTime] = [:]
         var spent: ByteCount?
+        var mark: SpendingMark?
         var sources = (hour: Int64(0), changes: 0)
     }
 
@@ -67,6 +68,9 @@ final class VaultService: Service {
                 if SystemClock.wallTime - restsSince > Self.suspension {
                     context.changes.beginNewRun()
                     catchUp.handle(.wasSuspended)
+                    if let mark = progress.mark.take() {
+                        catchUp.count(missing: mark.way, after: context.allowance.usage)
+                    }
                 }
                 await step(&progress)
                 restsSince = SystemClock.wallTime
@@ -110,6 +114,9 @@ final class VaultService: Service {
             today: ledger.day.flatMap { day in usage.today.map { (day.period.ends, $0.sum + usage.reserved.sum) } },
             after: last?.note.bound)
         progress.spent = usage.spent.sum
+        progress.mark = context.settings.current.strictestLimit.map {
+            SpendingMark(spent: usage.spent.sum, of: $0, periodEnds: ledger.period.ends, after: progress.mark)
+        }
         if let time = catchUp.current.time(superseding: last) { progress.superseded = max(progress.superseded, time) }
         let changes = fingerprint(&progress, candidates, bound)
         do {
@@ -149,12 +156,14 @@ final class VaultService: Service {
         hasher.combine([context.statementVerifier.founder] + candidates.prefix(VaultPlace.holderCount).map(\.id))
         hasher.combine(catchUp.current.state.term)
         hasher.combine(context.hasTwin)
+        hasher.combine(progress.mark)
         return hasher.finalize()
     }
 
     private func rebuild(after last: Progress, _ bound: SpendingBound) async throws -> Progress {
         let content = await context.building.perform { [catchUp] in catchUp.files.read() }
-        catchUp.handle(.reading(settingsDigest: VaultFiles.settingsDigest(in: content), at: SystemClock.wallTime))
+        catchUp.handle(
+            .reading(settingsDigest: VaultFiles.settingsDigest(in: content), mark: last.mark, at: SystemClock.wallTime))
         let (changes, state) = (context.changes.published, try await catchUp.save().state)
         let readAt = WallTime(milliseconds: state.readAt)
         let (built, read) = try await context.building.perform { [self] in

@@ -42,6 +42,22 @@ public struct WithdrawalArchive: Sendable {
     }
 }
 
+extension Database {
+    /// The node's withdrawals of the files that it has not posted again.
+    public func lastingWithdrawals(by own: NodeID) throws(StorageError) -> [Withdrawal] {
+        let sql = [ChecksummedTable.withdrawals, .archivedWithdrawals].map {
+            """
+            SELECT statement, is_effective, audiences FROM \($0.name)
+            WHERE publisher = ?1 AND file NOT IN (SELECT file FROM holdings WHERE is_own)
+            """
+        }
+        return try read {
+            try Row.fetchAll($0, sql: sql.joined(separator: " UNION ALL "), arguments: [own.bytes.data])
+                .compactMap(RememberedWithdrawal.init).map(\.statement.value)
+        }
+    }
+}
+
 extension GRDB::Database {
     /// Those that are not archived.
     func withdrawals() throws -> [RememberedWithdrawal] {

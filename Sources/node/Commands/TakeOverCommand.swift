@@ -33,8 +33,12 @@ struct TakeOverCommand: AsyncParsableCommand {
             }
             if $0.keepsRecords {
                 Terminal.print(
-                    "This node goes on with its own records, and drops all changes that it lacks. Revoke again the tokens that were revoked meanwhile, and look in `\(program) list` for files that you had withdrawn."
+                    "This node goes on with its own records, and drops all changes that it lacks. Revoke again the tokens that were revoked meanwhile."
                 )
+                Terminal.print(
+                    $0.withdrawnFiles == nil
+                        ? "Look in `\(program) list` for files that you had withdrawn."
+                        : "Files that the other side had withdrawn stay withdrawn.")
             }
             guard !$0.buckets.isEmpty else { return }
             Terminal.print("Only this node now deletes its objects in \($0.buckets.joined(separator: " and ")).")

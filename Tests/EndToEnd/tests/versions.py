@@ -34,6 +34,14 @@ def add_account(node: Node, name: str) -> None:
     wait_until_saved(node, 1)
 
 
+def take_snapshot(node: Node, folder: Path) -> Path:
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        return shutil.copytree(node.data, folder, ignore=shutil.ignore_patterns("node.sock"))
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+
+
 def roll_back(node: Node, snapshot: Path) -> None:
     """The database keeps its inode, as on a disk that is set back."""
     node.kill()
@@ -155,6 +163,26 @@ def snapshot_limits(scene: Scene) -> None:
     scene.expect("limits that were lowered after the snapshot", (status["share"], status.get("today", {}).get("limit")), (6 * 10**9, 3 * 10**9))
 
 
+def container_snapshot(scene: Scene) -> None:
+    """The kernel runs on, so the snapshot starts as after a crash. The first file is too small to cause a new version."""
+    anna, _ = scene.network("anna", "ben")
+    for size in 3_000_000, 30_000_000:
+        (file := scene.folder / f"{size}.bin").write_bytes(bytes(size))
+        link = anna.succeed("post", "--wait", str(file))
+        anna.stop()
+        start(anna)
+        add_account(anna, f"a{size}")
+        snapshot = take_snapshot(anna, scene.folder / str(size))
+        before = anna.ask("status")["used"], anna.ask("recovery-key", "--check")["savedAt"]
+        Reading(link + "?direct").finish()
+        if size > 4_000_000:
+            until(TIMEOUT, lambda before=before: anna.ask("recovery-key", "--check")["savedAt"] != before[1], "the member has a later version")
+        roll_back(anna, snapshot)
+        start(anna)
+        add_account(anna, f"b{size}")
+        scene.expect(f"{size} bytes after the snapshot still count", anna.ask("status")["used"] >= before[0] + size, True)
+
+
 def damage(scene: Scene) -> None:
     """The only copy of a file outlasts each kind of damage to the database."""
     anna, ben = scene.network("anna", "ben")
@@ -218,4 +246,4 @@ def early_return(scene: Scene) -> None:
     scene.expect("both names have a claim", len(anna.ask("show", later)["claims"]), 2)
 
 
-SCENES = separate(setup, named(forking, forked_feed, snapshot_limits, damage, early_return))
+SCENES = separate(setup, named(forking, forked_feed, snapshot_limits, container_snapshot, damage, early_return))

@@ -34,6 +34,7 @@ STEPS: dict[str, Callable[[Scene], None]] = {
     "released_vault": bucket_keepers.released_vault,
     "replaced_vault": bucket_keepers.replaced_vault,
     "forked_vault": bucket_keepers.forked_vault,
+    "dropped_withdrawals": bucket_keepers.dropped_withdrawals,
     "overdue_deletion": bucket_keepers.overdue_deletion,
     "retention": bucket_keepers.retention,
     "bucket_copy": bucket_keepers.copy_of_bucket,

@@ -2,7 +2,6 @@
 
 import random
 import shutil
-import signal
 import threading
 import time
 from collections.abc import Iterator
@@ -118,6 +117,30 @@ def forked_vault(scene: Scene) -> None:
     expect("afterwards: only the copy's settings are left to look at; the check", (troubles, versions.check(node, key)), ([True], 0))
 
 
+def dropped_withdrawals(scene: Scene) -> None:
+    """There is no member that could tell one side of a fork what the other has withdrawn."""
+    [node], expect = scene.network(), scene.figures.expect
+    scene.set_store(node)
+    tried, withdrawn, returning = (link.split("/")[4:] for link in scene.post(node, SMALL, SMALL, SMALL))
+    recovery.wait_until_saved(node, 0)
+    with copy_of(scene, back_up(scene, node)) as copy:
+        copy.succeed("unpost", tried[0])
+        until(TIMEOUT, lambda: "forked" in node.succeed("status"), "the node tells of the fork")
+    node.succeed("take-over")
+    expect("files after a trial of the backup has withdrawn one", len(node.ask("list")), 3)
+    recovery.wait_until_saved(node, 0)
+    with copy_of(scene, back_up(scene, node)) as copy:
+        copy.succeed("account", "add", "moved")
+        node.succeed("unpost", withdrawn[0])
+        node.succeed("unpost", returning[0])
+        node.succeed("post", str(scene.folder / returning[1]))
+        recovery.wait_until_saved(node, 0)
+        node.stop()
+        until(TIMEOUT, lambda: "forked" in copy.succeed("status"), "the copy tells of the fork")
+        expect("files that `take-over` ends", copy.ask("take-over").get("withdrawnFiles"), 1)
+        expect("  those that are left", {each["name"] for each in copy.ask("list") if each["standing"] == "offered"}, {tried[1], returning[1]})
+
+
 def overdue_deletion(scene: Scene) -> None:
     """A file is withdrawn in a snapshot of the running keeper, and has been posted again since."""
     [node] = scene.network()
@@ -125,11 +148,7 @@ def overdue_deletion(scene: Scene) -> None:
     [link] = files = scene.post(node, SMALL)
     node.succeed("unpost", link)
     recovery.wait_until_saved(node, 0)
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        snapshot = shutil.copytree(node.data, scene.folder / "snapshot", ignore=shutil.ignore_patterns("node.sock"))
-    finally:
-        node.process.send_signal(signal.SIGCONT)
+    snapshot = versions.take_snapshot(node, scene.folder / "snapshot")
     node.succeed("post", str(scene.folder / link.rpartition("/")[2]))
     recovery.wait_until_saved(node, 0)
     time.sleep(8)
