@@ -47,6 +47,7 @@ extension Decision {
     /// The response to the client. If the chosen holder has not answered lately, the client first has to wait while
     /// holders are checked, unless it has already waited. It also waits before it is refused for lack of a suspected holder.
     public func response(to query: RoutingQuery, at now: Instant) -> ClientAction {
+        if callsWitness { return .redirect(candidates[0].node) }
         if case .nobody = choice, !query.hasWaited, exclusions.contains(where: { $0.reason == .suspected }) {
             return .wait
         }

@@ -40,7 +40,9 @@ public struct RoutingQuery: Equatable, Sendable {
     public var staysAt: ShortID?
     /// The holders from which this client has come back, for any file.
     public var missed: [ShortID] = []
-    /// Whether one of them was doubtful.
+    /// The sure one from which it comes back now, if it can be redirected to the same link.
+    public var comesBackFrom: ShortID?
+    /// Whether one of `missed` was doubtful.
     public var needsSureHolder = false
     /// The bytes of files that the client's connection to this node has carried.
     public var carried = ByteCount.zero
@@ -104,6 +106,8 @@ public struct Decision: Equatable, Sendable {
     public internal(set) var wayBack: WayBack?
     /// Whether a holder to which the reader is redirected is to report what becomes of it.
     public internal(set) var isCounted = false
+    /// Whether the reader is first redirected to this node itself, which shows that it follows redirects.
+    public internal(set) var callsWitness = false
 
     /// The shortest time of all candidates, divided by this one's: 1 for the fastest, and less for the others.
     public func score(of candidate: Candidate) -> Double {
@@ -194,6 +198,8 @@ public struct Candidate: Equatable, Sendable {
     let direction: UnitVector?
     /// The allowance that the holder can be expected to have left now.
     let remaining: ByteCount
+    /// Whether it is spared because its allowance runs low.
+    public internal(set) var isLow = false
 
     /// The round trip to the client, predicted from network coordinates or from the distance; nil if the client's place
     /// is unknown.

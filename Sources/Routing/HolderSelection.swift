@@ -70,6 +70,10 @@ struct HolderSelection {
 
     func hasCandidate(_ node: NodeID) -> Bool { candidates.contains { $0.node.id == node } }
 
+    func isSuspected(_ node: ShortID) -> Bool {
+        candidates.contains { $0.node.id.short == node && $0.node.line.standing == .suspected }
+    }
+
     mutating func forgetExclusion(of node: NodeID) { exclusions.removeAll { $0.node == node } }
 
     mutating func exclude(_ node: NodeID, _ reason: Exclusion.Reason) {
@@ -122,6 +126,7 @@ struct HolderSelection {
         if query.losesConnection, let here = index(of: own) {
             reconnecting = estimate.reconnecting(roundTrip: (candidates[here].roundTripMilliseconds ?? 0) / 1000)
         }
+        if path == nil, client != nil { addRiskOfDistance() }
         guard fastest > .zero || path != nil || reconnecting > 0 else { return }
         for index in candidates.indices {
             let (id, speed) = (candidates[index].node.id, candidates[index].node.line.speed)
@@ -134,6 +139,22 @@ struct HolderSelection {
             let rate = max(speed.rate, fastest, id == publisher ? Self.leastOfPublisher : .zero)
             candidates[index].time.send(forAtLeast: estimate.size / rate.bytesPerSecond)
         }
+    }
+
+    /// A node with few readers takes hardly any samples. It must not send them across an ocean to gain a second.
+    private mutating func addRiskOfDistance() {
+        var least = Double.infinity
+        for index in candidates.indices { least = min(least, risk(at: index) ?? least) }
+        for index in candidates.indices { candidates[index].time.start += risk(at: index).map { $0 - least } ?? 0 }
+    }
+
+    /// Nil if the holder's place is unknown.
+    private func risk(at index: Int) -> Double? {
+        guard candidates[index].kilometres != nil, let milliseconds = candidates[index].roundTripMilliseconds else {
+            return nil
+        }
+        return estimate.size
+            * max(0, SlowPath.presumed.secondsPerByte(at: milliseconds / 1000) - 1 / estimate.readerRate)
     }
 
     /// The expected round trip in milliseconds. It is predicted from network coordinates if both the client and the
@@ -191,11 +212,12 @@ struct HolderSelection {
         let own = own
         func remaining(_ node: RoutingNode) -> ByteCount { node.id == own ? ownRemaining : node.remaining }
         let most = candidates.reduce(ByteCount.zero) { max($0, $1.remaining) }
-        let isLow = { [size] (node: RoutingNode) in
+        let isLow = { [size = ByteCount(Int64(estimate.size))] (node: RoutingNode) in
             remaining(node) / Self.fewDownloads < size && remaining(node) < min(node.share / 2, most / 4)
         }
         guard candidates.contains(where: { isLow($0.node) }) else { return }
-        prefer { !isLow($0) }
+        for index in candidates.indices { candidates[index].isLow = isLow(candidates[index].node) }
+        keep { !$0.isLow }
     }
 
     /// With half of this, the smallest publishers in `topology/bloggers.yaml` still run out.

@@ -159,7 +159,7 @@ public struct Router: Sendable {
                 if file.publisher == own, !decision.isLastResort { noteBorrowed(size, from: node.id) }
             }
         }
-        if case .here = decision.choice, let file, !query.isOnlyForRedirect {
+        if case .here = decision.choice, let file, !query.isOnlyForRedirect, !decision.callsWitness {
             noteUnseenReaders(like: query, decision)
             countDownload(query, of: file, from: own, decision, at: now)
         }
@@ -253,6 +253,8 @@ public struct Router: Sendable {
         for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
         selection.compareEstimates()
+        let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && selection.hasCandidate(own)
+        if callsWitness { selection.prefer { $0.id == own } }
         if file.publisher == own, withheld.kept > .zero, selection.hasCandidate(own) {
             // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
             // Nodes that report their lines do, so they need only a margin for packet headers.
@@ -272,10 +274,11 @@ public struct Router: Sendable {
             selection.spareLowHolders(ownRemaining: ownRemaining)
         }
         var decision = selection.decision(drawing: &generator)
-        decision.isLastResort = isLastResort
+        (decision.isLastResort, decision.callsWitness) = (isLastResort, callsWitness)
         decision.isCounted =
             query.tried.isEmpty && selection.size >= Self.smallResponse && query.bytes?.lowerBound ?? 0 == 0
-            && !selection.isEmpty
+            && !selection.isEmpty && !callsWitness
+        if callsWitness { decision.wayBack = nil }
         decision.isShortageHidden = isShortageHidden(of: file, for: query, isLastResort: isLastResort)
         return decision
     }

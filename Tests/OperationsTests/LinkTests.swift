@@ -70,8 +70,8 @@ import Testing
         let good = "http://192.0.2.1:8080/f/\(file)/a"
         let json =
             #"[{"url":"\#(good)","complete":true},{"url":"http://evil/f/x"},{"url":"http://h/f/\#(FileID(.zero))/a"}]"#
-        #expect(FileLink.mirrors(in: Data(json.utf8), of: file) == [good])
-        #expect(FileLink.mirrors(in: Data("<html>".utf8), of: file) == [])
+        #expect(FileLink.mirrors(in: Data(json.utf8), of: file).map(\.url) == [good])
+        #expect(FileLink.mirrors(in: Data("<html>".utf8), of: file).isEmpty)
     }
 }
 

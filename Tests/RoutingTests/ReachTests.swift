@@ -56,6 +56,19 @@ import Testing
         #expect(router.choice(query) == friend)
     }
 
+    @Test mutating func `is tried by a witness while it is suspected, and no other holder counts that reader`() {
+        var line = KnownLine.unknown
+        line.standing = .suspected
+        router = Table.router(
+            [Table.node(2, Table.berlin, line: line), Table.node(3, Table.berlin)], ownCopy: .complete)
+        (query.avoided, query.comesBackFrom) = ([friend.short], friend.short)
+        let decision = router.decide(query, at: Table.now)
+        #expect(decision.chosen == Table.own && !decision.isCounted)
+        #expect(decision.response(to: query, at: Table.now) == .redirect(decision.candidates[0].node))
+        router.apply(.node(Table.node(2, Table.berlin)))
+        #expect(router.choice(query) == Table.id(3))
+    }
+
     @Test mutating func `keeps a reader's small ranges while it can serve`() {
         query.bytes = 5000..<6000
         #expect(router.choice(query) == Table.own)
@@ -67,8 +80,8 @@ import Testing
 }
 
 @Suite("A distant holder") struct DistantHolderTests {
-    private func choice(far: KnownLine) -> NodeID? {
-        let near = Table.node(2, Table.berlin, line: KnownLine(LineReport(speed: .measured(.megabits(50)))))
+    private func choice(far: KnownLine, near rate: BitRate = .megabits(10)) -> NodeID? {
+        let near = Table.node(2, Table.berlin, line: KnownLine(LineReport(speed: .measured(rate))))
         let nodes = [near, Table.node(3, Table.dallas, line: far)]
         let file = Table.file(length: .megabytes(60), holders: nodes.map { RoutingHolder(id: $0.id, isComplete: true) })
         return Table.router(nodes, file: file).choice(Table.query(from: Table.potsdam))
@@ -78,6 +91,7 @@ import Testing
         var fast = KnownLine(LineReport(speed: .atLeast(.megabits(200))))
         #expect(choice(far: .unknown) == Table.id(2))
         #expect(choice(far: fast) == Table.id(3))
+        #expect(choice(far: fast, near: .megabits(50)) == Table.id(2), "a few seconds are not worth an unknown path")
         fast.path = SlowPath(rate: .megabits(4), roundTrip: .milliseconds(120))
         #expect(choice(far: fast) == Table.id(2))
     }

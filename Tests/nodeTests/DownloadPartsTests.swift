@@ -65,6 +65,14 @@ import Testing
                 == isOvertaken)
     }
 
+    @Test func `who runs low is asked only when the others fail`() {
+        var pool = pool("a", "b")
+        pool.spare(["a"])
+        #expect((0..<3).map { _ in pool.take(at: .zero) } == ["b", "b", "b"])
+        pool.failed("b", at: .zero)
+        #expect(pool.take(at: .zero) == "a")
+    }
+
     @Test func `who was overtaken is asked only when the others fail`() {
         var pool = pool("a", "b")
         #expect(pool.take(at: .zero) == "a")

@@ -14,7 +14,8 @@ extension JSONText {
         let pathText = link.path(name: file.name.utf8)
         var json = JSONText()
         json.array { json in
-            for node in decision.candidates.prefix(listLimit).map(\.node) {
+            for candidate in decision.candidates.prefix(listLimit) {
+                let node = candidate.node
                 json.object { json in
                     json.key("url")
                     json.value(node.url + pathText + query(node.id))
@@ -26,6 +27,10 @@ extension JSONText {
                             ? file.own == .complete : !file.holders.contains { $0.id == node.id && !$0.isComplete })
                     json.key("length")
                     json.value(file.length.bytes)
+                    if candidate.isLow {
+                        json.key("low")
+                        json.value(true)
+                    }
                     if let digest = file.sha256 {
                         json.key("sha256")
                         json.value(digest.hexadecimal)

@@ -28,6 +28,7 @@ extension Connection {
         if query.tried.isEmpty {
             if isGet { query.avoided = shared.recentRedirects.avoided(by: wish, at: now) }
             failed = shared.knownReaders.advise(&query, of: reader, isRange: request.range != .whole, at: now)
+            if failed?.isSure == true, current.path == nil { query.comesBackFrom = failed?.node }
         } else if query.tried.count == 1, isGet, head.queryValue("direct") == nil {
             current.witnessAgainst = shared.knownReaders.lastMissed(by: reader, at: now)
             if request.bytes.lowerBound == 0 { noteArrival() }
@@ -47,21 +48,16 @@ extension Connection {
             return (response, query, notes)
         }
         let chosen = decision.candidates[0].node.id.short
-        if response != .serve, query.tried.isEmpty { shared.recentRedirects.redirected(wish, to: chosen, at: now) }
+        if chosen != services.own.short, query.tried.isEmpty {
+            shared.recentRedirects.redirected(wish, to: chosen, at: now)
+        }
         if request.file.length >= Router.smallResponse {
             shared.knownReaders.note(
                 chosen, isSure: decision.candidates[0].reach == .sure, for: request.file.id, of: reader,
                 isBeginning: query.wantsAllParts || request.bytes.count == request.file.length.bytes, at: now)
         }
-        guard let failed, failed.isSure else { return (response, query, notes) }
-        services.routing.note(.cameBack, with: failed.node)
-        // A redirect to this node itself shows whether the client follows any.
-        guard current.path == nil, let own = decision.candidates.first(where: { $0.node.id == services.own }),
-            decision.candidates.contains(where: {
-                $0.node.id.short == failed.node && $0.node.line.standing == .suspected
-            })
-        else { return (response, query, notes) }
-        return (.redirect(own.node), query, RedirectNotes())
+        if let failed, failed.isSure { services.routing.note(.cameBack, with: failed.node) }
+        return (response, query, notes)
     }
 
     private func noteArrival() {

@@ -39,7 +39,7 @@ public struct ReachView: Codable, Equatable, Sendable {
                 "readersFailAtMembers",
                 failingAt.isEmpty
                     ? nil
-                    : "Downloads fail at \(there), so readers go elsewhere until they work again. Ask the operator to run `\(program) check`.",
+                    : "Downloads fail at \(there), so readers go elsewhere until a later trial succeeds; trials are made only while readers come. Ask the operator to run `\(program) check`.",
                 end: "Downloads work again at all members."),
             Problem(
                 "readersFailHere",
@@ -75,7 +75,8 @@ extension ReaderGap {
     /// What the node's operator has to do.
     public func remedy(option: String = "") -> String {
         switch self {
-        case .https: "open port 80, so that the node or its web server can obtain one"
+        case .https:
+            "open port 80, so that the node or its web server can obtain one, and remove any “agree: false” from node.yaml"
         case .standardPorts: "run `\(program) standard-ports\(option)`"
         case .ipv4: "set “url” to a public IPv4 address, or to a name that has one"
         case .ipv6: "give the machine a public IPv6 address, and its name an AAAA record"

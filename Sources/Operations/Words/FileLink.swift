@@ -86,13 +86,15 @@ extension FileLink: LosslessStringConvertible {
 extension FileLink {
     /// The links in a list of mirrors (`<link>.mirrorlist`) that lead to this file. Ignores other entries, and returns
     /// nothing if the data are not such a list.
-    public static func mirrors(in data: Data, of file: FileID) -> [String] {
+    public static func mirrors(in data: Data, of file: FileID) -> [Mirror] {
         guard let entries = try? JSONDecoder().decode([Mirror].self, from: data) else { return [] }
-        return entries.map(\.url).filter { FileLink($0)?.file == file }
+        return entries.filter { FileLink($0.url)?.file == file }
     }
 
-    private struct Mirror: Decodable {
-        var url: String
+    public struct Mirror: Decodable, Sendable {
+        public let url: String
+        /// True if its allowance runs low while another has plenty.
+        public let low: Bool?
     }
 }
 

@@ -7,6 +7,9 @@ public struct SlowPath: Equatable, Sendable {
     let rate: Double
     private let roundTrip: Double
 
+    /// What an unknown long path costs on average: most lose nothing, and some are ten times as slow as this.
+    static let presumed = SlowPath(rate: .megabits(30), roundTrip: .milliseconds(120))
+
     public init(rate: BitRate, roundTrip: Duration) {
         (self.rate, self.roundTrip) = (max(rate, LineSpeed.slowest).bytesPerSecond, roundTrip.inSeconds)
     }

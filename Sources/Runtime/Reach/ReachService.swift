@@ -54,8 +54,17 @@ final class ReachService: Service, ReachOperations {
         let before = settings.current
         var wishes = [Settings.Key.standardPorts: "\(request.isOn && request.behind == nil)"]
         if let url = request.behind {
+            guard NodeURL(url) != nil else {
+                throw AdminError(
+                    .unusable,
+                    "--behind needs an address without a path, such as https://files.example.org; “\(url.excerpt)” is none."
+                )
+            }
             wishes[Settings.Key.url] = url
-            if before.trustedProxies.isEmpty { wishes[Settings.Key.trustedProxies] = "127.0.0.1" }
+            if !before.trustedProxies.contains(where: { $0.contains(.v4(0x7F00_0001)) }) {
+                wishes[Settings.Key.trustedProxies] = (before.trustedProxies.map(\.description) + ["127.0.0.1"]).joined(
+                    separator: ",")
+            }
         } else if request.isOn {
             guard urls.direct != nil else {
                 throw AdminError(

@@ -160,6 +160,8 @@
             this.url = url;
             this.bytes = 0;
             this.hasLied = false;
+            /** Its allowance runs low, so it is spared once another holder sends. */
+            this.isLow = false;
             this.failures = 0;
             this.restsUntil = 0;
             /** @type {Set<Transfer>} */
@@ -245,7 +247,9 @@
         chooseHolders() {
             const own = this.holders.get(new URL(this.link).origin);
             const all = new Set([...own ? [own] : [], ...this.holders.values()]);
-            return [...all].filter(holder => !holder.hasLied && holder.restsUntil <= Date.now()).slice(0, HOLDERS);
+            const ready = [...all].filter(holder => !holder.hasLied && holder.restsUntil <= Date.now());
+            const isSending = ready.some(holder => !holder.isLow && holder.bytes > 0);
+            return ready.filter(holder => !holder.isLow || !isSending).slice(0, HOLDERS);
         }
 
         /**
@@ -266,9 +270,9 @@
                 // The ordinary link then explains that the file is gone.
                 if (/^status (410|451)/.test(error.message)) throw error;
             });
-            for (const { url } of bytes ? JSON.parse(new TextDecoder().decode(bytes)) : []) {
+            for (const { url, low } of bytes ? JSON.parse(new TextDecoder().decode(bytes)) : []) {
                 const origin = new URL(url).origin;
-                this.holders.set(origin, Object.assign(this.holders.get(origin) ?? new Holder(url), { url }));
+                this.holders.set(origin, Object.assign(this.holders.get(origin) ?? new Holder(url), { url, isLow: low === true }));
             }
         }
 

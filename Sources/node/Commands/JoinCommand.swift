@@ -119,6 +119,7 @@ struct JoinCommand: AsyncParsableCommand {
             return try await options.data.addingOptionToErrors {
                 try await LocalNode.join(goal, settings, overrides: overrides) { [terms] in
                     if let terms { Terminal.remark(terms) }
+                    if case .join = goal { Task { await Self.checkLinks(through: daemon) } }
                     guard !saved.isEmpty else { return }
                     let isSaved = Settings.save(saved, in: settings.data)
                     Terminal.remark(Self.sentence(on: saved, in: settings.data, isSaved: isSaved))
@@ -154,7 +155,11 @@ struct JoinCommand: AsyncParsableCommand {
             Terminal.remark("It has reached \(name), and has learned the members' present addresses.")
         }
         if let advice = joined.advice { Terminal.print(advice) }
-        guard !joined.wasMember, let view = try? await CheckCommand.check(daemon) else { return }
+        if !joined.wasMember { await Self.checkLinks(through: daemon) }
+    }
+
+    private static func checkLinks(through daemon: DaemonClient) async {
+        guard let view = try? await CheckCommand.check(daemon) else { return }
         for line in CheckCommand.lines(view, option: daemon.option) { Terminal.remark(line) }
     }
 

@@ -83,7 +83,8 @@ final class Download: Sendable {
         let mirrors = await FileMetadataClient(link, httpClient).mirrors()
         state.withLock { state in
             state.lastRefresh = MonotonicClock.now()
-            state.pool.add(mirrors.isEmpty ? [String(link.description.prefix { $0 != "?" })] : mirrors)
+            state.pool.add(mirrors.isEmpty ? [String(link.description.prefix { $0 != "?" })] : mirrors.map(\.url))
+            state.pool.spare(mirrors.filter { $0.low == true }.map(\.url))
         }
     }
 

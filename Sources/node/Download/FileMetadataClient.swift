@@ -64,7 +64,7 @@ struct FileMetadataClient: Sendable {
     }
 
     /// The URLs that offer the file, best first. Empty if the node does not answer.
-    func mirrors() async -> [String] {
+    func mirrors() async -> [FileLink.Mirror] {
         guard let answer = try? await httpClient.send(request(".mirrorlist", limit: Self.mirrorsLimit)),
             answer.head.status == 200
         else { return [] }

@@ -15,6 +15,8 @@ struct HolderPool: Equatable {
         var rate: Double?
         /// Another holder has overtaken it, so it is asked only if the others cannot be.
         var isSlow = false
+        /// Its allowance runs low, so it is asked only if the others fail or are silent.
+        var isLow = false
     }
 
     private(set) var holders: [Holder] = []
@@ -35,6 +37,10 @@ struct HolderPool: Equatable {
         for url in urls where holders.count < Self.limit && !holders.contains(where: { $0.url == url }) {
             holders.append(Holder(url: url))
         }
+    }
+
+    mutating func spare(_ urls: [String]) {
+        for index in holders.indices { holders[index].isLow = urls.contains(holders[index].url) }
     }
 
     /// Takes the next holder to ask: the one with the fewest requests in flight. Ties are broken by the fewest failures
@@ -88,7 +94,8 @@ struct HolderPool: Equatable {
     var isExhausted: Bool { holders.allSatisfy(\.isExcluded) }
 
     private func rank(_ index: Int) -> (Int, Int, Int, Int) {
-        (holders[index].isSlow ? 1 : 0, holders[index].inFlight, holders[index].failuresInARow, index)
+        let holder = holders[index]
+        return (holder.isSlow ? 2 : holder.isLow ? 1 : 0, holder.inFlight, holder.failuresInARow, index)
     }
 
     private mutating func change(_ url: String, _ body: (inout Holder) -> Void) {

@@ -16,7 +16,7 @@ extension Subject {
                 "[", "]", "{", "}", "\"url\":", "\"", "\\ud800", "\\u0000", ":", ",", "http://", "/f/", "null", "1e999",
             ],
             check: { bytes in
-                let mirrors = FileLink.mirrors(in: Data(bytes), of: Samples.file)
+                let mirrors = FileLink.mirrors(in: Data(bytes), of: Samples.file).map(\.url)
                 for mirror in mirrors { try claim(mirror.contains("/f/"), "a mirror that is no link") }
                 return !mirrors.isEmpty
             })

@@ -89,6 +89,8 @@ extension Subject {
             try claim($0.lendable >= .zero && $0.room < .max / 2, "a supporter's figures that can overflow")
         },
         wire("move-question", MoveQuestion(about: Samples.founder.nodeID, hasNews: true), limit: 100),
+        wire("link-check", LinkCheck(of: Samples.file), LinkCheck(of: nil), limit: 100),
+        wire("link-trials", LinkCheck.Answer([LinkCheck.Trial(at: "http://a", isIPv6: true, .silent)]), limit: 600),
         wire(
             "move-answer",
             MoveAnswer(
