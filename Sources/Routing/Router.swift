@@ -7,7 +7,7 @@ public struct Router: Sendable {
     private var generator: SeededGenerator
     private(set) var nodes: [NodeID: NodeEntry] = [:]
     /// The URLs of nodes in `nodes` besides those on their cards.
-    private var urls: [NodeID: (secure: String?, further: [String])] = [:]
+    private var urls: [NodeID: OtherURLs] = [:]
     private(set) var files = FileTable<RoutingFile>()
     /// The traits of the files that have changed lately.
     private var traits: Set<RoutingFile.SharedTraits> = []
@@ -41,6 +41,12 @@ public struct Router: Sendable {
     /// of a millisecond, and predicted round trips are less precise than that.
     public static let onePlaceKilometres = 20.0
 
+    private struct OtherURLs: Equatable {
+        var secure: String?
+        var further: [String] = []
+        var silentFamily: AddressFamilies = []
+    }
+
     public init(own: NodeID, generator: SeededGenerator) {
         self.own = own
         self.generator = generator
@@ -62,6 +68,7 @@ public struct Router: Sendable {
             coordinateEstimator.remove(before.node)
         case .secureURL(let id, let url): changeURLs(of: id) { $0.secure = url }
         case .furtherURLs(let id, let further): changeURLs(of: id) { $0.further = further }
+        case .silentFamily(let id, let family): changeURLs(of: id) { $0.silentFamily = family }
         case .supporter(let id, let files): supporters.set(files, of: id)
         case .file(let file):
             set(file, for: file.id)
@@ -77,16 +84,17 @@ public struct Router: Sendable {
         }
     }
 
-    private mutating func changeURLs(of id: NodeID, _ change: (inout (secure: String?, further: [String])) -> Void) {
+    private mutating func changeURLs(of id: NodeID, _ change: (inout OtherURLs) -> Void) {
         guard nodes[id] != nil || id == own else { return }
-        var known = urls[id] ?? (nil, [])
+        var known = urls[id] ?? OtherURLs()
         change(&known)
         let others = [known.secure].compactMap(\.self) + known.further
-        urls[id] = others.isEmpty ? nil : known
+        urls[id] = known == OtherURLs() ? nil : known
         guard let node = nodes[id]?.node else { return }
-        let more = others.map { Entrance($0, named: node.families) }
+        let named = node.families.subtracting(known.silentFamily)
+        let more = others.map { Entrance($0, named: named) }
         nodes[id]?.entrances =
-            [Entrance(node.url, named: node.families)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
+            [Entrance(node.url, named: named)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
     }
 
     private mutating func set(_ file: RoutingFile?, for id: FileID) {
@@ -113,6 +121,9 @@ public struct Router: Sendable {
 
     /// Must be called if fewer bytes were sent than the grant permits.
     public mutating func settle(_ grant: CopyGrant, sent: ByteCount) { copyQuotas.settle(grant, sent: sent) }
+
+    /// Whether not all readers who were sent to this holder have arrived.
+    public func missesReaders(at node: NodeID) -> Bool { nodes[node]?.node.line.standing ?? .complete > .complete }
 
     public var ownSpeed: LineSpeed { nodes[own]?.node.line.speed ?? .unknown }
 

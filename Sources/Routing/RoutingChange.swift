@@ -105,6 +105,8 @@ public enum RoutingChange: Equatable, Sendable {
     case secureURL(NodeID, String?)
     /// The other URLs at which the node has answered, with another port or address family.
     case furtherURLs(NodeID, [String])
+    /// The address family over which the node's name does not lead to it; empty if there is none.
+    case silentFamily(NodeID, AddressFamilies)
     /// The files of this node that a supporter has. A supporter is a node like a member, but only this node knows it.
     case supporter(NodeID, files: Set<FileID>)
     case file(RoutingFile)

@@ -83,6 +83,8 @@ public final class RoutingTable: Sendable {
 
     func note(_ event: ReaderNews.Event, with member: ShortID) { router.withLock { $0.note(event, with: member) } }
 
+    public func missesReaders(at node: NodeID) -> Bool { router.withLock { $0.missesReaders(at: node) } }
+
     /// See `Router.gaps`.
     public var gaps: [NodeID: [ReaderGap]] { router.withLock { $0.gaps } }
 

@@ -76,10 +76,12 @@ extension ReaderGap {
     public func remedy(option: String = "") -> String {
         switch self {
         case .https:
-            "open port 80, so that the node or its web server can obtain one, and remove any “agree: false” from node.yaml"
-        case .standardPorts: "run `\(program) standard-ports\(option)`"
+            "open port 80, remove any “agree: false” from node.yaml, and run `\(program) restart\(option)`; a new node needs a minute anyway"
+        case .standardPorts:
+            "open these ports in the firewall, and run `\(program) standard-ports\(option)` (version 0.5 or later)"
         case .ipv4: "set “url” to a public IPv4 address, or to a name that has one"
-        case .ipv6: "give the machine a public IPv6 address, and its name an AAAA record"
+        case .ipv6:
+            "give the machine a public IPv6 address with open ports, and its name an AAAA record; without a name, its next certificate has that address"
         }
     }
 }
@@ -124,6 +126,8 @@ public struct LinkCheckView: Codable, Equatable, Sendable {
     /// Whether a part of a file was downloaded too.
     public var hasDownloaded = false
     public var cannotServe: [ReaderGap] = []
+
+    public var wasTried: Bool { trials.contains { $0.result != .untried } }
 
     public init() {}
 }

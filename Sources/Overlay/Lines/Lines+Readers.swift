@@ -1,5 +1,5 @@
 import Membership
-import Primitives
+public import Primitives
 import Routing
 
 // Holders tell the nodes that send them readers what has become of these.
@@ -63,4 +63,9 @@ extension Lines {
 extension Member {
     /// The share from which the size and the number of its samples follow.
     var sampledShare: ByteCount { min(card.value.share, card.value.monthlyShare) }
+}
+
+extension OverlayNode {
+    /// When a member has last missed readers whom it had sent here.
+    public var readersMissedAt: Instant? { lines.readersMissedAt }
 }

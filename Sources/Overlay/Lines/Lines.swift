@@ -21,6 +21,8 @@ struct Lines: Sendable {
     var members: [NodeID: MemberLine] = [:]
     /// At most one for each member.
     var readerDeadlines: [(member: NodeID, due: Instant)] = []
+    /// When a member has last asked what has become of its readers.
+    private(set) var readersMissedAt: Instant?
     /// The fastest sample that this node has received.
     private var received: BitRate
     private var messages = TokenBucket()
@@ -142,6 +144,7 @@ struct Lines: Sendable {
                 return nil
             }
         case .readersWanted(let areFailing):
+            readersMissedAt = now
             members[member.id]?.received.failingAt = areFailing ? now : nil
             reportReaders(to: member.id, at: now)
         case .sampleWanted:

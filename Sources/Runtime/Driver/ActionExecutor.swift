@@ -169,6 +169,8 @@ struct ActionExecutor: Sendable {
             return inbox.post(.line(.sampled(SampleTiming())))
         }
         Task { [client, inbox] in inbox.post(.line(.sampled(await client.sample(request, at: card.url)))) }
+        // Readers may use other ports and address families than the sample.
+        if routing.missesReaders(at: request.holder) { Task { [memberURLs] in await memberURLs.doubt(card) } }
     }
 
     private func call(_ id: CallID, _ request: PeerRequest, to card: ContactCard?) {

@@ -10,18 +10,17 @@ import Transport
 final class LinkChecker: LinkCheckBackend {
     /// For one member, and for all together.
     private static let rates = (
-        one: TokenRate(burst: 8, every: .seconds(300)), all: TokenRate(burst: 40, every: .seconds(60))
+        one: TokenRate(burst: 20, every: .seconds(120)), all: TokenRate(burst: 60, every: .seconds(60))
     )
 
     let urls: MemberURLs
     private let client: PeerClient
     private let verifier: StatementVerifier
-    private let isPrivate: Bool
     private let clock = SystemClock()
     private let buckets = Mutex((members: [NodeID: TokenBucket](), all: TokenBucket()))
 
-    init(_ urls: MemberURLs, client: PeerClient, verifier: StatementVerifier, isPrivate: Bool) {
-        (self.urls, self.client, self.verifier, self.isPrivate) = (urls, client, verifier, isPrivate)
+    init(_ urls: MemberURLs, client: PeerClient, verifier: StatementVerifier) {
+        (self.urls, self.client, self.verifier) = (urls, client, verifier)
     }
 
     func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer {
@@ -38,11 +37,7 @@ final class LinkChecker: LinkCheckBackend {
             }
             return await group.reduce(into: [LinkCheck.Trial]()) { if let trial = $1 { $0.append(trial) } }
         }
-        if outcome == .answered {
-            let tried = trials.filter { ![.untried, .busy].contains($0.outcome) }
-            let known = Dictionary(tried.map { ($0.url, $0.outcome == .answered) }) { $0 || $1 }
-            await urls.follow(secure: secure, further: further, of: card, known: known)
-        }
+        if outcome == .answered { await urls.follow(secure: secure, further: further, of: card, after: trials) }
         return LinkCheck.Answer(trials.isEmpty ? [LinkCheck.Trial(at: card.url, isIPv6: false, outcome)] : trials)
     }
 
@@ -59,17 +54,9 @@ final class LinkChecker: LinkCheckBackend {
     private func trial(
         _ check: LinkCheck, of card: ContactCard, at url: String, isIPv6: Bool, after first: DialBackResult.Outcome
     ) async -> LinkCheck.Trial? {
-        guard let host = NodeURL(url)?.authority.host,
-            let addresses = await AdvertisedAddresses.onOtherThread(
-                within: 3, { AdvertisedAddresses.all(of: host) ?? [] }),
-            let address = addresses.first(where: { $0.isIPv4 != isIPv6 })
-        else { return nil }
-        let hasFamily = AdvertisedAddresses.interfaceAddresses().contains {
-            isIPv6 ? !$0.isIPv4 && (isPrivate || !$0.isPrivate) : $0.isIPv4
-        }
-        guard hasFamily || address.isLoopback, isPrivate || !address.isPrivate else {
-            return LinkCheck.Trial(at: url, isIPv6: isIPv6, .untried)
-        }
+        let addresses = await MemberURLs.addresses(of: url)
+        guard let address = addresses.first(where: { $0.isIPv4 != isIPv6 }) else { return nil }
+        guard urls.canTry(address) else { return LinkCheck.Trial(at: url, isIPv6: isIPv6, .untried) }
         guard first == .answered || addresses.count > 1 else { return LinkCheck.Trial(at: url, isIPv6: isIPv6, first) }
         return await client.perform(check, of: card, at: url, address: address)
     }

@@ -41,8 +41,16 @@ final class ReachService: Service, ReachOperations {
     func run() async throws {
         await cancelWhenGracefulShutdown { [self] in
             async let checks: Void = checkRegularly()
+            var (missedAt, doubts) = (Instant?.none, Backoff(from: .seconds(60)))
             await Worker().run {
                 await follow()
+                // Crawlers go missing too, so these checks become rare.
+                if let last = await inbox.ask({ $0.readersMissedAt }), last != missedAt,
+                    doubts.takeTurn(atLeastEvery: Self.longestPause, at: clock.now)
+                {
+                    missedAt = last
+                    checking.wake()
+                }
                 return Self.tick
             }
             await checks
@@ -102,9 +110,12 @@ final class ReachService: Service, ReachOperations {
         routing.apply(.furtherURLs(own, urls.further.filter { !blocked.contains($0) }))
         checking.wake(ifChanged: all.sorted() + ["\(verifier.founder) \(verifier.hasCertificates)"])
 
-        // The check of reachability covers the usual URL, and IPv6 is an extra that nobody has asked for.
-        var sentences = failures.withLock(\.self).filter {
-            settings.standardPorts && all.contains($0.url) && $0.url != card.url && !$0.isIPv6
+        // The check of reachability covers the usual URL, and an IPv6 address is an extra that nobody has asked for.
+        let failures = failures.withLock(\.self).filter { all.contains($0.url) }
+        let ofOneFamily = failures.first { $0.url == urls.url ?? card.url && !blocked.contains($0.url) }
+        routing.apply(.silentFamily(own, ofOneFamily.map { $0.isIPv6 ? .v6 : .v4 } ?? []))
+        var sentences = failures.filter {
+            settings.standardPorts && $0.url != card.url && !$0.isIPv6 || $0 == ofOneFamily
         }.map(\.sentence)
         if settings.standardPorts, !open.contains(443) { sentences.append(await closedPort) }
         if let sentence = settings.warning(onLinksWith: card.url) { sentences.append(sentence) }
@@ -128,7 +139,8 @@ final class ReachService: Service, ReachOperations {
     private func checkRegularly() async {
         var backoff = Backoff(from: .seconds(20))
         await checking.run(after: .seconds(2)) {
-            guard !urls.further.isEmpty else { return Self.longestPause }
+            let hasBothFamilies = Set(card.endpoints.map(\.address.isIPv4)).count == 2
+            guard !urls.further.isEmpty || hasBothFamilies else { return Self.longestPause }
             let trials = await check(LinkCheck(of: nil))
             guard !trials.isEmpty, !trials.contains(where: \.hasFailed) else {
                 return backoff.next(upTo: Self.longestPause)

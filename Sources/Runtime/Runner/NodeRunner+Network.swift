@@ -76,8 +76,8 @@ extension NodeRunner {
         }
         let support = SupportDesk(of: self)
         let checker = LinkChecker(
-            MemberURLs(client: client, routing: routing), client: client, verifier: statementVerifier,
-            isPrivate: settings.isPrivate)
+            MemberURLs(client: client, routing: routing, isPrivate: settings.isPrivate), client: client,
+            verifier: statementVerifier)
         let server = try await server(
             peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, checker)
         let datagrams = try await listening {

@@ -173,6 +173,7 @@ extension WireWriter {
         case .supporter: preconditionFailure("simulated nodes have no supporters")
         case .secureURL(let id, let url): tag(6, id.short.word) { $0.write(url ?? "") }
         case .furtherURLs(let id, let urls): tag(9, id.short.word) { $0.write(urls.joined()) }
+        case .silentFamily(let id, let family): tag(10, id.short.word) { $0.write(family.rawValue) }
         case .file(let file): write(file)
         case .fileEnded(let file, let absence):
             tag(4)

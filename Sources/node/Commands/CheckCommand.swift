@@ -12,13 +12,13 @@ struct CheckCommand: AsyncParsableCommand {
 
     @OptionGroup var commonOptions: CommonOptions
 
+    private static let untried =
+        "No member could try this node's links, so try one yourself from another network. A check needs a running member of "
+        + "version 0.5 or later; after many checks, wait two minutes."
+
     func run() async throws {
         let view = try await Self.check(commonOptions.data.daemon())
-        guard view.trials.contains(where: { $0.result != .untried }) else {
-            throw CommandError(
-                "No member could try this node's links. That takes one of version 0.5 or later, which answers and has not just made several checks."
-            )
-        }
+        guard view.wasTried else { throw CommandError(Self.untried) }
         try Self.show(view, commonOptions)
     }
 
@@ -34,7 +34,7 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     static func lines(_ view: LinkCheckView, option: String) -> [String] {
-        view.trials.map(\.sentence)
+        (view.wasTried ? view.trials.map(\.sentence) : [untried])
             + view.cannotServe.map {
                 "This node cannot serve \($0.readers); to mend that, \($0.remedy(option: option))."
             }

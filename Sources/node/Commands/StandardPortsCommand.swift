@@ -35,13 +35,16 @@ struct StandardPortsCommand: AsyncParsableCommand {
         let request: StandardPortsRequest = try await daemon.tell(
             AdminAPI.Path.standardPorts, StandardPortsRequest(isOn: !off && behind == nil, behind: behind))
         guard !request.isOn else {
-            Terminal.remark("The node now serves readers on the standard ports too.")
+            Terminal.remark("The node now listens on the standard ports too. New links need port 443 to be open.")
             return try await CheckCommand.show(CheckCommand.check(daemon), commonOptions)
         }
         let steps =
             "Saved. Now run `\(program) restart\(daemon.option)`, give your web server the configuration that `\(program) "
-            + "web-server\(daemon.option) \(WebServer.installed ?? .nginx)` prints, and run `\(program) check\(daemon.option)`."
-        try commonOptions.show(request) { _ in Terminal.print(off ? "The node's links have its own port again." : steps)
+            + "web-server\(daemon.option) \(WebServer.installed ?? .nginx)` prints, and run `\(program) check\(daemon.option)`. "
+            + "If earlier links have https and another host, that server also has to pass /.well-known/acme-challenge/ for that host on to the node."
+        let closed =
+            "The node no longer listens on these ports. If its links lead to a web server, change “url” in node.yaml as well."
+        try commonOptions.show(request) { _ in Terminal.print(off ? closed : steps)
         }
     }
 }

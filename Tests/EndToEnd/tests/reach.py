@@ -101,6 +101,23 @@ def broken_downloads(scene: Scene) -> None:
     until(TIMEOUT, lambda: scene.read(scene.reader()) == "ben", "it is tried again")
 
 
+def lost_family(scene: Scene) -> None:
+    """The friend's name keeps its AAAA record when IPv6 stops working."""
+    scene.begin()
+    scene.ben.site.firewall("input", "meta nfproto ipv6 tcp dport 443 reject")
+
+    def stays_away() -> bool:
+        time.sleep(1)
+        return scene.read(scene.reader()) == "anna" and scene.anna.ask("peers")[1].get("cannotServe") == ["ipv6"]
+
+    scene.figures.number("readers with IPv6 stay away after", until(TIMEOUT, stays_away, "they stay away"), "s", 0)
+    until(TIMEOUT, lambda: "over IPv6" in "".join(scene.ben.troubles("links")), "the friend is told")
+    scene.expect("a reader with IPv4", scene.read(scene.internet.host("DE", families=(4,))), "ben")
+    scene.ben.site.open_firewall()
+    scene.ben.succeed("check")
+    scene.expect("after the repair and `check`", scene.read(scene.reader()), "ben")
+
+
 def members_only(scene: Scene) -> None:
     """Crawlers cost the friend no reader. Then its firewall admits only the publisher."""
     scene.begin()
@@ -137,6 +154,6 @@ def getting(scene: Scene) -> None:
 
 
 SCENES = [
-    *separate(setup, named(ports, last_allowance, broken_downloads, members_only), *NEEDS),
+    *separate(setup, named(ports, last_allowance, broken_downloads, lost_family, members_only), *NEEDS),
     *separate(setup, named(getting), *NEEDS, tier=Tier.ALL),
 ]
