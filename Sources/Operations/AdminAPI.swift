@@ -54,6 +54,8 @@ public enum AdminAPI {
         public static let recoveryChecks = "/v1/recovery-checks"
         public static let linkChecks = "/v1/link-checks"
         public static let standardPorts = "/v1/standard-ports"
+        public static let blocks = "/v1/blocks"
+        public static let heavyReaders = "/v1/heavy-readers"
         public static let used = "/v1/used"
         /// POST: returns a `RecoveryKeyView`.
         public static let recoveryKey = "/v1/recovery-key"

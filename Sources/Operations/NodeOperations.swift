@@ -13,6 +13,7 @@ public struct NodeOperations: Sendable {
     let joinRequests: (any ApplicationOperations)?
     let supporters: (any SupportOperations)?
     let links: (any ReachOperations)?
+    let readerLimits: (any ReaderOperations)?
     let moves: (any MoveOperations)?
 
     public init(
@@ -20,9 +21,11 @@ public struct NodeOperations: Sendable {
         moderation: any ModerationOperations, limits: any LimitOperations, routes: any RouteOperations,
         lifecycle: any LifecycleOperations, notifications: (any NotificationOperations)? = nil,
         recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil,
-        moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil, reach: (any ReachOperations)? = nil
+        moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil,
+        reach: (any ReachOperations)? = nil,
+        readers: (any ReaderOperations)? = nil
     ) {
-        (supporters, links) = (support, reach)
+        (supporters, links, readerLimits) = (support, reach, readers)
         (vault, joinRequests, self.moves) = (recovery, applications, moves)
         self.notifications = notifications
         self.status = status

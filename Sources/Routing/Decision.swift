@@ -27,6 +27,10 @@ public struct RoutingQuery: Equatable, Sendable {
     /// subnet within ten seconds, only the first one's bytes are subtracted. If `network` is nil, the bytes of each
     /// request are subtracted.
     public var network: UInt64?
+    /// Only the publisher serves a crawler.
+    public var isCrawler = false
+    /// A node at which the client has had its part.
+    public var fullAt: ShortID?
     /// Whether the client plays the file while it arrives.
     public var isPlayer = false
     /// Whether the client will fetch the whole file, in parts like `bytes`.
@@ -48,6 +52,14 @@ public struct RoutingQuery: Equatable, Sendable {
     public var carried = ByteCount.zero
     /// Whether the client fetches a series of files, and has to connect to this node again after each redirect.
     public var losesConnection = false
+
+    /// For a reader whom this node will not serve. One who was sent here has a single redirect left, and only its sender is known
+    /// to have room for it, or not to.
+    public mutating func leave(hasHadItsPart: Bool, sender: ShortID?, isFullThere: Bool) {
+        ownRemaining = .zero
+        guard tried.count == 1, let sender else { return }
+        if isFullThere { fullAt = sender } else if hasHadItsPart { staysAt = sender }
+    }
 
     /// The port of the link that the client has opened.
     public enum LinkPort: Sendable {

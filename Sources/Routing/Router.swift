@@ -22,6 +22,10 @@ public struct Router: Sendable {
     private(set) var withheld = WithheldAllowance()
     /// How many of `files` each publisher has posted.
     private(set) var postings: [NodeID: Int] = [:]
+    /// The length of all `files`.
+    public private(set) var offered = ByteCount.zero
+    /// How many of this node's own files each holder has.
+    private var ownFilesHeld: [NodeID: Int] = [:]
     /// See `takeBorrowed`.
     var borrowed: [NodeID: ByteCount] = [:]
     /// See `takeLineDemand`.
@@ -98,16 +102,28 @@ public struct Router: Sendable {
     }
 
     private mutating func set(_ file: RoutingFile?, for id: FileID) {
-        if let publisher = files[id]?.publisher {
-            postings[publisher] = postings[publisher].flatMap { $0 > 1 ? $0 - 1 : nil }
-        }
+        if let before = files[id] { count(before, -1) }
         guard var file else { return files[id] = nil }
-        postings[file.publisher, default: 0] += 1
+        count(file, 1)
         if files.count > Self.traitsLimit {
             if traits.count >= Self.traitsLimit { traits = [] }
             file.shared = traits.insert(file.shared).memberAfterInsert
         }
         files[id] = file
+    }
+
+    private mutating func count(_ file: RoutingFile, _ change: Int) {
+        func add(to count: inout Int?) { count = count == -change ? nil : (count ?? 0) + change }
+        add(to: &postings[file.publisher])
+        offered += file.length * Int64(change)
+        for holder in file.holders where file.publisher == own && holder.id != own { add(to: &ownFilesHeld[holder.id]) }
+    }
+
+    /// The members and supporters that may serve this node's files, and whether each answers at its URL.
+    public var holdersOfOwnFiles: [NodeID: Bool] {
+        nodes.compactMapValues {
+            ownFilesHeld[$0.node.id] != nil || supporters.contains($0.node.id) ? $0.isReachable : nil
+        }
     }
 
     /// Permits this node to send `size` bytes of a file to a member that makes a copy. Returns nil if the member's
@@ -187,7 +203,7 @@ public struct Router: Sendable {
         nodes[holder]?.line.add(
             DownloadEstimate(query, size: size, length: file.length), isOwn: holder == file.publisher,
             isRedirected: isRedirected, at: now)
-        guard query.tried.isEmpty else { return }
+        guard query.tried.isEmpty, !query.isCrawler else { return }
         recentDecisions.note(file.id, sentTo: holder, areLinesFull: decision.areLinesFull, at: now)
     }
 
@@ -290,7 +306,8 @@ public struct Router: Sendable {
             query.tried.isEmpty && selection.size >= Self.smallResponse && query.bytes?.lowerBound ?? 0 == 0
             && !selection.isEmpty && !callsWitness
         if callsWitness { decision.wayBack = nil }
-        decision.isShortageHidden = isShortageHidden(of: file, for: query, isLastResort: isLastResort)
+        decision.isShortageHidden =
+            !query.isCrawler && isShortageHidden(of: file, for: query, isLastResort: isLastResort)
         return decision
     }
 
@@ -332,7 +349,7 @@ public struct Router: Sendable {
     }
 
     private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount) -> Exclusion.Reason? {
-        if !file.isPermitted(own) { return .notPermitted }
+        if !file.isPermitted(own) || query.isCrawler && file.publisher != own { return .notPermitted }
         if !file.own.covers(Self.range(of: query, in: file)) { return .incomplete }
         let remaining = max(.zero, query.ownRemaining - withheld(from: file))
         if remaining < size { return .cannotAfford(remaining: remaining) }
@@ -361,8 +378,8 @@ public struct Router: Sendable {
     ) -> Exclusion.Reason? {
         let node = entry.node
         if !node.isAlive { return node.isSuspected ? .suspected : .dead }
-        if !file.isPermitted(holder.id) { return .notPermitted }
-        if query.tried.contains(holder.id.short) { return .alreadyTried }
+        if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
+        if query.tried.contains(holder.id.short) || query.fullAt == holder.id.short { return .alreadyTried }
         if !holder.isComplete { return .incomplete }
         if remaining < size { return .cannotAfford(remaining: remaining) }
         if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }

@@ -26,6 +26,8 @@ struct VirtualClient {
         case gaveUp
     }
 
+    typealias Waster = (kind: Topology.Waster.Kind, block: UInt64)
+
     let file: FileID
     let location: NetworkLocation
     let asked: Instant
@@ -35,6 +37,10 @@ struct VirtualClient {
     var entry = 0
     /// The client's line in bytes a second; nil if it limits nothing.
     var downlink: ByteCount?
+    /// Nil for a person. The measures count only people.
+    var waster: Waster?
+    /// The parameter `full` of the client's URL.
+    var isFullAtSender = false
     /// The latest transfer to the client.
     var transfer: TransferID?
     /// How many pieces the client has received, counted from the first piece of the file.
@@ -75,4 +81,14 @@ struct VirtualClient {
     /// What each connection of the client costs a node before the response. The readers of a topology use HTTPS.
     var handshake: ByteCount { isPassing ? ByteCount(MessageOverhead.tlsHandshake) : .zero }
     var place: Place? { location.place }
+    var isCrawler: Bool { waster?.kind == .crawler }
+
+    /// Each person has a block of its own.
+    func groups(atPublisher: Bool) -> ReaderGroups {
+        var groups = ReaderGroups()
+        let block = isCrawler ? location.word : waster?.block ?? location.word
+        (groups[.block], groups[.address]) = (block, block &+ (waster?.kind == .block ? location.word % 256 : 0))
+        (groups[.crawlers], groups[.file]) = (isCrawler ? 0 : nil, atPublisher ? file.bytes.words.0 : nil)
+        return groups
+    }
 }

@@ -35,13 +35,14 @@ extension VirtualNetwork {
     @discardableResult
     mutating func ask(
         _ file: FileID, at index: Int, from location: NetworkLocation, isPassing: Bool = false,
-        downlink: ByteCount? = nil
+        downlink: ByteCount? = nil, as waster: VirtualClient.Waster? = nil
     ) -> ClientID {
         numbers += 1
         let id = ClientID(number: numbers)
         clients[id] = VirtualClient(
-            file: file, location: location, asked: now, isPassing: isPassing, entry: index, downlink: downlink)
-        observeRequest(of: id)
+            file: file, location: location, asked: now, isPassing: isPassing, entry: index, downlink: downlink,
+            waster: waster)
+        if waster == nil { observeRequest(of: id) }
         schedule(.client(id, at: index), after: roundTrip(from: index, to: location) + delay(from: index, to: location))
         return id
     }
@@ -107,8 +108,18 @@ extension VirtualNetwork {
             tried: client.tried, ownRemaining: usage.promise, hasWaited: client.hasWaited)
         if !client.tried.isEmpty, client.received == 0 { query.wayBack = client.wayBack }
         (query.port, query.needsSureHolder) = (.ofOwnURL, client.hasComeBack)
+        query.isCrawler = client.isCrawler
+        let limit = limit(on: client, at: run)
+        let hasHadItsPart = limit?.group.isCrowd == false
+        if limit != nil {
+            query.leave(hasHadItsPart: hasHadItsPart, sender: client.sender, isFullThere: client.isFullAtSender)
+        }
         guard let decision = decide(query, at: run) else { return }
         var response = decision.response(to: query, at: now)
+        if client.tried.isEmpty { clients[id]?.isFullAtSender = limit != nil }
+        if case .nobody = decision.choice, response != .wait, hasHadItsPart || client.isCrawler {
+            return tell(.answered(id, .unavailable(.exhausted)), id, at: run)
+        }
         if response != .wait { clients[id]?.wayBack = response == .serve ? nil : decision.wayBack }
         if client.tried.isEmpty { clients[id]?.sender = decision.isCounted ? nodes[run.node].id.short : nil }
         if case .redirect = response { clients[id]?.countedAt = nil }
@@ -117,7 +128,7 @@ extension VirtualNetwork {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
             deliver(.redirecting(to: unchecked, length), to: run)
         }
-        if decision.isShortageHidden {
+        if decision.isShortageHidden, !hasHadItsPart {
             note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
         }
         if response == .serve {
@@ -177,7 +188,7 @@ extension VirtualNetwork {
         let pieces = min(clients[id]?.received ?? 0, count)..<count
         guard begin(.client(id), file, pieces, length: route.length, at: run) else { return false }
         clients[id]?.hasBegun = true
-        observeRoute(of: id, length: route.length, by: run.node)
+        if clients[id]?.waster == nil { observeRoute(of: id, length: route.length, by: run.node) }
         return true
     }
 
@@ -237,7 +248,7 @@ extension VirtualNetwork {
     }
 
     /// The range of bytes that a client still needs; nil if it needs the whole file.
-    private func bytes(for client: VirtualClient, at run: Run) -> Range<Int64>? {
+    func bytes(for client: VirtualClient, at run: Run) -> Range<Int64>? {
         guard client.received > 0, let length = nodes[run.node].process?.publicServer.router[client.file]?.length else {
             return nil
         }
@@ -271,7 +282,7 @@ extension VirtualNetwork {
         guard let client = clients[id], client.outcome == nil, !resumes(id, after: outcome) else { return }
         clients[id]?.outcome = outcome
         if outcome == .gaveUp, let transfer = client.transfer { settle(transfer) }
-        observe(client, outcome)
+        if client.waster == nil { observe(client, outcome) } else { observe(waster: client, outcome) }
         if client.isPassing { clients[id] = nil }
     }
 }

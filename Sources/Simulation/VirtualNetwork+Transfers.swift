@@ -39,6 +39,8 @@ struct VirtualTransfer {
     var periodNumber: UInt32 = 0
     /// For a response to a node: the permission to send the pieces, and the index of the first piece.
     var copy: (grant: CopyGrant, firstPiece: Int)?
+    /// For a response to a reader of a topology.
+    var ticket: ReaderQuotas.Ticket?
 
     var kind: TrafficClass {
         switch sink {
@@ -137,6 +139,10 @@ extension VirtualNetwork {
                 transfer.slowStart = path.slowStart(for: size, uplink: nodes[source.node].machine.uplink)
             }
             clients[reader]?.transfer = id
+            if var ticket = ticket(for: client, at: source) {
+                nodes[source.node].quotas.reserve(size.bytes, for: &ticket)
+                transfer.ticket = ticket
+            }
         }
         transfers[id] = transfer
         nodes[source.node].process?.publicServer.transfers.begin(transfer.onLine)
@@ -184,6 +190,10 @@ extension VirtualNetwork {
         nodes[transfer.source.node].process?.publicServer.transfers.advance(
             &transfer.onLine, leaving: transfer.reserved)
         transfer.reserved -= size
+        if var ticket = transfer.ticket {
+            nodes[transfer.source.node].quotas.count(ticket.sent + size.bytes, for: &ticket)
+            transfer.ticket = ticket
+        }
         if transfer.kind == .replication { measures.copying.sent(size, of: transfer.file, by: transfer.source.node) }
         transfer.periodNumber = nodes[transfer.source.node].process?.publicServer.meter.periodNumber ?? 0
         transfers[id] = transfer
@@ -238,7 +248,9 @@ extension VirtualNetwork {
             return schedule(.fetchEnded(fetch, .failed, run), after: Self.stallTimeout)
         }
         let isLast = transfer.pieces.isEmpty
-        if case .client(let client) = transfer.sink { noteSent(transfer, to: client) }
+        if case .client(let client) = transfer.sink, clients[client]?.isCrawler != true {
+            noteSent(transfer, to: client)
+        }
         let arrival = DatagramOrigin(
             transfer: id, sink: transfer.sink, file: transfer.file, pieces: transfer.inFlight,
             source: transfer.source.node, isLast: isLast,
@@ -333,6 +345,7 @@ extension VirtualNetwork {
         let unsent = nodes[transfer.source.node].uplink.end(id, at: now)
         scheduleNextSlice(transfer.source.node)
         settleCopy(transfer)
+        if let ticket = transfer.ticket { nodes[transfer.source.node].quotas.settle(ticket, sent: ticket.sent) }
         release(transfer.reserved, of: transfer.kind, at: transfer.source)
         credit(unsent, to: transfer.kind, debitedIn: transfer.periodNumber, at: transfer.source)
     }

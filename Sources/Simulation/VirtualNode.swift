@@ -70,6 +70,8 @@ final class VirtualNode {
     /// The allowance that each crash wasted.
     var wastes: [CrashWaste] = []
     var process: Process?
+    /// A real node saves the heavy groups every few seconds.
+    var quotas = ReaderQuotas()
     /// How often the node was started.
     var run = 0
     /// How often another node asked this node to prove that it answers at the URL on its card.

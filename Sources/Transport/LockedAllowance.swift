@@ -43,14 +43,14 @@ public final class LockedAllowance: Sendable {
         self.onLow = onLow
     }
 
-    public var usage: AllowanceSnapshot { state.withLock(\.meter.usage) }
+    public var usage: AllowanceSnapshot { state.withLock { $0.meter.usage } }
 
     /// How many bytes may still be promised to clients. While serving is suspended, this is zero. While leases cannot
     /// be written to disk, it is at most what the last lease covers.
     public var remaining: ByteCount { state.withLock { $0.meter.usage.promise } }
 
     /// Whether leases cannot be written to disk at the moment.
-    public var cannotLease: Bool { state.withLock(\.meter.cannotLease) }
+    public var cannotLease: Bool { state.withLock { $0.meter.cannotLease } }
 
     /// Records that writing leases to disk has begun to fail, or works again. During such a failure, a response begins
     /// only if the last lease covers it. All callers that wait for a lease are called back, so that they can try again
@@ -61,7 +61,7 @@ public final class LockedAllowance: Sendable {
     }
 
     /// Whether sending to clients is suspended.
-    public var isSuspended: Bool { state.withLock(\.meter.isSuspended) }
+    public var isSuspended: Bool { state.withLock { $0.meter.isSuspended } }
 
     public func isSuspended(for reason: SuspensionReason) -> Bool { state.withLock { $0.suspensions.contains(reason) } }
 
@@ -78,7 +78,7 @@ public final class LockedAllowance: Sendable {
 
     /// The number of the current period (a month or day of the allowance), counted since the node started. Read the
     /// number when a response begins, since `credit` needs the number of the period in which the bytes were debited.
-    public var periodNumber: UInt32 { state.withLock(\.meter.periodNumber) }
+    public var periodNumber: UInt32 { state.withLock { $0.meter.periodNumber } }
 
     // MARK: Spending
 

@@ -8,15 +8,16 @@ import Testing
     private let quotas = AnswerQuotas()
 
     /// How many answers of 30 kB an address of this /24 gets from a share of 100 MB.
-    private func answers(to network: UInt32, areRefusals: Bool = false, day: Int = 0, period: UInt32 = 0) -> Int {
-        let address = IPAddress.v4(0x0B00_0001 + network << 8)
-        let client = ClientQuotas.Client(address: address.household, prefix: address.sitePrefix)
+    private func answers(to network: UInt32, _ kind: AnswerQuotas.Kind = .answer, day: Int = 0, period: UInt32 = 0)
+        -> Int
+    {
+        let client = (UInt64(network), ~UInt64(network))
         let usage = AllowanceSnapshot(
             limits: AllowanceLimits(share: .megabytes(100)), spent: .zero, reserved: .zero, durable: .zero,
             wanted: .zero, periodNumber: period)
         return (0..<200).count { _ in
             quotas.admit(
-                ByteCount(30_001), isRefusal: areRefusals, to: client, usage, at: .zero + .seconds(day * 86_400))
+                ByteCount(30_001), kind, to: client, usage, at: .zero + .seconds(day * 86_400))
         }
     }
 
@@ -30,18 +31,21 @@ import Testing
             limits: AllowanceLimits(share: .megabytes(100)), spent: .zero, reserved: .zero, durable: .zero,
             wanted: .zero, periodNumber: 0)
         let documents = (1...4 as ClosedRange<UInt32>).map { network in
-            let address = IPAddress.v4(0x0B00_0001 + network << 8)
-            let client = ClientQuotas.Client(address: address.household, prefix: address.sitePrefix)
+            let client = (UInt64(network), ~UInt64(network))
             return (0..<200).count { _ in
                 quotas.admitDocument(ByteCount(30_001), to: client, usage, at: .zero)
-                    && quotas.admit(ByteCount(30_001), isRefusal: false, to: client, usage, at: .zero)
+                    && quotas.admit(ByteCount(30_001), .answer, to: client, usage, at: .zero)
             }
         }
         #expect(documents == [66, 66, 34, 0] && answers(to: 4) == 66)
     }
 
+    @Test func `rejections of wasters leave the refusals that tell people to come back`() {
+        #expect([answers(to: 1, .rejection), answers(to: 2, .rejection), answers(to: 3, .refusal)] == [33, 0, 16])
+    }
+
     @Test func `refusals end sooner, also those of many addresses together, and redirects go on`() {
-        #expect((1...8).map { answers(to: $0, areRefusals: true) } == [16, 16, 16, 16, 16, 16, 3, 0])
+        #expect((1...8).map { answers(to: $0, .refusal) } == [16, 16, 16, 16, 16, 16, 3, 0])
         #expect(answers(to: 8) == 66)
     }
 }

@@ -168,7 +168,7 @@ struct HostileTests {
     func `a reader that had its part is told until when; its neighbours, members and HEAD are not`() async throws {
         let world = try await EdgeWorld(length: 1_000_000, share: .megabytes(25))
         func refusal(_ address: String) throws -> Duration? {
-            world.server.refusal(of: world.file, .megabytes(1), to: try #require(IPAddress(address)))
+            world.server.refusal(of: world.file, to: try #require(IPAddress(address)))
         }
         #expect(try refusal("127.0.1.1") == nil)
         for _ in 0..<4 { #expect(try await world.client(network: 1).exchange(world.get()).status == 200) }
@@ -186,15 +186,12 @@ struct HostileTests {
     }
 
     @Test
-    func `a hundred readers of one network each get a file; one that wants it again makes way while little is left`()
-        async throws
-    {
+    func `the readers of one network get a third of the share, and other networks the rest`() async throws {
         let world = try await EdgeWorld(length: 1_000_000, share: .megabytes(130))
-        for host in 1...100 as ClosedRange<UInt32> {
+        for host in 1...37 as ClosedRange<UInt32> {
             #expect(try await world.client(network: 1, host: host).exchange(world.get()).body.count == 1_000_000)
         }
-        #expect(try await world.client(network: 1, host: 7).exchange(world.get()).status == 429)
-        #expect(try await world.client(network: 1, host: 101).exchange(world.get()).status == 200)
+        #expect(try await world.client(network: 1, host: 101).exchange(world.get()).status == 429)
         #expect(try await world.client(network: 2).exchange(world.get()).status == 200)
         await world.stop()
     }

@@ -10,12 +10,13 @@ import Testing
     private let first = ShortID(1)
     private let second = ShortID(2)
     private let start = Instant.zero + .seconds(1_000)
+    private let hash = ReaderHash(key: .zero)
 
     private func reader(
         _ bytes: Range<Int64> = 0..<1_000_000, client: UInt32 = 0xC000_0201, userAgent: String = "a browser"
     ) -> RecentRedirects.Reader {
         RecentRedirects.Reader(
-            file: file, bytes: bytes, by: .init(client: .v4(client), userAgent: Array(userAgent.utf8)[...]))
+            file: file, bytes: bytes, by: .init(hash: hash(.v4(client), after: hash(Array(userAgent.utf8)[...]))))
     }
 
     @Test

@@ -84,6 +84,9 @@ struct AdminRoutes: Sendable {
         accept(AdminAPI.Path.withdrawals) { try await node.withdraw($0) }
         get(AdminAPI.Path.denials) { await node.reading().denials() }
         accept(AdminAPI.Path.denials) { try await node.deny($0) }
+        get(AdminAPI.Path.heavyReaders) { try node.readers.heaviest() }
+        get(AdminAPI.Path.blocks) { try node.readers.blocks() }
+        accept(AdminAPI.Path.blocks) { try await node.readers.change($0) }
         get(AdminAPI.Path.bans) { await node.reading().bans() }
         accept(AdminAPI.Path.bans) { try await node.ban($0) }
         get(AdminAPI.Path.charter) { await node.reading().charter() }

@@ -32,7 +32,7 @@ public final class FileBudgets: Sendable {
         own.bytes.array + budgets.withLock { $0 }.sorted { $0.key < $1.key }.flatMap(\.value.wireBytes)
     }
 
-    public var isEmpty: Bool { budgets.withLock(\.isEmpty) }
+    public var isEmpty: Bool { budgets.withLock { $0.isEmpty } }
 
     /// The budgets of this node's files, with what all nodes have sent.
     public var posted: [BudgetCount] {

@@ -10,10 +10,20 @@ import Transport
 /// Each limit is a leaky bucket, kept as the time at which it will be empty. A full one empties in a month, and
 /// all are emptied when the allowance is renewed or changed.
 final class AnswerQuotas: Sendable {
+    /// The hashes of a `Reader`.
+    typealias Client = (address: UInt64, prefix: UInt64)
+
+    enum Kind {
+        case answer, refusal
+        /// To a reader who is blocked or has had its part. These must not use up the refusals that tell others to come back.
+        case rejection
+    }
+
     private struct State {
         /// A full table forgets the clients that have taken least.
-        var clients = FixedSizeTable<AddressRange, Instant>(size: 4096)
+        var clients = FixedSizeTable<Instant>(size: 4096)
         var refusals = Instant.zero
+        var rejections = Instant.zero
         var documents = Instant.zero
         var periodNumber: UInt32 = 0
         var most = ByteCount.zero
@@ -21,8 +31,8 @@ final class AnswerQuotas: Sendable {
 
     private let state = Mutex(State())
 
-    /// The parts of the share that one address, one prefix, all refusals and all documents may take at once.
-    private static let parts = (address: 0.02, prefix: 0.08, refusals: 0.03, documents: 0.05)
+    /// The parts of the share that one address, one prefix, all refusals, all rejections and all documents may take at once.
+    private static let parts = (address: 0.02, prefix: 0.08, refusals: 0.03, rejections: 0.01, documents: 0.05)
     /// A refusal counts this many times against its client, so that one address cannot use up the part for refusals.
     private static let refusalWeight = 4.0
     /// A smaller share counts as this one, so that an address always gets a few pages.
@@ -31,27 +41,29 @@ final class AnswerQuotas: Sendable {
     /// Counts an answer. Returns false, and counts nothing, if it exceeds a limit.
     /// - Parameter client: nil if a proxy does not name its client.
     func admit(
-        _ size: ByteCount, isRefusal: Bool, to client: ClientQuotas.Client?, _ usage: AllowanceSnapshot, at now: Instant
+        _ size: ByteCount, _ kind: Kind, to client: Client?, _ usage: AllowanceSnapshot, at now: Instant
     ) -> Bool {
         withState(usage, size, at: now) { state, cost, filled in
-            guard let refusals = isRefusal ? filled(state.refusals, cost / Self.parts.refusals) : state.refusals
+            guard let refusals = kind == .refusal ? filled(state.refusals, cost / Self.parts.refusals) : state.refusals,
+                let rejections = kind == .rejection
+                    ? filled(state.rejections, cost / Self.parts.rejections) : state.rejections
             else { return false }
             if let client {
-                let cost = isRefusal ? cost * Self.refusalWeight : cost
+                let cost = kind == .refusal ? cost * Self.refusalWeight : cost
                 guard let address = filled(state.clients[client.address], cost / Self.parts.address),
                     let prefix = filled(state.clients[client.prefix], cost / Self.parts.prefix)
                 else { return false }
                 state.clients.set(address, for: client.address, rank: address.nanoseconds)
                 state.clients.set(prefix, for: client.prefix, rank: prefix.nanoseconds)
             }
-            state.refusals = refusals
+            (state.refusals, state.rejections) = (refusals, rejections)
             return true
         }
     }
 
     /// Counts a torrent file or a Metalink towards the limit of all of them; `admit` has to follow. A client that is
     /// beyond its own limit counts nothing, so that it cannot use up this one.
-    func admitDocument(_ size: ByteCount, to client: ClientQuotas.Client?, _ usage: AllowanceSnapshot, at now: Instant)
+    func admitDocument(_ size: ByteCount, to client: Client?, _ usage: AllowanceSnapshot, at now: Instant)
         -> Bool
     {
         withState(usage, size, at: now) { state, cost, filled in
@@ -86,17 +98,21 @@ final class AnswerQuotas: Sendable {
 
 extension Connection {
     /// Counts a small answer to this client. Returns false if it must not be sent.
-    func admitAnswer(_ size: ByteCount, isRefusal: Bool, to client: IPAddress) -> Bool {
-        guard settings.limitsClients else { return true }
-        let named = settings.trustedProxies.sitePrefix(of: client, from: peer).map { quotaClient(client, $0) }
-        guard named != nil || isRefusal else { return true }
+    func admitAnswer(_ size: ByteCount, isRefusal: Bool) -> Bool {
+        guard settings.limitsClients, namedClient != nil || isRefusal else { return true }
         return shared.answerQuotas.admit(
-            size, isRefusal: isRefusal, to: named, services.allowance.usage, at: services.now())
+            size, current.isUnwanted ? .rejection : isRefusal ? .refusal : .answer, to: namedClient,
+            services.allowance.usage,
+            at: services.now())
     }
 
     func admitDocument(_ size: ByteCount) -> Bool {
-        guard settings.limitsClients else { return true }
-        let named = settings.trustedProxies.sitePrefix(of: client, from: peer).map { quotaClient(client, $0) }
-        return shared.answerQuotas.admitDocument(size, to: named, services.allowance.usage, at: services.now())
+        !settings.limitsClients
+            || shared.answerQuotas.admitDocument(size, to: namedClient, services.allowance.usage, at: services.now())
+    }
+
+    private var namedClient: AnswerQuotas.Client? {
+        let reader = currentReader
+        return reader.prefix.map { _ in (reader.address, reader.block) }
     }
 }

@@ -1,35 +1,34 @@
 /// A table of fixed size, which drops entries to make room for new ones. Each key has four possible places. If all four
 /// are taken, a new key replaces the entry with the lowest rank among them.
-struct FixedSizeTable<Key: Hashable, Value> {
+///
+/// The keys are hashes that a client cannot predict, so it cannot evict particular entries.
+struct FixedSizeTable<Value> {
     private static var ways: Int { 4 }
 
-    private struct Entry {
-        var key: Key
-        var value: Value
-        var rank: Int64
-    }
+    /// Apart from the values, so that a search reads one line of the processor's cache.
+    private var slots: [(key: UInt64, rank: Int64)]
+    private var values: [Value?]
 
-    private var entries: [Entry?]
-
+    /// - Parameter size: a power of two.
     init(size: Int) {
-        entries = Array(repeating: nil, count: size)
+        (slots, values) = (Array(repeating: (0, .min), count: size), Array(repeating: nil, count: size))
     }
 
-    subscript(key: Key) -> Value? {
-        places(of: key).first { entries[$0]?.key == key }.flatMap { entries[$0]?.value }
+    subscript(key: UInt64) -> Value? {
+        for place in places(of: key) where slots[place].key == key { return values[place] }
+        return nil
     }
 
-    mutating func set(_ value: Value, for key: Key, rank: Int64) {
-        let places = places(of: key)
-        let place =
-            places.first { entries[$0]?.key == key }
-            ?? places.min { (entries[$0]?.rank ?? .min) < (entries[$1]?.rank ?? .min) }
-        if let place { entries[place] = Entry(key: key, value: value, rank: rank) }
+    mutating func set(_ value: Value, for key: UInt64, rank: Int64) {
+        var chosen = places(of: key).lowerBound
+        for place in places(of: key) where slots[chosen].key != key {
+            if slots[place].key == key || slots[place].rank < slots[chosen].rank { chosen = place }
+        }
+        (slots[chosen], values[chosen]) = ((key, rank), value)
     }
 
-    /// Hashes differ between processes, so a client cannot choose keys that evict particular entries.
-    private func places(of key: Key) -> Range<Int> {
-        let first = Int(UInt(bitPattern: key.hashValue) % UInt(entries.count / Self.ways)) * Self.ways
+    private func places(of key: UInt64) -> Range<Int> {
+        let first = Int(truncatingIfNeeded: key) &* Self.ways & (slots.count - 1)
         return first..<first + Self.ways
     }
 }

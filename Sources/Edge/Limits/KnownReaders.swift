@@ -4,18 +4,11 @@ import Synchronization
 
 /// Remembers where each reader gets a file, and from which holders it has come back. A reader is an address with a `User-Agent`.
 final class KnownReaders: Sendable {
-    struct Reader: Hashable, Sendable {
-        /// Hashes differ between processes, so a client cannot choose requests that look like another client's.
-        let hash: Int
+    struct Reader: Sendable {
+        /// See `Edge.Reader.identity`.
+        let hash: UInt64
 
-        init(client: IPAddress, userAgent: ArraySlice<UInt8>) {
-            var hasher = Hasher()
-            hasher.combine(client)
-            userAgent.withUnsafeBytes { hasher.combine(bytes: $0) }
-            hash = hasher.finalize()
-        }
-
-        fileprivate func key(for file: FileID) -> UInt64 { UInt64(truncatingIfNeeded: hash) ^ file.bytes.words.0 }
+        func key(for file: FileID) -> UInt64 { hash ^ file.bytes.words.0 }
     }
 
     /// One reader's requests for one file.
@@ -40,7 +33,7 @@ final class KnownReaders: Sendable {
 
     /// The oldest entries make room. The tables take 0.5 MB.
     private let state = Mutex(
-        (visits: FixedSizeTable<UInt64, Visit>(size: 8192), lessons: FixedSizeTable<Reader, Lesson>(size: 2048)))
+        (visits: FixedSizeTable<Visit>(size: 8192), lessons: FixedSizeTable<Lesson>(size: 2048)))
 
     /// Adds to the query what is known of its reader, and learns from `query.avoided`.
     /// - Returns: the visit from which the reader has come back, if it has.
@@ -49,7 +42,7 @@ final class KnownReaders: Sendable {
             let visit = state.visits[reader.key(for: query.file)].flatMap {
                 now - $0.last < Self.memory.visit ? $0 : nil
             }
-            var lesson = state.lessons[reader].flatMap { now - $0.at < Self.memory.lesson ? $0 : nil } ?? Lesson()
+            var lesson = state.lessons[reader.hash].flatMap { now - $0.at < Self.memory.lesson ? $0 : nil } ?? Lesson()
             let isReading = visit.map { $0.hasBegun && $0.isInParts } == true
             // Viewers and players ask for some small parts again and again.
             if isReading, query.bytes?.count ?? .max <= Router.smallResponse.bytes { query.avoided = [] }
@@ -58,7 +51,7 @@ final class KnownReaders: Sendable {
                 lesson.holders =
                     lesson.holders.filter { $0 != failed.node }.suffix(Self.holderLimit - 1) + [failed.node]
                 (lesson.needsSureHolder, lesson.at) = (lesson.needsSureHolder || !failed.isSure, now)
-                state.lessons.set(lesson, for: reader, rank: now.nanoseconds)
+                state.lessons.set(lesson, for: reader.hash, rank: now.nanoseconds)
             }
             (query.missed, query.needsSureHolder) = (lesson.holders, lesson.needsSureHolder)
             // Another request for the whole file is usually that of another reader behind the same address.
@@ -69,7 +62,7 @@ final class KnownReaders: Sendable {
 
     /// The sure holder from which the reader has just come back.
     func lastMissed(by reader: Reader, at now: Instant) -> ShortID? {
-        state.withLock { $0.lessons[reader] }.flatMap {
+        state.withLock { $0.lessons[reader.hash] }.flatMap {
             now - $0.at < .seconds(10) && !$0.needsSureHolder ? $0.holders.last : nil
         }
     }

@@ -11,12 +11,21 @@ final class NegativeCache: Sendable {
     static let lifetime = Duration.seconds(5)
 
     /// The time from which each file may be looked up again.
-    private let ends = Mutex(FixedSizeTable<FileID, Instant>(size: size))
+    private let ends = Mutex(FixedSizeTable<Instant>(size: size))
 
-    func contains(_ file: FileID, at now: Instant) -> Bool { ends.withLock { $0[file].map { now < $0 } ?? false } }
+    func contains(_ file: FileID, at now: Instant) -> Bool {
+        ends.withLock { $0[Self.key(of: file)].map { now < $0 } ?? false }
+    }
 
     func insert(_ file: FileID, at now: Instant) {
         let end = now + Self.lifetime
-        ends.withLock { $0.set(end, for: file, rank: end.nanoseconds) }
+        ends.withLock { $0.set(end, for: Self.key(of: file), rank: end.nanoseconds) }
+    }
+
+    /// Anybody can ask for an ID that begins like that of a real file, so all of it is hashed.
+    private static func key(of file: FileID) -> UInt64 {
+        var hasher = Hasher()
+        file.bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+        return UInt64(truncatingIfNeeded: hasher.finalize())
     }
 }

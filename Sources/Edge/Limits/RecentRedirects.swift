@@ -21,16 +21,12 @@ final class RecentRedirects: Sendable {
     static let crowd = 6
 
     /// A client and the bytes it requests.
-    struct Reader: Hashable, Sendable {
-        /// Hashes differ between processes, so a client cannot choose requests that look like another client's.
-        fileprivate let hash: Int
+    struct Reader: Sendable {
+        fileprivate let hash: UInt64
 
         init(file: FileID, bytes: Range<Int64>, by client: KnownReaders.Reader) {
-            var hasher = Hasher()
-            hasher.combine(file)
-            hasher.combine(bytes)
-            hasher.combine(client)
-            hash = hasher.finalize()
+            let first = SeededGenerator.mix(client.key(for: file) ^ UInt64(bitPattern: bytes.lowerBound))
+            hash = SeededGenerator.mix(first ^ UInt64(bitPattern: bytes.upperBound))
         }
     }
 
@@ -41,11 +37,11 @@ final class RecentRedirects: Sendable {
         var holders: [3 of ShortID?] = [nil, nil, nil]
     }
 
-    private let entries = Mutex(FixedSizeTable<Reader, Entry>(size: size))
+    private let entries = Mutex(FixedSizeTable<Entry>(size: size))
 
     /// Holders that this client has apparently not reached.
     func avoided(by reader: Reader, at now: Instant) -> [ShortID] {
-        guard let entry = entries.withLock({ $0[reader] }), now - entry.last <= Self.memory,
+        guard let entry = entries.withLock({ $0[reader.hash] }), now - entry.last <= Self.memory,
             entry.requests < Self.crowd
         else { return [] }
         return entry.holders.indices.dropLast(now - entry.last < Self.together ? 1 : 0).compactMap { entry.holders[$0] }
@@ -53,7 +49,7 @@ final class RecentRedirects: Sendable {
 
     func redirected(_ reader: Reader, to holder: ShortID, at now: Instant) {
         entries.withLock { entries in
-            var entry = entries[reader] ?? Entry()
+            var entry = entries[reader.hash] ?? Entry()
             if now - entry.last > Self.memory { entry = Entry() }
             entry.last = now
             entry.requests = min(entry.requests + 1, Self.crowd)
@@ -62,7 +58,7 @@ final class RecentRedirects: Sendable {
             )
             for index in dropped..<last { entry.holders[index] = entry.holders[index + 1] }
             entry.holders[last] = holder
-            entries.set(entry, for: reader, rank: now.nanoseconds)
+            entries.set(entry, for: reader.hash, rank: now.nanoseconds)
         }
     }
 }

@@ -4,6 +4,10 @@ import Primitives
 struct CurrentRequest {
     /// Nil until the head has been read.
     var client: IPAddress?
+    /// See `Connection.currentReader`.
+    var reader: Reader?
+    /// Whether the reader is refused for being blocked, or for having had its part.
+    var isUnwanted = false
     /// Set if it is for a path of a tree or a source.
     var path: PathFile?
     /// The publisher's URL, if this node sends the file as a supporter.

@@ -36,6 +36,8 @@ struct FileRequest {
         if case .part(_, isOpenEnded: true) = range { true } else { false }
     }
 
+    var bytesToReserve: Int64 { ResponseBudget.bytesToReserve(of: bytes, isOpenEnded: isOpenEnded) }
+
     var traffic: TrafficClass { signer == nil ? .serving : .replication }
 }
 

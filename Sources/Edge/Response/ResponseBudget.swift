@@ -27,7 +27,7 @@ struct ResponseBudget: Sendable {
     private(set) var head: Int64
     /// The cost of opening and closing the connection, and of the additional packets of `WithheldBodyEnd`. It is paid
     /// with the head.
-    private let opening: Int64
+    let opening: Int64
     /// The allowance that this response must leave for other publishers' readers.
     private let withheld: ByteCount
     private var isOpenEnded: Bool

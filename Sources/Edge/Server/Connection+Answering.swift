@@ -16,8 +16,7 @@ extension Connection {
     /// Whether a trusted proxy is at the other end of the connection. If `trustedProxies` is not set, a host on this
     /// machine or a private network counts as a proxy only if it sends its client's address.
     var isFromProxy: Bool {
-        let proxies = settings.trustedProxies
-        return proxies.contains(peer) && (!proxies.isAssumed || head.namesClient)
+        mayBeProxy && (!settings.trustedProxies.isAssumed || head.namesClient)
     }
 
     /// Whether the reader uses HTTPS, either with this node or with a proxy in front of it. Browsers refuse downloads
@@ -27,12 +26,11 @@ extension Connection {
     /// Tells the operator about a proxy that `trustedProxies` does not list, or that does not send its clients'
     /// addresses. A proxy that sends no addresses is recognised by HTTP/1.0, which readers hardly ever use.
     func noteProxy() {
-        let proxies = settings.trustedProxies
-        if isFromProxy { usage?.noteProxy(isLocal: isOnThisMachine, isSecure: isSecure) }
-        guard proxies.contains(peer) else { return }
+        if usage?.isProxied == false, isFromProxy { usage?.noteProxy(isLocal: isOnThisMachine, isSecure: isSecure) }
+        guard mayBeProxy else { return }
         if !head.namesClient {
             if head.version == .http10 { shared.proxies.tell(unnamed: peer) }
-        } else if proxies.isAssumed {
+        } else if settings.trustedProxies.isAssumed {
             shared.proxies.tell(unconfirmed: peer)
         }
     }
@@ -164,6 +162,9 @@ extension Connection {
             return wait(for: link)
         }
         noteProxy()
+        // A member that has posted the same bytes sends its own readers.
+        let isOfMember = file.isClaimedByMember && wasRedirected(for: file)
+        if signer == nil, !isOfMember, refuseIfBlocked(by: file.publisher) { return }
         if current.path?.isOfMember == true,
             let reason = services.downloads?.access(to: file, name: link.name, account: linkAccount).refusal
         {

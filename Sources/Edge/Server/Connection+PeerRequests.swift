@@ -70,7 +70,7 @@ extension Connection {
     /// little more than a refusal, and without it, a member sends neither readers nor withdrawals.
     private static let alwaysAnswered = [
         PeerProtocol.fileBudgetName, PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName,
-        PeerProtocol.supportName, PeerRequest.proof,
+        PeerProtocol.supportName, PeerProtocol.blocksName, PeerRequest.proof,
     ]
 
     private func refuseForLackOfAllowance(isStranger: Bool) {
@@ -174,6 +174,7 @@ extension Connection {
                     PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
                     PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
                     PeerProtocol.applicationName, PeerProtocol.supportName, PeerProtocol.linkCheckName,
+                    PeerProtocol.blocksName,
                 ].contains(
                     body.name)
             var traffic: TrafficClass = isOptional ? .answers : .overlay
@@ -252,6 +253,12 @@ extension Connection {
         {
             try checkMembership(of: signer, services)
             return PeerResponse(status: .ok, body: try await checks.perform(check, for: signer).wireBytes)
+        }
+        if body.name == PeerProtocol.blocksName, let blocks = services.blocks,
+            let list = try? BlockList(wireBytes: bytes)
+        {
+            try await blocks.accept(list, from: signer)
+            return PeerResponse(status: .ok, body: [])
         }
         if body.name == PeerProtocol.bucketsName, let buckets = services.buckets {
             try checkMembership(of: signer, services)

@@ -16,8 +16,9 @@ extension Connection {
         if request.isForWebSeed || isSentAtPath(request) || current.home != nil {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
-        let (response, query, notes) = route(request)
-        guard response == .serve else { return respond(response, to: request, query, notes) }
+        let limit = limit(on: request)
+        let (response, query, notes) = route(request, limit)
+        guard response == .serve else { return respond(response, to: request, query, notes, because: limit) }
         do throws(SendFailure) {
             try send(request)
         } catch {
@@ -29,27 +30,39 @@ extension Connection {
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
         if let home = current.home { return sendBack(to: home) }
         guard !request.isForWebSeed else {
-            if failure == .unaffordable, current.heldTimes == 0 {
+            if failure == .unaffordable, current.heldTimes == 0, !currentReader.isCrawler {
                 services.routing.traffic.turnedAway(from: request.file.id)
             }
             return holdWebSeedRequest()
         }
-        if case .overQuota = failure, isFromProxy || head.addressFromCDN != nil,
-            head.namesReader(behind: request.client)
-        {
-            services.reportProxies(.further(request.client))
-        }
         guard !isBoundToPath(request) || current.path?.mayLeavePath == true else {
+            noteFurtherProxy(after: failure)
             return refuseAtPath(request, because: failure)
         }
-        let (response, query, notes) = route(request, isElsewhere: true)
+        let (response, query, notes) = route(request, failure, isSecondTry: true)
+        respond(response, to: request, query, notes, because: failure)
+    }
+
+    /// - Parameter failure: why this node does not send the file, if it has it.
+    private func respond(
+        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: RedirectNotes,
+        because failure: SendFailure?
+    ) {
+        if let failure { noteFurtherProxy(after: failure) }
         switch (response, failure) {
-        case (.redirect, _), (_, .unaffordable): respond(response, to: request, query, notes)
-        case (_, .unreadable): refuseUnreadable()
-        case (_, .overQuota(let reason, let pause, let sentence)):
-            shared.count(reason)
+        case (.redirect, _), (.wait, .overQuota?), (_, nil), (_, .unaffordable?):
+            respond(response, to: request, query, notes)
+        case (_, .unreadable?): refuseUnreadable()
+        case (_, .overQuota(let reason, let pause, let sentence)?):
+            noteRefusal(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)
         }
+    }
+
+    private func noteFurtherProxy(after failure: SendFailure) {
+        guard case .overQuota = failure, isFromProxy || head.addressFromCDN != nil, head.namesReader(behind: client)
+        else { return }
+        services.reportProxies(.further(client))
     }
 
     private func respond(
@@ -73,6 +86,11 @@ extension Connection {
     private func refuseExhausted(_ request: FileRequest, _ query: RoutingQuery) {
         guard !services.allowance.cannotLease else { return refuseWithoutLease() }
         guard !services.allowance.isSuspended else { return refuseSuspended() }
+        guard !query.isCrawler else {
+            noteRefusal(.crawler)
+            return askToRetry(
+                .tooManyRequests, after: .seconds(86_400), "The file's publisher has nothing left for crawlers.")
+        }
         let isPromised = isPromised(request, query)
         // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
         if head.method != .head {
@@ -139,6 +157,11 @@ extension Connection {
         {
             services.budgets?.redirected(Int64(request.bytes.count), of: budget, to: node.id)
         }
+        if head.method == .get, tried.isEmpty, node.id != services.own, request.file.publisher == services.own {
+            // A player that seeks asks for all the rest, and takes little of it.
+            let most = request.isOpenEnded && request.bytes.lowerBound > 0 ? ResponseBudget.slice : .max
+            count(.redirected(ByteCount(min(Int64(request.bytes.count), most))), length: request.file.length)
+        }
         let token = services.via().token(
             for: request.file.id, tried: tried, then: node.id.short, at: services.wallTime())
         respond(.found, contentType: "text/plain; charset=utf-8", body: Self.redirectText) { buffer in
@@ -157,6 +180,7 @@ extension Connection {
                 buffer.writeStaticString("&from=")
                 buffer.write(hexadecimal: services.own.short.word)
             }
+            if notes.isFull { buffer.writeStaticString("&full") }
             if let back = notes.back {
                 buffer.writeStaticString("&back=")
                 buffer.write(decimal: Int64(back.milliseconds))

@@ -161,11 +161,11 @@ extension Connection {
         let isAdmitted =
             isStranger
             ? allowance.admitAnswerToStranger(size + ByteCount(usage?.prepaidOpening ?? 0))
-            : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400, to: client)
+            : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400)
         guard isAdmitted else {
             outgoing.moveWriterIndex(to: start)
             record(status, traffic, sent: .zero, isComplete: false)
-            if !refuseThroughSite() { leaveUnanswered() }
+            if !refuseThroughSite(status) { leaveUnanswered() }
             return
         }
         if allowance.spend(size, for: traffic) {
@@ -176,7 +176,7 @@ extension Connection {
             if allowance.cannotLease, status != .unavailable { return refuseWithoutLease() }
             flush()
             record(status, traffic, sent: .zero, isComplete: false)
-            if !refuseThroughSite() { linger() }
+            if !refuseThroughSite(status) { linger() }
             return
         }
         outgoing.moveWriterIndex(to: start)
@@ -224,7 +224,7 @@ extension Connection {
     func record(_ status: HTTPStatus, _ traffic: TrafficClass, sent: ByteCount, isComplete: Bool) {
         // The website refuses people who have not signed in. That is not a fault of a node's signature.
         let isSignInMissing = status == .forbidden && websiteTarget != nil
-        shared.countResponse(refusedFor: isSignInMissing ? nil : EdgeCounts.Reason(status))
+        shared.countResponse(refusedFor: isSignInMissing || current.isUnwanted ? nil : EdgeCounts.Reason(status))
         services.log?(
             ResponseRecord(
                 client: client, status: status.rawValue, traffic: traffic, sent: sent, isComplete: isComplete))

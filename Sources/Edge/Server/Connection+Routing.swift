@@ -9,20 +9,31 @@ struct RedirectNotes {
     var back: WayBack?
     /// Whether that node is to report what becomes of the reader.
     var isCounted = false
+    /// Whether the reader has had its part here, and must not be sent back.
+    var isFull = false
 }
 
 // Tells the router about a reader, and what has become of it.
 extension Connection {
     /// Chooses the node that serves the reader.
-    /// - Parameter isElsewhere: whether this node has turned out to be unable to.
-    func route(_ request: FileRequest, isOnlyForRedirect: Bool = false, isElsewhere: Bool = false) -> (
+    /// - Parameters:
+    ///   - failure: why this node cannot, if that is known.
+    ///   - isSecondTry: whether it has been chosen, and has failed.
+    func route(
+        _ request: FileRequest, _ failure: SendFailure?, isOnlyForRedirect: Bool = false, isSecondTry: Bool = false
+    ) -> (
         ClientAction, RoutingQuery, RedirectNotes
     ) {
         let (now, isGet) = (services.now(), head.method == .get)
         var query = query(for: request)
-        (query.hasWaited, query.isOnlyForRedirect) = (request.isResolved || isElsewhere, isOnlyForRedirect)
-        if isElsewhere { query.ownRemaining = .zero }
-        let reader = KnownReaders.Reader(client: request.client, userAgent: head.userAgent)
+        (query.hasWaited, query.isOnlyForRedirect) = (request.isResolved || isSecondTry, isOnlyForRedirect)
+        let hasHadItsPart = if case .overQuota = failure { true } else { false }
+        if failure != nil {
+            query.leave(
+                hasHadItsPart: hasHadItsPart, sender: head.node(in: "from"), isFullThere: head.queryValue("full") != nil
+            )
+        }
+        let reader = KnownReaders.Reader(hash: currentReader.identity)
         let wish = RecentRedirects.Reader(file: request.file.id, bytes: request.bytes, by: reader)
         var failed: KnownReaders.Visit?
         if query.tried.isEmpty {
@@ -40,10 +51,13 @@ extension Connection {
         let unchecked = decision.holdersToCheck(for: query, at: now)
         if !unchecked.isEmpty { services.backend.redirecting(to: unchecked, ByteCount(request.bytes.count)) }
         let response =
-            isElsewhere
+            isSecondTry
             ? ClientAction(decision.choice, hasWaited: request.isResolved) : decision.response(to: query, at: now)
-        let notes = RedirectNotes(back: decision.wayBack, isCounted: decision.isCounted && isGet)
-        if decision.isShortageHidden, isGet, !isElsewhere { services.routing.traffic.turnedAway(from: request.file.id) }
+        let notes = RedirectNotes(
+            back: decision.wayBack, isCounted: decision.isCounted && isGet, isFull: failure != nil)
+        if decision.isShortageHidden, isGet, !isSecondTry, !hasHadItsPart {
+            services.routing.traffic.turnedAway(from: request.file.id)
+        }
         guard isGet, response != .wait, query.tried.count != 1, !decision.candidates.isEmpty else {
             return (response, query, notes)
         }
@@ -91,6 +105,7 @@ extension Connection {
         if !query.tried.isEmpty, request.bytes.lowerBound == 0, let back = head.queryValue("back") {
             query.wayBack = WayBack(head.text(back))
         }
+        query.isCrawler = currentReader.isCrawler
         let isFromProxy = isFromProxy
         query.port = head.linkPort(at: channel.localAddress?.port, isFromProxy: isFromProxy)
         query.carried = isFromProxy ? .zero : carried

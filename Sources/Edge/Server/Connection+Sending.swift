@@ -1,3 +1,4 @@
+import Allowance
 import NIOCore
 import Overlay
 import Primitives
@@ -106,16 +107,13 @@ extension Connection {
     {
         { sent, speed in
             countSent(sent, speed)
-            self.charge(unread: fetched - sent, of: request.file, to: request.client)
+            self.charge(unread: fetched - sent, of: request.file)
         }
     }
 
-    func charge(unread count: Int64, of file: RoutingFile, to address: IPAddress) {
-        let client = quotaClient(address, settings.trustedProxies.sitePrefix(of: address, from: peer))
-        guard count > 0,
-            case .taken(let taken) = shared.quotas.take(1, of: file.id, file.length, for: client, shared.allowanceState)
-        else { return }
-        shared.quotas.settle(taken, sent: services.allowance.cost(ofFetching: count), at: services.wallTime())
+    func charge(unread count: Int64, of file: RoutingFile) {
+        let (ticket, cost) = (ticket(for: file), services.allowance.cost(ofFetching: max(0, count)))
+        services.readers.withQuotas { $0.settle(ticket, sent: cost) }
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {
@@ -221,35 +219,18 @@ extension Connection {
     /// download slots, or the node's whole allowance for a month (Sources/README.md, *Fairness*).
     private func reserve(for request: FileRequest) throws(SendFailure) -> ClientReservation {
         if let member = request.signer { return try reserve(for: request, by: member) }
-        let prefix = settings.trustedProxies.sitePrefix(of: request.client, from: peer)
+        let prefix = currentReader.prefix
         guard shared.takeDownload(for: prefix) else {
             throw .overQuota(
                 .requestsOfPrefix, pause: .busyPause,
                 sentence: "This node is answering too many requests from your network; try again in a moment.")
         }
-        guard settings.limitsClients else { return ClientReservation(prefix: prefix) }
-        let size = ResponseBudget.bytesToReserve(of: request.bytes, isOpenEnded: request.isOpenEnded)
-        let outcome = shared.quotas.take(
-            size, of: request.file.id, request.file.length, for: quotaClient(request.client, prefix),
-            shared.allowanceState)
-        let failure: SendFailure
-        switch outcome {
-        case .taken(let bytes): return ClientReservation(prefix: prefix, bytes: bytes)
-        case .held:
-            failure = .overQuota(
-                .reservation, pause: .busyPause,
-                sentence: "Your downloads have reached this node's limit for one reader; try again when one ends.")
-        case .served(let pause):
-            failure = .overQuota(
-                .reservation, pause: .seconds(pause),
-                sentence: "You have reached this node's limit for one reader; try again later.")
+        do {
+            return ClientReservation(prefix: prefix, ticket: try reserve(request.bytesToReserve, of: request.file))
+        } catch {
+            shared.downloads.giveBack(for: prefix)
+            throw error
         }
-        guard let prefix else {
-            noteUnnamedClient()
-            return ClientReservation(prefix: nil)
-        }
-        shared.downloads.giveBack(for: prefix)
-        throw failure
     }
 
     private func reserve(for request: FileRequest, by member: NodeID) throws(SendFailure) -> ClientReservation {
@@ -271,13 +252,5 @@ extension Connection {
                 sentence: "Your node's branch has already downloaded this file several times; ask another holder.")
         }
         return ClientReservation(prefix: nil, copy: grant)
-    }
-
-    /// The address and the prefix whose quotas a request counts against.
-    func quotaClient(_ client: IPAddress, _ prefix: AddressRange?) -> ClientQuotas.Client {
-        guard let prefix else { return ClientQuotas.Client(address: peer.household, prefix: peer.sitePrefix) }
-        let isNamed = prefix != client.sitePrefix
-        return ClientQuotas.Client(
-            address: isNamed ? client.household.named(by: peer) : client.household, prefix: prefix)
     }
 }

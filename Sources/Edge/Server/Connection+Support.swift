@@ -32,6 +32,8 @@ extension Connection {
             services.downloads?.access(to: file, name: link.name, account: nil).refusal == nil
         else { return sendBack(to: supported.home) }
         noteProxy()
+        guard !refuseIfBlocked(by: file.publisher) else { return }
+        guard !currentReader.isCrawler else { return sendBack(to: supported.home) }
         current.home = supported.home
         answerBytes(of: file, at: link, isResolved: true, lifetime: file.expires.map { $0 - services.wallTime() })
     }

@@ -30,12 +30,12 @@ extension Connection {
     /// Tells a web server that stands in for this node while it is down that the node is running. Without an answer, it
     /// would send the file itself. Its reader gets fewer bytes this way than with the server's own error page.
     /// - Returns: false if the request is not from such a server.
-    func refuseThroughSite() -> Bool {
+    func refuseThroughSite(_ unpaid: HTTPStatus) -> Bool {
         guard head.list("potluck-site") != nil, isFromProxy, isOnThisMachine else { return false }
         flush()
         usage?.resetUnanswered(services.allowance)
         endUsage(isReset: false)
-        outgoing.beginHead(.unavailable, date: date.text(at: services.wallTime()))
+        outgoing.beginHead(current.isUnwanted ? unpaid : .unavailable, date: date.text(at: services.wallTime()))
         outgoing.write(field: "Retry-After: ", "3600")
         outgoing.endHead(contentLength: 0, keepsAlive: false)
         linger()

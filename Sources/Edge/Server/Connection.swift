@@ -54,6 +54,8 @@ final class Connection: ChannelDuplexHandler {
     var date = HTTPDate()
     /// The address at the other end of the connection. Its place is looked up once, and kept in `peerPlace`.
     private(set) var peer = IPAddress.v4(0)
+    /// Whether `peer` is among the trusted proxies.
+    private(set) var mayBeProxy = false
     var peerPlace: Place??
     /// Whether the client uses TLS. The first bytes from the client show this.
     var encryption = Encryption.undecided(ByteBuffer())
@@ -100,7 +102,7 @@ final class Connection: ChannelDuplexHandler {
 
     func channelActive(context: ChannelHandlerContext) {
         guard let address = context.remoteAddress?.ipAddress.flatMap({ IPAddress($0) }) else { return close() }
-        peer = address
+        (peer, mayBeProxy) = (address, settings.trustedProxies.contains(address))
         mayDelayAcknowledgements = services.allowance.strangerShortage != nil
         if settings.countsPacketOverhead { usage = ConnectionUsage(with: peer, services.allowance) }
         slot = ConnectionSlot(for: channel, from: peer, shared)

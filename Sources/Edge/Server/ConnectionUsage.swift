@@ -39,7 +39,7 @@ struct ConnectionUsage {
     private var isUnanswered = false
     /// Whether the latest response is for a stranger, whose part of the allowance then pays for corrections too.
     var isForStranger = false
-    private var isProxied = false
+    private(set) var isProxied = false
     /// The cost of the TLS handshake between a proxy and its reader.
     private var handshake: Int64 = 0
 

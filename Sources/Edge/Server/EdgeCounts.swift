@@ -26,8 +26,12 @@ public struct EdgeCounts: Equatable, Sendable {
         case slow
         /// The client's address prefix has reached its limit for simultaneous downloads.
         case requestsOfPrefix
-        /// The client has used or reserved as much of this node's allowance as one reader may get (`ClientQuotas`).
+        /// The client has used or reserved as much of this node's allowance as one reader may get (`ReaderQuotas`).
         case reservation = "portion"
+        /// The client is a crawler, and its file's publisher has no more for it.
+        case crawler
+        /// The file's publisher has blocked the client.
+        case blocked
         /// Too many look-ups are in progress.
         case lookUps
         /// A connection could not be accepted because file descriptors or memory have run out.
@@ -43,7 +47,7 @@ public struct EdgeCounts: Equatable, Sendable {
             case .unauthorized, .forbidden, .misdirected: self = .signature
             case .continue, .ok, .created, .noContent, .partialContent, .found, .movedPermanently, .seeOther,
                 .notModified,
-                .notFound, .conflict, .gone, .preconditionFailed, .rangeNotSatisfiable,
+                .notFound, .notAcceptable, .conflict, .gone, .preconditionFailed, .rangeNotSatisfiable,
                 .tooManyRequests, .unavailableForLegalReasons, .internalError, .badGateway, .unavailable:
                 return nil
             }

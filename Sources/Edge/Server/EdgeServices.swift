@@ -30,6 +30,11 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.url(of: node, isSecure: isSecure) }
     }
 
+    var offered: ByteCount { router.withLock { $0.offered } }
+
+    /// See `Router.holdersOfOwnFiles`.
+    public var holdersOfOwnFiles: [NodeID: Bool] { router.withLock { $0.holdersOfOwnFiles } }
+
     var ownSpeed: LineSpeed { router.withLock { $0.ownSpeed } }
 
     /// Why a file is no longer offered.
@@ -171,6 +176,8 @@ public struct EdgeServices: Sendable {
     public var moves: (any MoveBackend)?
     public var indexes: (any IndexBackend)?
     public var linkChecks: (any LinkCheckBackend)?
+    public var blocks: (any BlockBackend)?
+    public var readers = ReaderLimits(key: .zero)
     public var paths: (any PathBackend)?
     public var downloads: (any DownloadObserver)?
     public var budgets: FileBudgets?

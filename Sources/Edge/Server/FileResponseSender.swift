@@ -331,9 +331,10 @@ final class FileResponseSender {
     private func extendReservation() -> Bool {
         let (unsent, next) = (bodySent - bodyOnWire, min(Int64(budget.rest.count), ResponseBudget.slice))
         let isWithin = reservation.extend(
-            sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, shared)
-        guard !isWithin, reservation.prefix == nil else { return isWithin }
-        connection.noteUnnamedClient()
+            sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, of: request.file,
+            connection.services)
+        guard !isWithin, !connection.isLimited else { return isWithin }
+        if reservation.prefix == nil { connection.noteUnnamedClient() }
         return true
     }
 
@@ -342,7 +343,9 @@ final class FileResponseSender {
     /// bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
-        guard budget.traffic == .serving, more >= least, !connection.current.isForUnposted else { return }
+        guard budget.traffic == .serving, more >= least, !connection.current.isForUnposted,
+            !connection.currentReader.isCrawler
+        else { return }
         let region = connection.place(of: request.client).map { ReaderRegion($0) }
         connection.services.routing.traffic.add(more, of: request.file.id, to: region)
         counted = bodyOnWire
@@ -405,7 +408,9 @@ final class FileResponseSender {
         budget.settle(allowance)
         if isComplete { unsent = 0 } else if let info = connection.socket.info { noteUnsent(info) }
         countTraffic(atLeast: 1)
+        if budget.sent > 0 { reservation.overhead = budget.cost.of(Int64(head.readableBytes)) + budget.opening }
         reservation.giveBack(sent: bodyOnWire, shared)
+        if request.signer == nil { connection.count(sent: bodyOnWire, of: request.file) }
         countSent(bodyOnWire, isComplete ? timer?.speed(taken: written - untaken, at: connection.services.now()) : nil)
         connection.noteEnd(of: request, sent: bodyOnWire, isComplete: isComplete)
         connection.record(status, budget.traffic, sent: ByteCount(budget.sent), isComplete: isComplete)

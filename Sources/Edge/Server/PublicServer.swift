@@ -1,6 +1,8 @@
+public import Allowance
 public import NIOCore
 import NIOPosix
 public import Primitives
+import Routing
 import Synchronization
 
 /// The result of a shutdown.
@@ -33,8 +35,22 @@ public final class PublicServer: Sendable {
     /// How long this client must wait until the per-reader limit lets it download the whole file; nil if the client
     /// need not wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the
     /// server counts such downloads under the proxy's address.
-    public func refusal(of file: FileID, _ length: ByteCount, to client: IPAddress) -> Duration? {
-        shared.refusal(of: file, length, to: client)
+    public func refusal(of file: FileID, to client: IPAddress) -> Duration? {
+        let (services, limits) = (shared.services, shared.services.readers)
+        let reader = limits.reader(of: HTTPRequestHead(), client, from: client, shared.settings.trustedProxies)
+        guard shared.settings.limitsClients, reader.prefix != nil, let file = services.routing.file(file) else {
+            return nil
+        }
+        let (ticket, allowance) = (
+            limits.ticket(for: reader, file, isOwn: false), services.allowance(forReadersOf: file)
+        )
+        let end = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }?.until
+        return end.map { .seconds(($0 - services.wallTime()).secondsRoundedUp) }
+    }
+
+    /// See `HeavyReaders.review`.
+    public func unusualReaders() -> [HeavyReaders.Row] {
+        shared.services.readers.review(shared.services.allowance(forReadersOf: nil))
     }
 
     /// Limits how fast all connections together may send, including those that are sending now; nil removes the limit.

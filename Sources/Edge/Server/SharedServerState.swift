@@ -21,13 +21,11 @@ final class SharedServerState: Sendable {
     let negativeCache = NegativeCache()
     let recentRedirects = RecentRedirects()
     let knownReaders = KnownReaders()
-    let quotas = ClientQuotas()
     let answerQuotas = AnswerQuotas()
     let line: SharedLine
     /// For the samples by which members measure the line.
     let sampleBudget = SideBudget(percent: 1)
     let proxies: ProxySetupReporter
-    let forecast = Mutex(AllowanceForecast())
     let torrentTracker = Mutex(TorrentTracker(generator: SeededGenerator(seed: .random(in: 0...UInt64.max))))
     let trackerBudget = SideBudget(percent: 2)
     /// For the torrents that have a client connected.

@@ -50,7 +50,7 @@ extension Connection {
     private func respond(asTracker body: [UInt8]) {
         let size = ByteCount(usage?.costAround ?? 0) + ByteCount(body.count + Self.trackerHeadLength)
         // The client then asks the next tracker.
-        guard admitAnswer(size * Self.trackerWeight, isRefusal: false, to: client),
+        guard admitAnswer(size * Self.trackerWeight, isRefusal: false),
             shared.trackerBudget.admit(size, of: services.allowance, at: services.now())
         else {
             return leaveUnanswered()

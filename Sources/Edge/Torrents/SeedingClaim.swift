@@ -12,34 +12,31 @@ struct SeedingClaim {
     let price: ByteCount
     private let connection: Connection
     private let download: ReaderDownload
-    private let quota: (reservation: ClientQuotas.Reservation, size: Int64)
+    private let quota: (ticket: ReaderQuotas.Ticket, size: Int64)
     private var count: (Int64, BitRate?) -> Void = { _, _ in }
 
     /// Nil if the batch must not be sent.
     init?(_ batch: SeedBatch, of info: TorrentInfo, on connection: Connection) {
-        let (services, shared, peer, name) = (
-            connection.services, connection.shared, connection.peer, Array(info.name.utf8)
+        let (services, peer, name) = (
+            connection.services, connection.peer, Array(info.name.utf8)
         )
         guard let file = services.routing.file(info.file), file.own == .complete, file.isPermitted(services.own),
+            !services.readers.blocks(peer, connection.head, by: file.publisher, at: services.wallTime),
             connection.budgetRenewal(of: file, name: name, account: nil) == nil,
             services.downloads?.access(to: file, name: name, account: nil).refusal == nil
         else { return nil }
         // Packets for tiny requests, and bytes that are read only to be hashed, count too.
         let size = Int64(max(batch.length, batch.reads.count)) + 2 * connection.cost.frame
-        let client = connection.quotaClient(peer, peer.sitePrefix)
-        guard
-            case .taken(let reservation) = shared.quotas.take(
-                size, of: file.id, file.length, for: client, shared.allowanceState)
-        else { return nil }
+        guard let ticket = try? connection.reserve(size, of: file) else { return nil }
         var download = ReaderDownload(file: file, bytes: batch.payload, client: peer, userAgent: "")
         (download.name, download.extent) = (name, .part)
-        (self.connection, self.download, quota) = (connection, download, (reservation, size))
+        (self.connection, self.download, quota) = (connection, download, (ticket, size))
         price = ByteCount(connection.cost.ahead(Int64(batch.length)))
         guard
             services.allowance.reserve(
                 price, for: .serving, leaving: services.routing.withheld(from: file, isCopy: false))
         else {
-            shared.quotas.settle(reservation, sent: 0, at: services.wallTime())
+            services.readers.withQuotas { $0.settle(ticket, sent: 0) }
             services.routing.traffic.turnedAway(from: file.id)
             return nil
         }
@@ -54,9 +51,10 @@ struct SeedingClaim {
     func end(wasPaid: Bool) {
         let (services, sent) = (connection.services, wasPaid ? Int64(download.bytes.count) : 0)
         if !wasPaid { services.allowance.release(price, of: .serving) }
-        connection.shared.quotas.settle(quota.reservation, sent: wasPaid ? quota.size : 0, at: services.wallTime())
+        services.readers.withQuotas { $0.settle(quota.ticket, sent: wasPaid ? quota.size : 0) }
         count(sent, nil)
         guard sent > 0 else { return }
+        connection.count(sent: sent, of: download.file)
         services.routing.traffic.add(
             sent, of: download.file.id, to: connection.place(of: download.client).map { ReaderRegion($0) })
     }

@@ -108,7 +108,7 @@ final class TorrentPeer {
         let (files, verification, id) = (services.files, services.verification, session.info.file)
         if let remote = services.buckets?.remoteFile(id), let file = services.routing.file(id) {
             connection.charge(
-                unread: remote.firstFetch(for: batch.reads) - Int64(batch.reads.count), of: file, to: connection.peer)
+                unread: remote.firstFetch(for: batch.reads) - Int64(batch.reads.count), of: file)
             return connection.loop.makeFutureWithTask {
                 try await remote.read(batch.reads, of: batch.reads).withUnsafeBytes(batch.encoded)
             }.assumeIsolated().whenComplete { result in

@@ -6,6 +6,13 @@ import Routing
 // Sends the files of trees and sources at their paths, or redirects their readers to other holders.
 extension Connection {
     func answer(path segments: [String], of website: any WebsiteBackend) {
+        // The owner's own pages stay open, so that a block can be undone.
+        if [.get, .head].contains(head.method), let name = segments.first, !["-", "robots.txt"].contains(name),
+            !head.isSignedByNode,
+            !isOfMember(name), refuseIfBlocked(by: services.own, isForFile: false)
+        {
+            return
+        }
         guard segments.count > 1, head.bytes[head.path].last != UInt8(ascii: "/"), !head.isSignedByNode,
             [.get, .head, .options].contains(head.method), let paths = services.paths,
             paths.hasPaths(below: segments[0]) || PathFile.isBound(segments[segments.count - 1])
@@ -33,9 +40,11 @@ extension Connection {
 
     private func answer(_ file: PathFile, named name: [UInt8]) {
         current.path = file
+        if currentReader.isCrawler { current.path?.note = { _ in } }
         switch file.content {
         case .posted(let id): answerFile(RequestedLink(id, name: name), outcome: nil)
         case .unposted(let unposted):
+            guard !refuseIfBlocked(by: services.own) else { return }
             answerBytes(of: unposted, at: RequestedLink(unposted.id, name: name), isResolved: true)
         case .unmeasured:
             respond(bare: .ok) {
@@ -124,7 +133,7 @@ extension Connection {
             askToRetry(after: .busyPause, "This file has just changed at its source, or has not arrived from there.")
         case .unreadable: refuseUnreadable()
         case .overQuota(let reason, let pause, let sentence):
-            shared.count(reason)
+            noteRefusal(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)
         case .unaffordable:
             current.path?.note(.refused)

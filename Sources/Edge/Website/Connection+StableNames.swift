@@ -15,10 +15,11 @@ extension Connection {
             !head.has("if-none-match"), !head.has("if-modified-since")
         else { return false }
         noteProxy()
+        guard !refuseIfBlocked(by: file.publisher) else { return true }
         let request = FileRequest(
             file: file, range: head.rangeRequest(for: file.id, length: file.length.bytes), client: client,
             link: RequestedLink(file.id, name: Array(named.name.utf8)), isResolved: hasWaited)
-        let (action, _, notes) = route(request, isOnlyForRedirect: true)
+        let (action, _, notes) = route(request, limit(on: request), isOnlyForRedirect: true)
         switch action {
         case .redirect(let node):
             redirect(

@@ -1,6 +1,7 @@
 public import Allowance
 public import Catalogue
 import Drawing
+import Edge
 public import Foundation
 public import Logging
 public import Operations
@@ -259,6 +260,15 @@ public struct SettingDeclarations: Sendable {
         "torrents", example: "true", .yesOrNo(), default: { _ in true },
         "Whether this node offers public files to BitTorrent clients too, as a seed and a tracker, within the same "
             + "limits. Default: true.")
+
+    let crawlers: Setting<CrawlerPolicy> = Setting(
+        "crawlers", example: "limit",
+        .value(
+            "limit|allow|refuse", { CrawlerPolicy(rawValue: $0.lowercased()) },
+            or: "is no choice for crawlers; write limit, allow or refuse"),
+        default: { _ in .limit }, change: .byReloading,
+        "What known crawlers get of your files: with 'limit', a twentieth of what is left, with 'allow', as much as other readers, "
+            + "and with 'refuse', nothing. Other nodes never serve them for you. Default: limit.")
 
     public let isOpen: Setting<Bool> = Setting(
         "open", example: "false", .yesOrNo(.toggle), default: { _ in false },

@@ -27,8 +27,7 @@ struct RouteExplainer: RouteOperations {
     }
 
     func refusal(of file: FileID, to address: IPAddress) async -> WallTime? {
-        guard let length = routing.file(file)?.length else { return nil }
-        return server.refusal(of: file, length, to: address).map { SystemClock.wallTime + $0 }
+        server.refusal(of: file, to: address).map { SystemClock.wallTime + $0 }
     }
 
     func place(of address: IPAddress) async -> Place? { locator.place(of: address) }

@@ -21,6 +21,7 @@ extension NodeRunner {
         let bill: BillService
         let liveSettings: LiveSettings
         let reach: ReachService
+        let readers: ReaderService
         let memberURLs: MemberURLs
         let vault: VaultService
         /// Nil if the network has no name.
@@ -32,7 +33,7 @@ extension NodeRunner {
         let support: SupportService
 
         var services: [any Service] {
-            [reach, buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
+            [reach, readers, buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
                 + (names.map { [$0] } ?? [])
         }
     }
@@ -78,8 +79,9 @@ extension NodeRunner {
         let checker = LinkChecker(
             MemberURLs(client: client, routing: routing, isPrivate: settings.isPrivate), client: client,
             verifier: statementVerifier)
+        let readers = try ReaderLimits(of: identity, in: database, settings)
         let server = try await server(
-            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, checker)
+            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, checker, readers)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -116,6 +118,7 @@ extension NodeRunner {
                 alerts: alerts, clock: clock),
             bill: bill,
             liveSettings: liveSettings, reach: ReachService(of: self, server, client, liveSettings),
+            readers: try ReaderService(readers, of: self, server, client, liveSettings),
             memberURLs: checker.urls, vault: vault, names: names,
             recovery: try Recovery(vault, buckets, database, innerRestart), joiner: joiner,
             applicant: try Applicant(joiner, database, logger: logger),

@@ -17,7 +17,8 @@ extension NodeRunner {
             lifecycle: lifecycle(network), notifications: NotificationSender(settings: limits, client: network.client),
             recovery: network.recovery,
             applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant),
-            moves: MoveCommands(follower: network.follower), support: network.support.offers, reach: network.reach)
+            moves: MoveCommands(follower: network.follower), support: network.support.offers, reach: network.reach,
+            readers: network.readers)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.

@@ -16,7 +16,7 @@ import Website
 extension NodeRunner {
     func server(
         _ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService, _ indexes: IndexReceiver,
-        _ support: SupportDesk, _ checker: LinkChecker
+        _ support: SupportDesk, _ checker: LinkChecker, _ readers: ReaderLimits
     ) async throws
         -> PublicServer
     {
@@ -108,6 +108,8 @@ extension NodeRunner {
             NetworkNameAnswers(name: $0, own: identity.nodeID)
         }
         services.isBehindHTTPS = { [card] in card.url.hasPrefix("https:") }
+        services.readers = readers
+        services.blocks = try HeldBlocks(readers, own: identity.nodeID, in: database, writeQueue)
         services.linkChecks = checker
         services.furtherURLs = { [secureAddress] in secureAddress.further }
         services.secureURL = { [secureAddress] in secureAddress.url }

@@ -49,7 +49,7 @@ struct MachineCheck: Service {
             return nil
         }
         return "Many requests were turned away at the limits for one address or network; if readers come through a "
-            + "proxy, list it in trustedProxies, and if they share an address, raise the share."
+            + "proxy, list it in trustedProxies, and otherwise see who they are with `\(program) allowance --by reader`."
     }
 
     private static var refusedCalls: String? {

@@ -21,6 +21,7 @@ struct Measures: Sendable {
     var failureDetection = FailureDetection()
     var pulsing = PulseStatistics()
     var serving = RequestResults()
+    var waste = WasteResults()
     var copying = ReplicationStatistics()
     var demand = HourlyFileRequests()
     /// By the index of the node.

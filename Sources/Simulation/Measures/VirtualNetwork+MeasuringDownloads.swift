@@ -52,7 +52,7 @@ extension VirtualNetwork {
     /// The results of each publisher with readers. Downloads that are running in the network count as unfinished.
     var publisherResults: [PublisherResults] {
         var results = measures.downloads.results
-        for client in clients.values where client.isPassing {
+        for client in clients.values where client.isPassing && client.waster == nil {
             guard let publisher = measures.copying.files[client.file]?.publisher else { continue }
             results[publisher, default: .init()].network.add(nil)
             if !client.isServedAlone { results[publisher]?.refusedAlone += 1 }

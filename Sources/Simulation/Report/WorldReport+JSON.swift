@@ -160,6 +160,8 @@ extension WorldReport {
             }
             json.member("wantedBytes", service.wanted)
             json.member("sentBytes", service.sent)
+            json.member("wastersWantedBytes", service.waste.wanted)
+            json.member("wastersSentBytes", service.waste.sent)
             json.member("optimumBytes", service.optimum)
             json.member("shareOfOptimum", service.shareOfOptimum, decimals: 6)
             json.member("lostByJoining", service.lostByJoining, decimals: 6)

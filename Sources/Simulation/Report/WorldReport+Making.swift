@@ -67,6 +67,7 @@ extension VirtualNetwork {
         let serving = measures.serving
         service.requests = serving.hours.reduce(0) { $0 + $1.requests }
         service.served = serving.hours.reduce(0) { $0 + $1.served }
+        service.waste = measures.waste
         service.redirects = serving.redirects
         service.refused = serving.refusals.sorted {
             ($1.count, $0.reason.rawValue) < ($0.count, $1.reason.rawValue)

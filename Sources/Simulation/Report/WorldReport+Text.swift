@@ -125,6 +125,9 @@ extension WorldReport {
         page.title("Time of downloads", "median", "p95", "downloads", "unfinished")
         for row in rows { page.row(row[0], Array(row.dropFirst()), indent: "  ", isRemarkable: false) }
         page.row(slowdownSentence)
+        if service.waste.wanted > .zero {
+            page.row("Wasters wanted \(service.waste.wanted), and got \(service.waste.sent).")
+        }
     }
 
     private func writeSpending(on page: inout TextPage) {

@@ -142,6 +142,7 @@ public struct WorldReport: Sendable {
         /// holders are the same as in the run.
         var byNearestRule: ByteCount = .zero
         var publishers: [PublisherResults] = []
+        var waste = WasteResults()
         var lackingCopies = 0
         var lackingCopiesLater = 0
         /// How many clients were served after they had been told to retry later, and how long they waited on average.

@@ -26,6 +26,7 @@ extension Topology {
         var dailyVariation = 0.0
         var entry = Entry.publisher
         var flashCrowds: [FlashCrowd] = []
+        var wasters: [Waster] = []
         /// The readers' lines. The default is a guess: 16, 50, 100 and 250 Mbit/s.
         var downlinks = [(16, 1.0), (50, 3), (100, 3), (250, 3)].map {
             Downlink(rate: .megabytes($0) / 8, weight: $1)
@@ -47,6 +48,19 @@ extension Topology {
             }
             return downlinks.last?.rate
         }
+    }
+
+    /// A program that asks for the popular files again and again.
+    struct Waster: Equatable {
+        enum Kind: String, CaseIterable, Sendable {
+            /// It says what it is, and has a new address each time.
+            case crawler
+            /// These look like browsers.
+            case block, address
+        }
+
+        let kind: Kind
+        let requestsPerDay: Int
     }
 
     /// A kind of line that readers have.

@@ -105,7 +105,7 @@ extension VirtualNetwork {
     private mutating func put(_ clientRequest: Workload.ClientRequest) {
         let id = ask(
             clientRequest.file, at: entry(of: clientRequest), from: clientRequest.location, isPassing: true,
-            downlink: workload.demand.downlink(at: clientRequest.location))
+            downlink: workload.demand.downlink(at: clientRequest.location), as: clientRequest.waster)
         if let entry = clients[id]?.entry, nodes[entry].machine.hasStandardPort {
             var chance = SeededGenerator(seed: ~clientRequest.location.word)
             clients[id]?.isFirewalled = chance.unit() < workload.demand.firewalled

@@ -11,6 +11,7 @@ struct Workload {
         /// The average number of requests a day.
         let perDay: Double
         var generator: SeededGenerator
+        var waster: VirtualClient.Waster?
     }
 
     private struct Crowd {
@@ -53,6 +54,13 @@ struct Workload {
                     generator: generator.split()))
         }
         crowds = topology.demand.flashCrowds.map { Crowd(crowd: $0, generator: generator.split()) }
+        for waster in demand.wasters {
+            let place = weights.draw(generator.unit()).flatMap { streams[$0].place }
+            streams.append(
+                Stream(
+                    place: place, perDay: Double(waster.requestsPerDay), generator: generator.split(),
+                    waster: (waster.kind, generator.next())))
+        }
     }
 
     var regions: Range<Int> { streams.indices }
@@ -95,7 +103,9 @@ struct Workload {
     /// The next request of a region; nil until a file is posted.
     mutating func draw(in region: Int) -> ClientRequest? {
         guard let file = popularity.draw(streams[region].generator.unit()), let id = posted[file] else { return nil }
-        return clientRequest(file, id, from: streams[region].place, &streams[region].generator)
+        var request = clientRequest(file, id, from: streams[region].place, &streams[region].generator)
+        request.waster = streams[region].waster
+        return request
     }
 
     // MARK: Flash crowds
@@ -140,6 +150,7 @@ extension Workload {
         let location: NetworkLocation
         /// A random number that picks the node that is asked first; nil if the client asks the publisher first.
         let choice: UInt64?
+        var waster: VirtualClient.Waster?
     }
 }
 

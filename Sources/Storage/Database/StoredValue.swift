@@ -16,6 +16,9 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case diskScan, storeKeeper, notified, vault, heldWithdrawals, usedCorrection, census
     /// The kernel's name for the boot in which the node has started. A proper stop deletes it.
     case runningBoot
+    case readerCounts = "readers.counts"
+    /// Those of other publishers.
+    case heldBlocks = "readers.heldBlocks"
 
     case store
     /// Its value is the node for which the key was shown.
@@ -23,6 +26,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case nameSeniority = "owner.names"
     case supporters = "owner.supporters"
     case supportedPublishers = "owner.supported"
+    case blocks = "owner.blocks"
     case takesRequests = "owner.takesRequests"
 
     case bill, storeLosses
@@ -64,9 +68,10 @@ public enum StoredValue: String, CaseIterable, Sendable {
     public var scope: Scope {
         switch self {
         case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census,
-            .runningBoot:
+            .runningBoot, .readerCounts, .heldBlocks:
             .disk
-        case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests: .owner
+        case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks:
+            .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames,
             .postedNames, .leftNetworks, .earlierNetworks, .earlierCircle:

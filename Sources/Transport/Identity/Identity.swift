@@ -38,6 +38,12 @@ public struct Identity: Sendable {
 
     /// The signing key in the form to store. Only this node may read it.
     public var signingSecret: Bytes32 { Bytes32(exactly: signing.rawRepresentation) }
+
+    /// A secret that is the same at each start, and says nothing of the keys.
+    public func secret(for purpose: String) -> Bytes32 {
+        let key = SymmetricKey(data: signing.rawRepresentation)
+        return Bytes32(exactly: Data(HMAC<SHA256>.authenticationCode(for: Array(purpose.utf8), using: key)))
+    }
     /// The agreement key in the form to store. Only this node may read it.
     public var agreementSecret: Bytes32 { Bytes32(exactly: agreement.rawRepresentation) }
 

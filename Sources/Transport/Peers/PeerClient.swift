@@ -221,6 +221,14 @@ public struct PeerClient: Sendable {
         await tell(budget, as: PeerProtocol.fileBudgetName, to: card, within: Self.callLimit, paying: .answers)
     }
 
+    /// Returns whether the holder has kept them.
+    public func deliver(blocks: some WireCodable, to holder: NodeID, at url: String) async -> Bool {
+        let result = await ask(
+            blocks.wireBytes, as: PeerProtocol.blocksName, to: holder, at: url, within: Self.callLimit, paying: .answers
+        )
+        return (try? result.get()) != nil
+    }
+
     /// Asks a holder what it does for a torrent. Readers cause this, so it is paid like a redirect.
     public func ask(about torrent: some WireCodable, at card: ContactCard) async -> Result<[UInt8], CallFailure> {
         await ask(torrent, as: PeerProtocol.torrentName, to: card, within: .seconds(5), paying: .answers)

@@ -34,10 +34,12 @@ public enum PeerProtocol {
     public static let arrivalsName = "arrivals"
     /// Asks a member to try the signer's URLs as a reader would (`LinkCheck`). Older nodes refuse it.
     public static let linkCheckName = "link-check"
+    /// Gives a holder the signer's `BlockList`. Older nodes refuse it.
+    public static let blocksName = "blocks"
     /// A publisher's order to its supporter (`SupportOrder`).
     public static let supportName = "support"
     /// The requests that pass between a publisher and its supporters, which are not in one network.
-    public static let requestsFromPartners: Set<String> = [supportName, downloadCountsName]
+    public static let requestsFromPartners: Set<String> = [supportName, downloadCountsName, blocksName]
     /// The requests that this node accepts from unknown senders. These are those to join, the introduction, and
     /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
     /// that member. A node that asks for its vault may not know whom it asks, and one that asks about a move may have

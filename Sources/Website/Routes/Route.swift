@@ -119,6 +119,10 @@ struct Route: Sendable {
         Route("GET", "/-/node/events", .owner) { try await $0.dashboardEvents() },
         Route("GET", "/-/network", .owner) { try await $0.networkPage() },
         Route("POST", "/-/network", .owner, .form) { try await $0.changeNetwork() },
+        Route("GET", "/-/readers", .owner) { try $0.heavyReadersPage() },
+        Route("POST", "/-/readers", .owner, .form) { visit in
+            try await visit.saving(visit.form, or: { try $0.heavyReadersPage() }, visit.changeBlocks)
+        },
         Route("GET", "/-/accounts", .owner) { try await $0.accountsPage() },
         Route("POST", "/-/accounts", .owner, .form) { visit in
             try await visit.saving(visit.form, or: { try await $0.accountsPage() }, visit.changeAccounts)

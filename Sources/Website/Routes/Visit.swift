@@ -83,7 +83,7 @@ struct Visit {
         var links = [("/", "Files"), ("/-/feeds", "Feeds"), ("/-/statistics", "Statistics")]
         if account.role == .owner {
             links += [
-                ("/-/node", "Node"), ("/-/network", "Network"), ("/-/accounts", "Accounts"),
+                ("/-/node", "Node"), ("/-/readers", "Readers"), ("/-/network", "Network"), ("/-/accounts", "Accounts"),
                 ("/-/settings", "Settings"),
             ]
         }

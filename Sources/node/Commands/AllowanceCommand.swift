@@ -72,7 +72,9 @@ struct AllowanceCommand: AsyncParsableCommand {
             "What the node has really sent in this period, if a restore has estimated it.", valueName: "bytes"))
     var used: String?
 
-    @Option(help: ArgumentHelp("Show what this node gave and received in this period.", valueName: "member|file|day"))
+    @Option(
+        help: ArgumentHelp("Show what this node gave and received in this period.", valueName: "member|file|day|reader")
+    )
     var by: String?
 
     @Flag(help: "With --by: print CSV.")
@@ -88,8 +90,8 @@ struct AllowanceCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        if let by, ExchangeView.Grouping(rawValue: by) == nil {
-            throw ValidationError("--by takes member, file or day.")
+        if let by, by != "reader", ExchangeView.Grouping(rawValue: by) == nil {
+            throw ValidationError("--by takes member, file, day or reader.")
         }
         if by != nil, !changes.isEmpty {
             throw ValidationError("--by only shows figures; change limits with a command of its own.")
@@ -100,6 +102,13 @@ struct AllowanceCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let used { return try await correct(UsedRequest(used: used)) }
+        if by == "reader" {
+            let option = try commonOptions.data.option()
+            return try await commonOptions.show(AdminAPI.Path.heavyReaders) { (view: HeavyReadersView) in
+                guard csv else { return view.print(option: option) }
+                for line in view.csv.split(separator: "\r\n") { Terminal.print(String(line)) }
+            }
+        }
         if let by {
             return try await commonOptions.show(AdminAPI.Path.exchange, ["by": by]) { (view: ExchangeView) in
                 guard csv else { return Terminal.print(view.table) }

@@ -159,7 +159,12 @@ struct JoinCommand: AsyncParsableCommand {
     }
 
     private static func checkLinks(through daemon: DaemonClient) async {
-        guard let view = try? await CheckCommand.check(daemon) else { return }
+        var view = try? await CheckCommand.check(daemon)
+        // The members may still be learning of each other.
+        if view?.wasTried == false, (try? await Task.sleep(for: .seconds(2))) != nil {
+            view = try? await CheckCommand.check(daemon)
+        }
+        guard let view else { return }
         for line in CheckCommand.lines(view, option: daemon.option) { Terminal.remark(line) }
     }
 

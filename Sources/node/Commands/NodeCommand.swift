@@ -49,7 +49,8 @@ struct NodeCommand: AsyncParsableCommand {
                 name: "SHARING FILES",
                 subcommands: [
                     PostCommand.self, UnpostCommand.self, ListCommand.self, ShowCommand.self, GetCommand.self,
-                    ListsCommand.self, DenyCommand.self, ReportCommand.self, AccountCommand.self, SourceCommand.self,
+                    ListsCommand.self, DenyCommand.self, BlockCommand.self, ReportCommand.self, AccountCommand.self,
+                    SourceCommand.self,
                     ImportCommand.self,
                 ]),
             CommandGroup(

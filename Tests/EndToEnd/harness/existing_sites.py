@@ -45,7 +45,7 @@ class Site(AbstractContextManager):
     def lines(self, node_port: int, is_unlimited: bool) -> str:
         block = (ROOT / "deploy" / self.name).read_text().partition("# Old links")[2].partition("\n#\n")[2]
         lines = re.sub(r"(?m)^#", "", block).replace(":8080", f":{node_port}")
-        return lines.replace("410 500", "410 429 503 500") if is_unlimited else lines
+        return lines.replace("410 500", "410 503 500") if is_unlimited else lines
 
     def __exit__(self, *_) -> None:
         self.process.terminate()

@@ -11,7 +11,6 @@ end
 
 function init(arguments)
     local file, agent, connection = arguments[1], arguments[2], arguments[3]
-    -- nginx can only redirect. Reading its responses would slow it more than the node, and so flatter the node.
     if arguments[4] == "unread" then response = nil end
     for line in io.lines(file) do
         local path, address = line:match("(%S+) (%S+)")

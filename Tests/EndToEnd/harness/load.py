@@ -93,13 +93,15 @@ class Load:
 
     def run(
         self, server: Node | Nginx, scheme: str = "http", connection: str = "keep-alive",
-        during: Callable[[], object] = lambda: time.sleep(SECONDS),
+        during: Callable[[], object] = lambda: time.sleep(SECONDS), reads: bool = True,
     ) -> Run:  # fmt: skip
+        """`reads` says whether wrk looks at a node's responses. That takes processor time, so a comparison leaves it to a further run."""
+        reads = reads and isinstance(server, Node)
         command = [
             "wrk", "--threads", "1", "--connections", str(CONNECTIONS), "--duration", "1h", "--timeout", "10s",
             "--script", Path(__file__).with_name("load.lua"), f"{scheme}://127.0.0.1:{server.port}",
             "--", self.file, f"Reader/{secrets.token_hex(4)}", connection,
-            "unread" if isinstance(server, Nginx) else "read",
+            "read" if reads else "unread",
         ]  # fmt: skip
         with subprocess.Popen(command, env=ENVIRONMENT | TLS_VARIABLES, stdout=subprocess.PIPE, text=True) as wrk:
             try:
@@ -114,7 +116,7 @@ class Load:
         count, failures, others, microseconds, p99 = map(int, report.splitlines()[-1].split())
         if count == 0:
             raise Broken(f"no request was answered: {report}")
-        counted = None if isinstance(server, Nginx) else others
+        counted = others if reads else None
         return Run(count / microseconds * 1e6, p99 / 1e6, (server.processor() - before) / count, failures, counted)
 
 

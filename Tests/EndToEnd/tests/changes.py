@@ -91,6 +91,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "revoked invite": Operation("revocations", lambda p: ["invite", "--revoke", invites[p]], lambda p: not has_invite(10 + uses(p)), True),
         "denial": Operation("denials", lambda p: ["deny", link(p, "d")], lambda p: unknown(p, "d") in str(value("denials")), True),
         "lifted denial": Operation("denials", lambda p: ["deny", "--undo", link(p, "u")], lambda p: unknown(p, "u") not in str(value("denials")), True),
+        "block": Operation("blocks", lambda p: ["block", f"{p}.example"], lambda p: f"{p}.example" in str(value("blocks"))),
         "ban": Operation("bans", lambda p: ["ban", f"pest-{p}"], lambda p: f"pest-{p}" in str(value("bans")), True),
         "deputy": Operation(
             "charter", lambda p: ["network", "--remove-deputy" if p != "before" else "--add-deputy", "ben"], lambda _: not value("charter")["deputies"],

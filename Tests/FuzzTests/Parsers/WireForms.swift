@@ -1,3 +1,4 @@
+import Allowance
 import Catalogue
 import Membership
 import Overlay
@@ -89,6 +90,9 @@ extension Subject {
             try claim($0.lendable >= .zero && $0.room < .max / 2, "a supporter's figures that can overflow")
         },
         wire("move-question", MoveQuestion(about: Samples.founder.nodeID, hasNews: true), limit: 100),
+        wire(
+            "blocks", BlockList([.site("a.example"), .program("curl")].map { BlockList.Entry($0, until: .latest) }),
+            limit: 600),
         wire("link-check", LinkCheck(of: Samples.file), LinkCheck(of: nil), limit: 100),
         wire("link-trials", LinkCheck.Answer([LinkCheck.Trial(at: "http://a", isIPv6: true, .silent)]), limit: 600),
         wire(

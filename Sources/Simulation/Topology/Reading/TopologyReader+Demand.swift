@@ -4,7 +4,7 @@ internal import Primitives
 extension TopologyReader {
     private static let fileKeys = ["name", "count", "length", "publisher", "posted", "withdrawn", "replicas"]
     private static let demandKeys = [
-        "requests", "zipf", "rhythm", "ask", "crowds", "downlink", "timeout", "resume", "firewalled",
+        "requests", "zipf", "rhythm", "ask", "crowds", "downlink", "timeout", "resume", "firewalled", "wasters",
     ]
     private static let crowdKeys = ["file", "at", "for", "requests"]
 
@@ -72,8 +72,16 @@ extension TopologyReader {
         demand.timeout = try entries.read("timeout", TopologyValueParsers.positiveDuration)
         demand.resumes = try entries.read("resume", TopologyValueParsers.flag) ?? demand.resumes
         for item in try entries["crowds"]?.items() ?? [] { demand.flashCrowds.append(try crowd(item)) }
+        for item in try entries["wasters"]?.items() ?? [] {
+            let waster = try item.entries(among: ["kind", "requests"])
+            demand.wasters.append(
+                Topology.Waster(
+                    kind: try waster.required("kind", example: "crawler").read(TopologyValueParsers.waster),
+                    requestsPerDay: try waster.required("requests", example: "500/day").read(
+                        TopologyValueParsers.frequency)))
+        }
         topology.demand = demand
-        guard demand.requestsPerDay > 0 || !demand.flashCrowds.isEmpty else { return }
+        guard demand.requestsPerDay > 0 || !demand.flashCrowds.isEmpty || !demand.wasters.isEmpty else { return }
         guard !topology.files.isEmpty else {
             throw written.complaint("there are no files to request; add “files:”")
         }

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Website
+@testable import Edge
 
 @Suite("Telling robots from people")
 struct UserAgentTests {
@@ -38,6 +38,35 @@ struct UserAgentTests {
             "AppleCoreMedia/1.0.0.22A3 (iPhone; U; CPU OS 18_0 like Mac OS X)", "Heron/2 (iOS; +https://heron.example)",
         ]
         #expect(agents.filter { UserAgent($0).isRobot } == [])
+    }
+
+    @Test(arguments: [
+        (
+            "Mozilla/5.0 (Linux; Android 5.0) Mobile Safari/537.36 (compatible; Bytespider; spider-feedback@b.example)",
+            "Bytespider", true
+        ),
+        (
+            "Mozilla/5.0 AppleWebKit/537.36 (KHTML, like Gecko); compatible; GPTBot/1.2; +https://o.example/gptbot",
+            "GPTBot", true
+        ),
+        (
+            "Mozilla/5.0 (Macintosh) Version/8.0.2 Safari/600.2.5 (Amazonbot/0.1; +https://a.example/amazonbot)",
+            "Amazonbot", true
+        ),
+        ("meta-externalagent/1.1", "meta-externalagent", true), ("Scrapy/2.11 (+https://s.example)", "Scrapy", true),
+        ("Mozilla/5.0 (compatible; Discordbot/2.0; +https://d.example)", "Discordbot", false),
+        ("Twitterbot/1.0", "Twitterbot", false),
+        ("Podverse/Feed Crawler", "Podverse", false), ("iTMS", "iTMS", false), ("node-fetch/1.0", "node-fetch", false),
+        ("Debian APT-HTTP/1.3 (2.6.1)", "Debian APT-HTTP", false), ("curl/8.0", "curl", false), ("", "no name", false),
+        ("Mozilla/5.0 (Android 10; CUBOT X30) Chrome/140.0 Safari/537.36", "Chrome", false),
+        ("='<b>$(x)\u{1B}", "b", false),
+    ])
+    func `a program has a name that blocks it, and only crawlers come last`(
+        agent: String, name: String, isCrawler: Bool
+    ) {
+        let bytes = Array(agent.utf8)[...]
+        #expect(ProgramName(bytes).text == name && UserAgent(agent).isCrawler == isCrawler)
+        #expect(ProgramName.matches(name.uppercased(), bytes) && !ProgramName.matches("Safari", bytes))
     }
 
     @Test

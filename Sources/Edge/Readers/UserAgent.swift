@@ -1,35 +1,41 @@
 /// What a `User-Agent` header says about whether a person asked for the download.
 ///
 /// An unknown agent is a person's. So are download tools and HTTP libraries, because people fetch software with them.
-struct UserAgent {
+public struct UserAgent {
     /// Later bytes are ignored.
-    private static let byteLimit = 300
+    static let byteLimit = 300
 
     /// Whether this is a crawler, a directory, a link preview, or an Apple Watch, which repeats its phone's downloads.
-    let isRobot: Bool
+    public let isRobot: Bool
+    /// Whether it is a robot for which no reader waits. Directories, previews and monitors are none.
+    let isCrawler: Bool
 
-    init(_ text: String) {
-        let words = Self.words(of: text)
-        var strongest = Evidence.nothing
+    public init(_ text: String) { self.init(bytes: text.utf8) }
+
+    init(bytes: some Sequence<UInt8>) {
+        let words = Self.words(of: bytes)
+        var (strongest, isGuest) = (Evidence.nothing, false)
         for start in 0..<words.count - 2 {
             for phrase in Self.phrases[Self.bucket(of: words, at: start)]
-            where phrase.evidence > strongest && words[start...].starts(with: phrase.bytes) {
-                strongest = phrase.evidence
+            where words[start...].starts(with: phrase.bytes) {
+                strongest = max(strongest, phrase.evidence)
+                isGuest = isGuest || [.guest, .robot].contains(phrase.evidence)
             }
         }
-        isRobot = strongest == .sign || strongest == .robot
+        isRobot = [.sign, .robot, .crawler].contains(strongest)
+        isCrawler = strongest == .crawler && !isGuest
     }
 
     /// A later case overrules an earlier one.
-    private enum Evidence: Comparable { case nothing, sign, app, robot, exception }
+    private enum Evidence: Comparable { case nothing, guest, sign, app, robot, crawler, exception }
 
     /// The form in which phrases are sought: `Tool/1.0 (a@b)` becomes `^ tool 1 0 a@b $`.
-    private static func words(of text: String) -> [UInt8] {
+    private static func words(of text: some Sequence<UInt8>) -> [UInt8] {
         let space = UInt8(ascii: " ")
         var words: [UInt8] = []
         words.reserveCapacity(byteLimit + 4)
         words += "^ ".utf8
-        for byte in text.utf8.prefix(byteLimit) {
+        for byte in text.prefix(byteLimit) {
             switch Unicode.Scalar(byte) {
             case "A"..."Z": words.append(byte | 0x20)
             case "a"..."z", "0"..."9", ":", "@": words.append(byte)
@@ -49,7 +55,11 @@ struct UserAgent {
     /// All phrases, by a hash of their first three bytes. A phrase matches inside a word unless spaces surround it.
     private static let phrases = {
         var table = [[(bytes: [UInt8], evidence: Evidence)]](repeating: [], count: bucketCount)
-        for (list, evidence) in [(signs, Evidence.sign), (apps, .app), (robots, .robot), (exceptions, .exception)] {
+        let lists = [
+            (guests, Evidence.guest), (signs, .sign), (apps, .app), (robots, .robot), (crawlers, .crawler),
+            (exceptions, .exception),
+        ]
+        for (list, evidence) in lists {
             for bytes in list.map({ Array($0.utf8) }) { table[bucket(of: bytes, at: 0)].append((bytes, evidence)) }
         }
         return table
@@ -82,10 +92,10 @@ struct UserAgent {
         "^ juice ", "^ miro ", "overhaul", "podqast", "podvine", "^ momo ", "snapchat", " metacast ", "storytel",
     ]
 
-    /// Robots, even if the agent also names an app or a device.
+    /// Robots other than crawlers, even if the agent also names an app or a device.
     private static let robots = [
         // Their work.
-        "bot ", "bots ", "crawl", "spider", "scrap", "preview", "transcri", "headless", "feedfetch",
+        "preview", "transcri", "headless", "feedfetch",
         // A browser without a name.
         "^ mozilla $", "^ mozilla 5 0 $",
         // Apple Watch.
@@ -101,14 +111,37 @@ struct UserAgent {
         "magellan", "podcorn", "criticalmention", "virtuallistener", "^ agma ", "postrank",
         // Fediverse servers.
         "^ mastodon", "pleroma", "akkoma", "misskey", "friendica", "gotosocial",
-        // Search engines.
-        "googleother", "googleagent", "google safety", "mediapartners", "adwords", "notebooklm", "xrawler",
-        "yahoo slurp", " owler ",
         // Link previews.
         "facebookexternal", "embedly", "wordpress", "sharingextension", "sharingui", "sharesheet", "ogscrper",
         "^ rsstt ",
-        // Automation and scraping tools.
-        "zapier", "^ n8n ", "^ podio ", "^ lychee ", "^ jaunt ", "^ newspaper ", "storagegw",
+        // Automation, and checks of links.
+        "zapier", "^ n8n ", "^ podio ", "^ lychee ", "google safety", "storagegw",
+    ]
+
+    private static let crawlers = [
+        // Their work.
+        "bot ", "bots ", "crawl", "spider", "scrap",
+        // Search engines and archives.
+        "googleother", "mediapartners", "adwords", "xrawler", "yahoo slurp", " owler ", "barkrowler", "ia archiver",
+        "heritrix", "nutch",
+        "^ jaunt ", "^ newspaper ",
+        // Collectors for language models.
+        "googleagent", "google extended", "notebooklm", "anthropic ai", "claude user", "claude web", "chatgpt user",
+        "perplexity user",
+        "mistralai user", "cohere ai", "meta external", "omgili", "webzio", "2dataset",
+    ]
+
+    /// What makes a robot welcome that calls itself a bot or a crawler.
+    private static let guests = [
+        // Directories and feed readers.
+        "pod", "cast", "feed ", "feeds", "feedly", "feedbot", "rss", "applebot", "deezer", "spotify", "fyyd", "tunein",
+        "iheart", "pandora", "ivoox", "player",
+        // Link previews.
+        "twitterbot", "linkedinbot", "slack", "discordbot", "telegrambot", "redditbot", "pinterest", "facebot",
+        "mattermost",
+        "synapse", "bluesky", "snapchat", "viber", "kakaotalk", "summaly", "mastodon", "unfurl", "embed", "opengraph",
+        // Tools that build software, and monitors.
+        "dependabot", "renovate", "buildbot", "uptime", "pingdom", "^ pip ", "^ uv ", "^ curl ", "^ wget ",
     ]
 
     /// A maker of phones and an app, which only sound like robots.

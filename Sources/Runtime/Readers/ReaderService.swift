@@ -1,0 +1,138 @@
+import Allowance
+import Edge
+import Library
+import Membership
+import Operations
+import Primitives
+import ServiceLifecycle
+import Storage
+import Transport
+
+/// Saves what groups of readers have taken, names the heavy ones in `status`, and gives the owner's blocks to other holders.
+final class ReaderService: Service, ReaderOperations {
+    private static let tick = Duration.seconds(2)
+    /// A crash loses the counts of so many ticks.
+    private static let ticksBetweenSaves = 5
+
+    private let limits: ReaderLimits
+    private let own: NodeID
+    private let server: PublicServer
+    private let client: PeerClient
+    private let settings: LiveSettings
+    private let routing: Edge.RoutingTable
+    private let verifier: StatementVerifier
+    private let roster: SupporterRoster
+    private let gate: CatchUpGate
+    private let writeQueue: DurableWriteQueue
+    private let alerts: ActiveAlerts
+    private let deliveries: Watched<BlockDeliveries>
+    private let worker = Worker()
+
+    init(
+        _ limits: ReaderLimits, of runner: NodeRunner, _ server: PublicServer, _ client: PeerClient,
+        _ settings: LiveSettings
+    ) throws {
+        (self.limits, self.server, self.client, self.settings) = (limits, server, client, settings)
+        (own, routing, verifier, roster) = (
+            runner.identity.nodeID, runner.routing, runner.statementVerifier, runner.roster
+        )
+        (gate, writeQueue, alerts) = (runner.library.gate, runner.writeQueue, runner.alerts)
+        deliveries = Watched(BlockDeliveries(try runner.database.value(of: .blocks)))
+    }
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown { [self] in
+            var (saved, ticks) = (0, 0)
+            await worker.run {
+                limits.crawlers = settings.current.crawlers
+                review()
+                deliver()
+                ticks += 1
+                if ticks.isMultiple(of: Self.ticksBetweenSaves), exchange(&saved, with: limits.changes) != saved {
+                    await save()
+                }
+                return Self.tick
+            }
+        }
+        if limits.changes > 0 { await save() }
+    }
+
+    func heaviest() -> HeavyReadersView { HeavyReadersView(limits.counts.heavy, list, at: SystemClock.wallTime) }
+
+    func blocks() -> BlocksView {
+        BlocksView(
+            list,
+            missingAt: deliveries.value.missingAt.map {
+                roster[$0]?.node ?? NodeReference(id: $0, name: verifier.card(of: $0)?.name)
+            })
+    }
+
+    func change(_ request: BlockRequest) async throws -> BlocksView {
+        try await gate.pass()
+        let refusal = try await writeQueue.perform { [self] database -> AdminError? in
+            let next: BlockList
+            do throws(AdminError) { next = try request.applied(to: list, at: SystemClock.wallTime) } catch {
+                return error
+            }
+            try database.set(Base32.encode(next.wireBytes), for: .blocks)
+            limits.set(next, of: own)
+            deliveries.withLock { $0.replace(by: next) }
+            return nil
+        }
+        if let refusal { throw refusal }
+        review()
+        deliver()
+        await deliveries.wait(until: \.isAtRest) { [worker] in try await worker.pause(for: .seconds(3)) }
+        return blocks()
+    }
+
+    private var list: BlockList {
+        BlockList(deliveries.value.list?.entries.filter { SystemClock.wallTime < $0.until } ?? [])
+    }
+
+    private func review() {
+        let (list, now) = (list, SystemClock.wallTime)
+        let unusual = server.unusualReaders().filter { row in
+            !list.contains(at: now) { row.pattern.map($0.covers) == true }
+                && (!row.isCrawler || limits.crawlers == .limit)
+        }
+        let sentences = unusual.compactMap(\.warning).prefix(3)
+        alerts.update(.heavyReaders, sentences.isEmpty ? nil : sentences.joined(separator: " "))
+    }
+
+    /// A copy of the node that is not in service must not replace the holders' lists.
+    private func deliver() {
+        guard deliveries.value.list != nil, gate.state == .open, !gate.isOverruled else { return }
+        let holders = routing.holdersOfOwnFiles
+        guard case (let due, let list?) = deliveries.withLock({ ($0.takeDue(among: holders, at: worker.now), $0.list) })
+        else { return }
+        for id in due {
+            Task {
+                var isAccepted = false
+                if let url = routing.url(of: id, isSecure: false) {
+                    isAccepted = await client.deliver(blocks: list, to: id, at: url)
+                }
+                deliveries.withLock { $0.delivered(list, to: id, isAccepted: isAccepted, at: worker.now) }
+            }
+        }
+    }
+
+    private func save() async {
+        let text = Base32.encode(limits.counts.wireBytes)
+        try? await writeQueue.perform { try $0.set(text, for: .readerCounts) }
+    }
+}
+
+extension ReaderLimits {
+    convenience init(of identity: Identity, in database: Database, _ settings: Settings) throws {
+        self.init(key: identity.secret(for: "potluck readers 1"), try database.value(of: .readerCounts) ?? Counts())
+        crawlers = settings.crawlers
+        set(try database.value(of: .blocks) ?? BlockList(), of: identity.nodeID)
+    }
+}
+
+extension Database {
+    fileprivate func value<Value: WireCodable>(of key: StoredValue) throws -> Value? {
+        try setting(key).flatMap { Base32.decode($0) }.flatMap { try? Value(wireBytes: $0) }
+    }
+}

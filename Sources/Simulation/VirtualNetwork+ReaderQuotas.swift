@@ -1,0 +1,35 @@
+internal import Allowance
+internal import Primitives
+internal import Routing
+
+/// The whole files that wasters have asked for, and have got.
+struct WasteResults: Sendable {
+    var wanted = ByteCount.zero
+    var sent = ByteCount.zero
+}
+
+/// Applies `ReaderQuotas` to the readers of a topology.
+extension VirtualNetwork {
+    func ticket(for client: VirtualClient, at run: Run) -> ReaderQuotas.Ticket? {
+        guard client.isPassing, let file = nodes[run.node].process?.publicServer.router[client.file] else { return nil }
+        return ReaderQuotas.Ticket(
+            for: client.groups(atPublisher: file.publisher == nodes[run.node].id), length: file.length)
+    }
+
+    func limit(on client: VirtualClient, at run: Run) -> ReaderQuotas.Refusal? {
+        guard let process = nodes[run.node].process, let ticket = ticket(for: client, at: run) else { return nil }
+        let period = process.publicServer.period
+        // The node's own clock has ended the last period, whatever the true time is.
+        let allowance = ReaderAllowance(
+            process.publicServer.meter.usage, withheld: process.publicServer.withheld(from: client.file, for: .serving),
+            offered: process.publicServer.router.offered, until: period.ends, at: period.starts)
+        let size = bytes(for: client, at: run).map { Int64($0.count) } ?? ticket.length.bytes
+        return nodes[run.node].quotas.refusal(of: size, to: ticket, allowance)
+    }
+
+    mutating func observe(waster: VirtualClient, _ outcome: VirtualClient.Outcome) {
+        let length = measures.copying.files[waster.file]?.length ?? .zero
+        measures.waste.wanted += length
+        if case .served = outcome { measures.waste.sent += length }
+    }
+}
