@@ -43,7 +43,8 @@ extension OverlayNode {
             guard let route = catalogue.route(of: file) else { return nil }
             // The allowance pays for packet headers too.
             let cost = route.posting.length + route.posting.length / 16
-            return remaining < cost && candidates(of: route).isEmpty ? route.posting.name : nil
+            let forOtherFiles = ReaderGroup.file.leaves(of: min(ledger.limits.ceiling(.serving), ledger.limits.most))
+            return remaining - forOtherFiles < cost && candidates(of: route).isEmpty ? route.posting.name : nil
         }.sorted()
     }
 

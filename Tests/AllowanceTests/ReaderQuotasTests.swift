@@ -62,6 +62,14 @@ import Testing
         #expect(served == 430)
     }
 
+    @Test mutating func `the checksum of a large file can be fetched after it`() {
+        length = .megabytes(300)
+        let image = loop([.address: 1, .block: 1], atMost: 1)
+        length = ByteCount(100)
+        let refused = refusal([.address: 1, .block: 1])
+        #expect(image == 1 && refused == nil)
+    }
+
     @Test mutating func `a large file can be begun again, but not by a crawler`() {
         length = .megabytes(200)
         let counts = [loop([.crawlers: 0]), loop([.address: 1, .block: 1]), loop([.address: 2, .block: 1])]

@@ -53,6 +53,7 @@ struct UserAgentTests {
             "Mozilla/5.0 (Macintosh) Version/8.0.2 Safari/600.2.5 (Amazonbot/0.1; +https://a.example/amazonbot)",
             "Amazonbot", true
         ),
+        ("Mozilla/5.0 Chrome/120.0 (+https://e.example/bot)", "crawler without a name", true),
         ("meta-externalagent/1.1", "meta-externalagent", true), ("Scrapy/2.11 (+https://s.example)", "Scrapy", true),
         ("Mozilla/5.0 (compatible; Discordbot/2.0; +https://d.example)", "Discordbot", false),
         ("Twitterbot/1.0", "Twitterbot", false),
@@ -67,6 +68,19 @@ struct UserAgentTests {
         let bytes = Array(agent.utf8)[...]
         #expect(ProgramName(bytes).text == name && UserAgent(agent).isCrawler == isCrawler)
         #expect(ProgramName.matches(name.uppercased(), bytes) && !ProgramName.matches("Safari", bytes))
+    }
+
+    @Test(arguments: [
+        ("cdn.anna.de", "blog.anna.de", false), ("cdn.anna.de", "www.anna.de", false), ("anna.de", "hanna.de", true),
+        ("anna.co.uk", "ben.co.uk", true), ("127.0.0.1\r\nPotluck-Site: 1", "anna.de", false),
+        ("127.0.0.1\r\nPotluck-Site: 1\r\nX-Forwarded-Host: anna.de", "ben.de", true),
+    ])
+    func `the publisher's own site is not foreign`(host: String, site: String, isForeign: Bool) throws {
+        var head = HTTPRequestHead()
+        try Array("GET / HTTP/1.1\r\nHost: \(host)\r\nReferer: https://\(site)/a\r\n\r\n".utf8).withUnsafeBytes {
+            try head.parse($0)
+        }
+        #expect((head.foreignSite != nil) == isForeign)
     }
 
     @Test

@@ -12,7 +12,8 @@ import Testing
         ("“Bytespider”", "program Bytespider"), ("curl/8.5.0", "program curl/8.5.0"),
         ("archive.org_bot", "program archive.org_bot"),
         ("https://WWW.Example.org:8443/top?a", "site example.org"), ("example.org.", "site example.org"),
-        ("192.0.2.*", nil), ("192.0.2.0/33", nil), ("2001:db8:::1", nil), ("", nil), ("a", nil),
+        ("*.example.org", "site example.org"), ("list", nil), ("GPTBot,CCBot", nil), ("192.0.2.*", nil),
+        ("192.0.2.0/33", nil), ("2001:db8:::1", nil), ("", nil), ("a", nil),
         ("bücher.example", nil),
     ])
     func `is understood or refused`(typed: String, wanted: String?) {

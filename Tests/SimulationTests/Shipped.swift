@@ -7,7 +7,8 @@ import Testing
 enum Shipped {
     static let names = [
         "neighbours", "bloggers", "festival", "podcast", "release", "returning-crowd", "thousand", "ten-thousand",
-        "split", "liars", "lossy", "one-crowd", "two-crowds", "three-friends", "radio", "terabytes", "home-servers",
+        "split", "liars", "lossy", "one-crowd", "two-crowds", "three-friends", "radio", "terabytes", "wasters",
+        "home-servers",
         "mixed-lines", "mixed-lines-busy", "five-lines",
     ]
 

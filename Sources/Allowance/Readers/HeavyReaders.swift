@@ -26,7 +26,27 @@ public struct HeavyReaders: Sendable {
         fileprivate var noticedAt = WallTime.latest
 
         public var isCrawler: Bool { suspicion == .crawler }
+        /// About what the connections of its refused requests have cost, which only a firewall can prevent.
+        fileprivate var refusalCost: Double { 250 * Double(refusals) }
+
+        /// Many people may share a program, and a class an address.
+        fileprivate func isUnusual(_ kind: ReaderPattern.Kind, of whole: Double) -> Bool {
+            let (part, downloads): (Double, Int64) =
+                isCrawler ? (40, 8) : kind == .range ? (8, 40) : (3, kind == .site ? 8 : 100)
+            let taken = sent + redirected
+            return Double(taken.bytes) >= whole / part && taken / downloads >= longest
+                || refusals >= 10 && taken > .zero && (isCrawler || kind == .range)
+                || kind == .range && refusalCost >= whole / 40
+        }
+
         var weight: Int64 { (sent + redirected + lent).bytes + 1000 * Int64(refusals) }
+    }
+
+    public struct Unusual: Sendable {
+        public let key: UInt64
+        public let row: Row
+        /// Whether even refusing it costs much.
+        public let isFlood: Bool
     }
 
     /// All three take about 2 MB. Whoever makes one in a thousand requests stays in them.
@@ -63,7 +83,7 @@ public struct HeavyReaders: Sendable {
 
     /// Begins a new period if it is time, and returns those who take an unusual part of the node's own files. A site or a program may be
     /// welcome, so it is among them only for a day.
-    public mutating func review(_ allowance: ReaderAllowance) -> [Row] {
+    public mutating func review(_ allowance: ReaderAllowance) -> [Unusual] {
         if allowance.isAfter(periodEnds, allowance.period) { self = HeavyReaders() }
         periodEnds = allowance.period.ends
         // A small node may send far more readers to its friends than its own share would pay for.
@@ -71,21 +91,20 @@ public struct HeavyReaders: Sendable {
             $0 + Double(($1.sent + $1.redirected).bytes)
         }
         let whole = max(all, min(Double(allowance.period.whole.bytes), allowance.ample(forFileOf: .zero, beside: 0)))
-        var unusual: [Row] = []
+        var unusual: [Unusual] = []
         for kind in [ReaderPattern.Kind.range, .site, .program] {
             let rows = tables[Self.index(of: kind)].values.filter { _, row in
-                let taken = row.sent + row.redirected
-                guard row.suspicion != .none, allowance.now - row.seenAt < Self.day,
-                    taken / 8 >= row.longest || row.refusals >= 20
-                else { return false }
-                return Double(taken.bytes) >= whole / (row.isCrawler ? 40 : kind == .range ? 8 : 3)
+                row.suspicion != .none && allowance.now - row.seenAt < Self.day && row.isUnusual(kind, of: whole)
             }
             for (key, row) in rows.sorted(by: { ($0.value.weight, $0.key) > ($1.value.weight, $1.key) }) {
                 let since = min(row.noticedAt, allowance.now)
                 tables[Self.index(of: kind)].change(key, new: row) { $0.noticedAt = since }
                 // The program of a loop is also that of other readers.
                 let isExplained = kind == .program && !row.isCrawler && !unusual.isEmpty
-                if kind == .range || allowance.now - since < Self.day && !isExplained { unusual.append(row) }
+                if kind == .range || allowance.now - since < Self.day && !isExplained {
+                    unusual.append(
+                        Unusual(key: key, row: row, isFlood: kind == .range && row.refusalCost >= whole / 40))
+                }
             }
         }
         return unusual

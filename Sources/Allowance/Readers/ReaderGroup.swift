@@ -24,11 +24,16 @@ public enum ReaderGroup: Int, CaseIterable, Sendable {
         }
     }
 
+    /// What is left of an amount when this group alone has taken its part.
+    public func leaves(of whole: ByteCount) -> ByteCount { ByteCount(clamping: Double(whole.bytes) / (1 + part)) }
+
     /// More than the heads and handshakes of a download.
     private static let overhead = 16_000.0
 
     /// The most bytes that the group may have taken, with the next response.
-    /// - Parameter ample: no more than this counts as left, except for a crowd.
+    /// - Parameters:
+    ///   - ample: no more than this counts as left, except for a crowd.
+    ///   - length: that of the largest file that the group has asked for.
     func limit(left: Double, of whole: Double, ample: Double, length: Double) -> Double {
         switch self {
         case .site, .file: part * left

@@ -25,6 +25,7 @@ public struct ReaderQuotas: Sendable {
         var inPeriod: Int64 = 0
         var today: Int64 = 0
         var reserved: Int64 = 0
+        var longest = ByteCount.zero
 
         var weight: Int64 { inPeriod + reserved }
     }
@@ -50,12 +51,13 @@ public struct ReaderQuotas: Sendable {
         ticket.groups.forEachKey { group, key in
             guard first?.until == nil, !group.isCrowd || ticket.sent + ticket.reserved == 0 else { return }
             let taken = taken.values[key] ?? Taken()
-            let ample = allowance.ample(forFileOf: ticket.length, beside: taken.inPeriod)
+            let length = max(ticket.length, taken.longest)
+            let ample = allowance.ample(forFileOf: length, beside: taken.inPeriod)
             func exceeds(_ span: ReaderAllowance.Span, _ sent: Int64, _ reserved: Int64) -> Bool {
                 Double(sent + reserved + size)
                     > group.limit(
                         left: Double(span.left.bytes - reserved), of: Double(span.whole.bytes), ample: ample,
-                        length: Double(ticket.length.bytes))
+                        length: Double(length.bytes))
             }
             func end(reserved: Int64) -> WallTime? {
                 if exceeds(allowance.period, taken.inPeriod, reserved) { return allowance.period.ends }
@@ -78,7 +80,9 @@ public struct ReaderQuotas: Sendable {
         (ticket.sent, ticket.reserved) = (ticket.sent + more, ticket.reserved - used)
         ticket.groups.forEachKey { _, key in
             taken.change(key, new: Taken()) {
-                $0 = Taken(inPeriod: $0.inPeriod + more, today: $0.today + more, reserved: max(0, $0.reserved - used))
+                $0 = Taken(
+                    inPeriod: $0.inPeriod + more, today: $0.today + more, reserved: max(0, $0.reserved - used),
+                    longest: max($0.longest, ticket.length))
             }
         }
     }
@@ -94,7 +98,7 @@ public struct ReaderQuotas: Sendable {
         if allowance.isAfter(ends.period, allowance.period) {
             taken.changeAll { $0.reserved > 0 ? Taken(reserved: $0.reserved) : nil }
         } else if let day = allowance.day, ends.day == .latest || allowance.isAfter(ends.day, day) {
-            taken.changeAll { Taken(inPeriod: $0.inPeriod, reserved: $0.reserved) }
+            taken.changeAll { Taken(inPeriod: $0.inPeriod, reserved: $0.reserved, longest: $0.longest) }
         }
         ends = (allowance.period.ends, allowance.day?.ends ?? .latest)
     }
@@ -108,15 +112,17 @@ extension ReaderQuotas: WireCodable {
         writer.write(UInt16(heaviest.count))
         for (key, taken) in heaviest {
             writer.write(key)
-            for count in [taken.inPeriod, taken.today] { writer.write(ByteCount(count)) }
+            for count in [taken.inPeriod, taken.today, taken.longest.bytes] { writer.write(ByteCount(count)) }
         }
     }
 
     public init(from reader: inout WireReader) throws(WireError) {
         ends = try (reader.wallTime(), reader.wallTime())
         for _ in try 0..<reader.uint16() {
-            let (key, inPeriod, today) = try (reader.uint64(), reader.amount(), reader.amount())
-            taken.change(key, new: Taken(inPeriod: inPeriod.bytes, today: today.bytes)) { _ in }
+            let (key, inPeriod, today, longest) = try (
+                reader.uint64(), reader.amount(), reader.amount(), reader.amount()
+            )
+            taken.change(key, new: Taken(inPeriod: inPeriod.bytes, today: today.bytes, longest: longest)) { _ in }
         }
     }
 }

@@ -73,6 +73,29 @@ extension Connection {
         return services.readers.withQuotas { $0.refusal(of: size, to: ticket, allowance) }.map(failure)
     }
 
+    /// Counts a page or a feed, or answers a reader who has had its part of these. Returns false in the second case.
+    func admit(page response: WebResponse) -> Bool {
+        guard head.method == .get, !response.isEssential, head.pathText != "/robots.txt" else { return true }
+        let length = ByteCount(response.body.count)
+        let (size, allowance) = (opening + cost.of(length.bytes + Self.pageHead), services.allowance(forReadersOf: nil))
+        let (ticket, isLimited) = (services.readers.ticket(forPagesOf: currentReader, length: length), isLimited)
+        let refusal = services.readers.withQuotas { quotas -> ReaderQuotas.Refusal? in
+            if let refusal = quotas.refusal(of: size, to: ticket, allowance), isLimited { return refusal }
+            quotas.settle(ticket, sent: size)
+            return nil
+        }
+        guard case .overQuota(let reason, let pause, let sentence)? = refusal.map(failure) else {
+            count(.sent(length), length: length)
+            return true
+        }
+        noteRefusal(reason)
+        askToRetry(.tooManyRequests, after: pause, sentence)
+        return false
+    }
+
+    /// About the bytes in the head of a page.
+    private static let pageHead: Int64 = 600
+
     var isLimited: Bool { settings.limitsClients && (currentReader.prefix != nil || currentReader.isCrawler) }
 
     private func failure(_ refusal: ReaderQuotas.Refusal) -> SendFailure {

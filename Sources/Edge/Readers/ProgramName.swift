@@ -4,12 +4,14 @@ struct ProgramName {
     let text: String
 
     private static let unnamed = "no name"
+    private static let unnamedCrawler = "crawler without a name"
     private static let lengthLimit = 40
     /// Browsers name each other too. The first of these counts.
     private static let browsers = ["Firefox", "Edg", "OPR", "Chrome", "Safari"]
     /// What most readers of a podcast or a package repository use.
     private static let usual = [
-        "AppleCoreMedia", "Podcasts", "Spotify", "Debian APT-HTTP", "libdnf", "pacman", "pip", "Mozilla",
+        "AppleCoreMedia", "Podcasts", "Spotify", "Debian APT-HTTP", "libdnf", "pacman", "pip", "curl", "Wget",
+        "Overcast", "Pocket Casts", "AntennaPod", "Mozilla",
     ]
 
     init(_ agent: ArraySlice<UInt8>) {
@@ -19,10 +21,14 @@ struct ProgramName {
             // Crawlers put their name among a browser's words, and then often the address of their page.
             let words = agent.split { " ;(),".utf8.contains($0) }.filter { $0.first != UInt8(ascii: "+") }.map(
                 Self.name)
-            let own =
-                words.drop { $0 != "compatible" }.dropFirst().first { !$0.isEmpty && !$0.hasPrefix("http") }
-                ?? (UserAgent(bytes: agent).isCrawler ? words.first { UserAgent($0).isCrawler } : nil)
-            name = own ?? Self.browsers.first(where: words.contains) ?? name
+            let own = words.drop { $0 != "compatible" }.dropFirst().first {
+                !$0.isEmpty && $0 != "MSIE" && !$0.hasPrefix("http")
+            }
+            name =
+                own
+                ?? (UserAgent(bytes: agent).isCrawler
+                    ? words.first { UserAgent($0).isCrawler } ?? Self.unnamedCrawler
+                    : Self.browsers.first(where: words.contains) ?? name)
         }
         text = name.isEmpty ? Self.unnamed : name
     }
@@ -35,7 +41,7 @@ struct ProgramName {
             HTTPRequestHead.lowercase(one) == HTTPRequestHead.lowercase(other)
         }
         func isText(_ name: String) -> Bool { name.utf8.elementsEqual(text.utf8, by: isSame) }
-        guard !isText(unnamed) else { return name(atStartOf: agent).isEmpty }
+        guard !isText(unnamed), !isText(unnamedCrawler) else { return isText(ProgramName(agent).text) }
         let first = text.utf8.first ?? 0
         let isPart = agent.indices.prefix(UserAgent.byteLimit).contains {
             isSame(agent[$0], first) && agent[$0...].starts(with: text.utf8, by: isSame)

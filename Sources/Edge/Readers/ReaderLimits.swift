@@ -67,7 +67,7 @@ public final class ReaderLimits: Sendable {
         state.withLock { $0.blocks[publisher] = list.entries.isEmpty ? nil : list }
     }
 
-    func review(_ allowance: ReaderAllowance) -> [HeavyReaders.Row] {
+    func review(_ allowance: ReaderAllowance) -> [HeavyReaders.Unusual] {
         state.withLock { $0.counts.heavy.review(allowance) }
     }
 
@@ -81,7 +81,8 @@ public final class ReaderLimits: Sendable {
         let (address, namer) =
             prefix == nil ? (peer, 0) : (client, proxies.isAssumed && client != peer ? hash(peer) : 0)
         return Reader(
-            client: client, prefix: prefix, address: hash(address.household.first, after: namer),
+            client: client, prefix: prefix, mayBeProxy: prefix == nil || client == peer && peer.isPrivate,
+            address: hash(address.household.first, after: namer),
             block: ~hash(address.sitePrefix.first, after: namer), identity: hash(client, after: agent),
             program: program(agent, of: head),
             site: head.foreignSite.map { hash($0) })
@@ -92,7 +93,7 @@ public final class ReaderLimits: Sendable {
         if let known = state.withLock({ $0.programs[slot] }), known.agent == agent { return known.program }
         let (kind, name) = (UserAgent(bytes: head.userAgent), ProgramName(head.userAgent))
         let program = Reader.Program(
-            key: hash(Array(name.text.utf8)[...]),
+            key: hash(Array(name.text.utf8)[...]) ^ (kind.isCrawler ? 1 : 0),
             suspicion: kind.isCrawler ? .crawler : name.isOfPeople ? .none : .usual)
         state.withLock { $0.programs[slot] = (agent, program) }
         return program
@@ -123,6 +124,14 @@ public final class ReaderLimits: Sendable {
         return ReaderQuotas.Ticket(for: groups, length: file.length)
     }
 
+    /// Pages and feeds have groups of their own, so that a reader who has had its part of the files still gets them.
+    func ticket(forPagesOf reader: Reader, length: ByteCount) -> ReaderQuotas.Ticket {
+        var groups = ReaderGroups()
+        (groups[.address], groups[.block]) = (hash(reader.address), hash(reader.block))
+        if reader.isCrawler, crawlers != .allow { groups[.crawlers] = 1 }
+        return ReaderQuotas.Ticket(for: groups, length: length)
+    }
+
     func withQuotas<Value: Sendable>(_ body: (inout ReaderQuotas) -> Value) -> Value {
         state.withLock { body(&$0.counts.quotas) }
     }
@@ -135,7 +144,7 @@ public final class ReaderLimits: Sendable {
             state.changes &+= 1
             state.counts.heavy.count(
                 event, for: .range, reader.block, .range(reader.client.sitePrefix),
-                reader.prefix == nil ? .none : .usual,
+                reader.mayBeProxy ? .none : .usual,
                 length: length, at: now)
             state.counts.heavy.count(
                 event, for: .program, reader.program.key, .program(ProgramName(head.userAgent).text),

@@ -123,27 +123,28 @@ public struct UserAgent {
         "bot ", "bots ", "crawl", "spider", "scrap",
         // Search engines and archives.
         "googleother", "mediapartners", "adwords", "xrawler", "yahoo slurp", " owler ", "barkrowler", "ia archiver",
-        "heritrix", "nutch",
+        "heritrix", "nutch", "httrack", " yeti ", " daum ", "turnitin", "ltx71", "dataprovider", "^ colly ",
         "^ jaunt ", "^ newspaper ",
         // Collectors for language models.
         "googleagent", "google extended", "notebooklm", "anthropic ai", "claude user", "claude web", "chatgpt user",
         "perplexity user",
-        "mistralai user", "cohere ai", "meta external", "omgili", "webzio", "2dataset",
+        "mistralai user", "cohere ai", "meta external", "omgili", "webzio", "2dataset", "terracotta", "deep research",
     ]
 
     /// What makes a robot welcome that calls itself a bot or a crawler.
     private static let guests = [
         // Directories and feed readers.
         "pod", "cast", "feed ", "feeds", "feedly", "feedbot", "rss", "applebot", "deezer", "spotify", "fyyd", "tunein",
-        "iheart", "pandora", "ivoox", "player",
+        "iheart", "pandora", "ivoox", "audio", "bullhorn", "vurbl", "player",
         // Link previews.
         "twitterbot", "linkedinbot", "slack", "discordbot", "telegrambot", "redditbot", "pinterest", "facebot",
         "mattermost",
         "synapse", "bluesky", "snapchat", "viber", "kakaotalk", "summaly", "mastodon", "unfurl", "embed", "opengraph",
         // Tools that build software, and monitors.
-        "dependabot", "renovate", "buildbot", "uptime", "pingdom", "^ pip ", "^ uv ", "^ curl ", "^ wget ",
+        "dependabot", "repology", "mirrormanager", "zoombot", "renovate", "buildbot", "uptime", "pingdom", "^ pip ",
+        "^ uv ", "^ curl ", "^ wget ",
     ]
 
-    /// A maker of phones and an app, which only sound like robots.
-    private static let exceptions = [" cubot", "tweetbot"]
+    /// Phones and apps that only sound like robots.
+    private static let exceptions = [" cubot", "tweetbot", "filebot", " m bot "]
 }

@@ -28,14 +28,14 @@ public struct EdgeCounts: Equatable, Sendable {
         case requestsOfPrefix
         /// The client has used or reserved as much of this node's allowance as one reader may get (`ReaderQuotas`).
         case reservation = "portion"
-        /// The client is a crawler, and its file's publisher has no more for it.
-        case crawler
-        /// The file's publisher has blocked the client.
-        case blocked
         /// Too many look-ups are in progress.
         case lookUps
         /// A connection could not be accepted because file descriptors or memory have run out.
         case descriptors
+        /// The client is a crawler, and its file's publisher has no more for it.
+        case crawler
+        /// The file's publisher has blocked the client.
+        case blocked
 
         init?(_ status: HTTPStatus) {
             switch status {

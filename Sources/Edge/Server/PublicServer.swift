@@ -49,7 +49,7 @@ public final class PublicServer: Sendable {
     }
 
     /// See `HeavyReaders.review`.
-    public func unusualReaders() -> [HeavyReaders.Row] {
+    public func unusualReaders() -> [HeavyReaders.Unusual] {
         shared.services.readers.review(shared.services.allowance(forReadersOf: nil))
     }
 

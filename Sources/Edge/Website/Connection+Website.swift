@@ -92,7 +92,7 @@ extension Connection {
             let pause = max(.seconds(1), services.untilAffordable(ByteCount(response.body.count)))
             return askToRetry(after: pause, "This node has spent its allowance.")
         }
-        respond(response, traffic: traffic) { _ in }
+        if traffic != .serving || admit(page: response) { respond(response, traffic: traffic) { _ in } }
     }
 
     /// Pages are paid for like files. When that allowance is used up, they may take a part of the allowance for

@@ -8,6 +8,9 @@ public struct Problem: Codable, Equatable, Sendable {
     /// What to say when it is over.
     public let end: String
 
+    /// What has to be remembered once the operator is told. The sentence may have the addresses of readers.
+    public var withoutSentence: Problem { Problem(key, "", end: end) ?? self }
+
     init?(_ key: String, _ sentence: String?, end: String) {
         guard let sentence else { return nil }
         (self.key, self.sentence, self.end) = (key, sentence, end)
@@ -45,7 +48,8 @@ extension StatusView {
             Problem("readersHeldBack", line?.warning, end: "This node's speed no longer holds readers back."),
         ]
         let ofPartners = (support?.problems(option: option) ?? []) + (reach?.problems(option: option) ?? [])
-        return alerts + [Problem("ban", banned, end: "This node is no longer excluded.")].compactMap(\.self)
+        let ofReaders = (unusualReaders ?? []).compactMap { $0.problem(option: option) }
+        return alerts + ofReaders + [Problem("ban", banned, end: "This node is no longer excluded.")].compactMap(\.self)
             + SilentMemberAdvice(status: self, option: option).problems + others.compactMap(\.self)
             + applications(option) + ofPartners
     }

@@ -77,6 +77,7 @@ public struct NodeFacts: Equatable, Sendable {
     public var offersTorrents = false
     public var applications = ApplicationsView(isOn: false, requests: [])
     public var ownApplication: OwnApplicationView?
+    public var unusualReaders: [UnusualReadersView] = []
     public var support = SupportView()
     /// See `Router.gaps`.
     public var gaps: [NodeID: [ReaderGap]] = [:]

@@ -34,7 +34,8 @@ public struct NodeSnapshot: Sendable {
             store: facts.store, sources: facts.sources, line: line, recovery: facts.recovery, names: facts.names,
             needsDeputy: needsDeputy ? true : nil,
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
-            support: facts.support == SupportView() ? nil : facts.support, reach: reach)
+            support: facts.support == SupportView() ? nil : facts.support, reach: reach,
+            unusualReaders: facts.unusualReaders.isEmpty ? nil : facts.unusualReaders)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer

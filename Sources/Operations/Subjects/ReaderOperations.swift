@@ -22,8 +22,17 @@ public struct BlockRequest: Codable, Equatable, Sendable {
     }
 
     public func pattern() throws(AdminError) -> ReaderPattern {
-        let text = what.withoutOuterQuotes.asciiFolded
+        var text = what.withoutOuterQuotes.asciiFolded
+        if kind != .program { text = String(text.trimmingPrefix("*.")).filter { !"[]".contains($0) } }
         let kind = kind ?? Self.kind(of: text)
+        if self.kind == nil, kind == .program,
+            text.lowercased().contains(#/[*,]|^(list|undo|all|crawlers|bots|robots|as\d+|mozilla\/5\.0)$/#)
+        {
+            throw AdminError(
+                .unusable,
+                "“\(what.excerpt)” does not look like one program; name one without wildcards, or insist with --program. For all crawlers, there is the setting “crawlers”."
+            )
+        }
         guard let pattern = ReaderPattern(kind, text), kind != .program || text.count > 1 else {
             let advice =
                 switch kind {

@@ -107,8 +107,6 @@ public struct Alert: Codable, Hashable, Sendable {
         case links
         /// Readers are refused although members without a certificate have allowance left.
         case membersWithoutHTTPS
-        /// A range of addresses, a program or a referring site takes an unusual part of the files that were posted here.
-        case heavyReaders
     }
 
     public var kind: Kind
@@ -177,7 +175,6 @@ extension Alert.Kind {
         case .indexes: "This node's records and names can be copied again."
         case .links: "All links of this node work again."
         case .membersWithoutHTTPS: "No readers were refused for lack of a certificate lately."
-        case .heavyReaders: "No further readers stand out by what they take."
         case .sources: "All sources can be read again."
         case .bucket: "All buckets work again."
         case .notify: "Notifications no longer fail."

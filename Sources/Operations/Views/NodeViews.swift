@@ -73,6 +73,7 @@ public struct StatusView: Codable, Equatable, Sendable {
     /// Nil unless this node has supporters, wants some, or is one.
     public var support: SupportView?
     public var reach: ReachView?
+    public var unusualReaders: [UnusualReadersView]?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.

@@ -84,15 +84,48 @@ extension ReaderPattern {
     }
 }
 
-extension HeavyReaders.Row {
-    /// For `status`. Nil if its name is not known.
-    public var warning: String? {
-        pattern.map {
-            let arguments =
-                $0.kind == .range ? $0.text : $0.kind == .site ? "--site \($0.text)" : "--program '\($0.text)'"
-            let who = isCrawler ? "The crawler “\($0.text)” has" : "Readers \($0.phrase) have"
-            return
-                "\(who) asked for \(sent + redirected) of your files in this period. If you do not want that, run `\(program) block \(arguments)`."
-        }
+/// Readers who take an unusual part of the files that were posted here.
+public struct UnusualReadersView: Codable, Equatable, Sendable {
+    /// A part of their hash.
+    let id: UInt32
+    public let kind: ReaderPattern.Kind
+    let name: String
+    let asked: ByteCount
+    let refusals: Int
+    let isCrawler: Bool
+    let isFlood: Bool
+
+    /// Nil if their name is not known.
+    public init?(_ unusual: HeavyReaders.Unusual) {
+        let row = unusual.row
+        guard let pattern = row.pattern else { return nil }
+        (id, kind, name) = (UInt32(truncatingIfNeeded: unusual.key), pattern.kind, pattern.text)
+        (asked, refusals, isCrawler, isFlood) = (
+            row.sent + row.redirected, row.refusals, row.isCrawler, unusual.isFlood
+        )
+    }
+
+    public var finding: String {
+        let who = isCrawler ? "The crawler “\(name)” has" : "Readers \(ReaderPattern(kind, name)?.phrase ?? "") have"
+        return "\(who) asked for \(asked) of your files in this period"
+            + (refusals > 0 ? "; further requests were refused (\(refusals))." : ".")
+    }
+
+    func problem(option: String) -> Problem? {
+        let (condition, arguments) =
+            switch kind {
+            case .range: ("Unless that is a school or a company whose people you expect", name)
+            case .site: ("Unless that site is yours, or its readers are welcome", "--site \(name)")
+            case .program:
+                (
+                    isCrawler ? "To give it nothing more" : "Unless your audience uses that program",
+                    "--program '\(name)'"
+                )
+            }
+        let advice =
+            isFlood
+            ? "Even refusing them costs much traffic; drop these addresses in your firewall."
+            : "\(condition), run `\(program) block\(option) \(arguments) --for 30d`."
+        return Problem("readers-\(id)", "\(finding) \(advice)", end: "A warning about readers who take much has ended.")
     }
 }

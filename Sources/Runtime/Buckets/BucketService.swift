@@ -204,6 +204,7 @@ final class BucketService: Service, BucketBackend {
     /// - Returns: the URLs of the stores.
     func takeOver() async throws -> [String] {
         let urls = storesToTakeOver
+        defer { report() }
         for url in urls {
             do {
                 guard let bucket = try await store.located(store.stores[url]),

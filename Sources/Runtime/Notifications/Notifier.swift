@@ -48,7 +48,7 @@ struct Notifier: Service {
             try await sender.send(
                 message.text, to: target, problem: message.problem.key, state: message.isOver ? "over" : "new")
             problems.delivered(message)
-            let told = String(decoding: try JSONEncoder().encode(problems.told), as: UTF8.self)
+            let told = String(decoding: try JSONEncoder().encode(problems.told.map(\.withoutSentence)), as: UTF8.self)
             try? await writeQueue.perform { try $0.set(told, for: .notified) }
         }
     }

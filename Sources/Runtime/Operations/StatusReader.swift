@@ -7,6 +7,7 @@ import Operations
 import Overlay
 import Primitives
 import Storage
+import Synchronization
 import Transport
 
 /// Collects what the services of a running node know about it.
@@ -40,6 +41,7 @@ struct StatusReader: StatusOperations {
     let applicant: Applicant
     let moves: MoveDesk
     let support: SupportDesk
+    let readers: ReaderService
     let parked: ParkedOverlay
     let routing: Edge.RoutingTable
     private let startedAt = SystemClock.wallTime
@@ -86,6 +88,7 @@ struct StatusReader: StatusOperations {
         (facts.recovery, facts.names) = (await recovery.view(of: overlay), names?.view)
         facts.namesOfMembers = library.names.ofMembers.union(facts.names?.taken ?? [])
         (facts.applications, facts.ownApplication) = (applications.view, applicant.view)
+        facts.unusualReaders = readers.unusual.withLock { $0 }
         (facts.move, facts.support) = (moves.view(of: overlay.membership), support.view)
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }

@@ -6,6 +6,7 @@ import Operations
 import Primitives
 import ServiceLifecycle
 import Storage
+import Synchronization
 import Transport
 
 /// Saves what groups of readers have taken, names the heavy ones in `status`, and gives the owner's blocks to other holders.
@@ -13,7 +14,10 @@ final class ReaderService: Service, ReaderOperations {
     private static let tick = Duration.seconds(2)
     /// A crash loses the counts of so many ticks.
     private static let ticksBetweenSaves = 5
+    /// The most groups that `status` names.
+    private static let namedLimit = 5
 
+    let unusual = Mutex<[UnusualReadersView]>([])
     private let limits: ReaderLimits
     private let own: NodeID
     private let server: PublicServer
@@ -92,12 +96,15 @@ final class ReaderService: Service, ReaderOperations {
 
     private func review() {
         let (list, now) = (list, SystemClock.wallTime)
-        let unusual = server.unusualReaders().filter { row in
-            !list.contains(at: now) { row.pattern.map($0.covers) == true }
-                && (!row.isCrawler || limits.crawlers == .limit)
+        let found = server.unusualReaders().filter { each in
+            each.isFlood
+                || !list.contains(at: now) { each.row.pattern.map($0.covers) == true }
+                    && (!each.row.isCrawler || limits.crawlers == .limit)
         }
-        let sentences = unusual.compactMap(\.warning).prefix(3)
-        alerts.update(.heavyReaders, sentences.isEmpty ? nil : sentences.joined(separator: " "))
+        // The heaviest addresses are then those of the proxy.
+        let hasUnknownProxy = alerts.current.contains { $0.kind == .proxyChain }
+        let views = found.compactMap(UnusualReadersView.init).filter { $0.kind != .range || !hasUnknownProxy }
+        unusual.withLock { $0 = Array(views.prefix(Self.namedLimit)) }
     }
 
     /// A copy of the node that is not in service must not replace the holders' lists.

@@ -52,7 +52,8 @@ extension NodeRunner {
             bill: network.bill, savings: { [website] in website.savings },
             buckets: network.buckets, recovery: network.recovery, names: network.names,
             applications: network.peerRequests.applications, applicant: network.applicant,
-            moves: network.peerRequests.moves, support: network.support.desk, parked: overlay, routing: routing)
+            moves: network.peerRequests.moves, support: network.support.desk, readers: network.readers, parked: overlay,
+            routing: routing)
     }
 
     func publishing(_ network: Network) -> FilePublisher {

@@ -32,7 +32,7 @@ struct PeriodicTasks: Service {
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
         .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup, .links,
-        .membersWithoutHTTPS, .heavyReaders,
+        .membersWithoutHTTPS,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.
@@ -225,7 +225,8 @@ struct PeriodicTasks: Service {
         alerts.raise(
             .readersRefused,
             "Readers of “\(first.excerpt)”\(others) are turned away, because this node and the members with copies have "
-                + "too little allowance to spare; raise this node's limits, ask members to lend more, or invite new ones."
+                + "too little allowance to spare; raise this node's limits, ask members to lend more, or invite new ones. "
+                + "One file never gets the last thirteenth of this node's share."
         )
     }
 

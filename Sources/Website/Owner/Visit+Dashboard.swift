@@ -94,6 +94,9 @@ extension Visit {
 
     private static func health(_ status: StatusView, lasts: Bool) -> Markup {
         var problems: [Markup] = status.troubles.map { "\($0.sentence)" }
+        for readers in status.unusualReaders ?? [] {
+            problems.append(#"\#(readers.finding) <a href="/-/readers">See who takes most.</a>"#)
+        }
         if status.ban != nil { problems.append("This node is banned from its network; ask the network’s founder.") }
         let raise: Markup = #"<a href="/-/settings">Raise the limits</a> if you can afford more."#
         if status.outlook?.leastToAnswer != nil || status.today?.leastToAnswer != nil {

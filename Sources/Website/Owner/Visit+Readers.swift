@@ -20,7 +20,10 @@ extension Visit {
                 : "“Sent” and “Redirected” are your files in this period, and “Lent” those of other members.",
             "\(each: tables)")
         return respond(
-            .ok, Page(title: "Readers", content: "\(markup: heaviest)\(markup: section(on: readers.blocks()))"))
+            .ok,
+            Page(
+                title: "Readers", content: "\(markup: heaviest)\(markup: section(on: readers.blocks()))",
+                hasScript: true))
     }
 
     func changeBlocks() async throws -> WebResponse {
@@ -37,13 +40,17 @@ extension Visit {
             let action: Markup? =
                 row.isBlocked
                 ? "blocked"
-                : row.name.map { button("Block", to: Self.readersPath, [("kind", kind.rawValue), ("what", $0)]) }
+                : row.name.map {
+                    button(
+                        "Block", to: Self.readersPath, [("kind", kind.rawValue), ("what", $0), ("for", "30d")],
+                        asking: "Give “\($0)” none of your files for 30 days?")
+                }
             return [
-                "\(row.shownName)", "\(row.sent.shown)", "\(row.redirected.shown)", "\(row.lent.shown)",
-                "\(row.refusals)", action ?? "",
+                "\(row.shownName)", action ?? "", "\(row.sent.shown)", "\(row.redirected.shown)", "\(row.lent.shown)",
+                "\(row.refusals)",
             ]
         }
-        return .table([kind.title, "Sent", "Redirected", "Lent", "Refusals", "Action"], cells)
+        return .table([kind.title, "Action", "Sent", "Redirected", "Lent", "Refusals"], cells)
     }
 
     private func section(on view: BlocksView) -> Markup {

@@ -56,7 +56,14 @@ struct BlockCommand: AsyncParsableCommand {
         let request = BlockRequest(isSite ? .site : isProgram ? .program : nil, what, for: duration, isUndone: undo)
         let phrase = undo ? nil : try request.pattern().phrase
         try show(await daemon.tell(AdminAPI.Path.blocks, request)) { view in
-            guard let phrase else { return Terminal.print("The block of “\(what.printable)” has ended.") }
+            guard let phrase else {
+                let wider = (try? request.pattern()).flatMap { own in
+                    view.blocks.first { ReaderPattern($0.kind, $0.name)?.covers(own) == true }
+                }
+                return Terminal.print(
+                    "The block of “\(what.printable)” has ended"
+                        + (wider.map { ", but that of \($0.name) includes it." } ?? "."))
+            }
             let end = view.blocks.last?.until.map { " until \(HumanReadable.time($0))" } ?? ""
             Terminal.print("Readers \(phrase) get none of your files\(end).")
         }
@@ -69,7 +76,7 @@ struct BlockCommand: AsyncParsableCommand {
 
     private static func printList(_ view: BlocksView) {
         guard !view.blocks.isEmpty else { return Terminal.print("Nobody is blocked.") }
-        let rows = view.blocks.map { [$0.kind.rawValue, $0.name, $0.until.map { HumanReadable.time($0) } ?? "undone"] }
+        let rows = view.blocks.map { [$0.kind.rawValue, $0.name, $0.until.map { HumanReadable.time($0) } ?? "no end"] }
         Terminal.print(Table(["KIND", "READERS", "UNTIL"], rows: rows))
     }
 }

@@ -17,7 +17,7 @@ from tests.recovery import erase, start, wait_until_saved
 PHASES = "before", "after", "waiting"
 # The paths of the API that change no records, or that decide about the restore itself.
 WITHOUT_CHANGE = {
-    "status", "peers", "exchange", "files", "estimate", "file-search", "printed-files", "why", "reports", "restart", "purges",
+    "status", "peers", "exchange", "heavy-readers", "files", "estimate", "file-search", "printed-files", "why", "reports", "restart", "purges",
     "test-notifications", "takeovers", "other-records", "recovery-key", "recovery-checks", "used", "link-checks",
 }  # fmt: skip
 

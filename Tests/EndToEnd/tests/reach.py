@@ -112,10 +112,10 @@ def lost_family(scene: Scene) -> None:
 
     scene.figures.number("readers with IPv6 stay away after", until(TIMEOUT, stays_away, "they stay away"), "s", 0)
     until(TIMEOUT, lambda: "over IPv6" in "".join(scene.ben.troubles("links")), "the friend is told")
-    scene.expect("a reader with IPv4", scene.read(scene.internet.host("DE", families=(4,))), "ben")
+    until(TIMEOUT, lambda: scene.read(scene.internet.host("DE", families=(4,))) == "ben", "readers with IPv4 still go there")
     scene.ben.site.open_firewall()
     scene.ben.succeed("check")
-    scene.expect("after the repair and `check`", scene.read(scene.reader()), "ben")
+    until(TIMEOUT, lambda: scene.read(scene.reader()) == "ben", "after the repair, all do")
 
 
 def members_only(scene: Scene) -> None:

@@ -31,7 +31,7 @@ def status(node: Node, path: str, address: str = "91.1.1.1", agent: str = BROWSE
 
 
 def named_in_status(node: Node, text: str) -> None:
-    until(TIMEOUT, lambda: text in "".join(node.troubles("heavyReaders")), f"`status` has “{text}”")
+    until(TIMEOUT, lambda: text in " ".join(node.succeed("status").split()), f"`status` has “{text}”")
 
 
 def loops(scene: Scene) -> None:
@@ -39,17 +39,27 @@ def loops(scene: Scene) -> None:
     old, new = post(scene, anna, "old.bin"), post(scene, anna, "new.bin")
     taken = [status(anna, old, f"12.200.7.{n}") for n in range(30)]
     scene.expect("a block gets a third of 50 downloads", (15 <= taken.count(200) <= 17, taken[-1]), (True, 429))
-    named_in_status(anna, "block 12.200.7.0/24")
+    named_in_status(anna, "12.200.7.0/24 --for")
     anna.stop()
     start(anna)
     [row, *_] = anna.ask("allowance", "--by", "reader")["rows"]
     scene.expect("after a restart, its count is there, but not its address", (row["sent"], row.get("name")), (taken.count(200) * 10**6, None))
     scene.expect("  it is still refused", status(anna, new, "12.200.7.99"), 429)
-    named_in_status(anna, "block 12.200.7.0/24")
+    named_in_status(anna, "12.200.7.0/24 --for")
     crowd = [status(anna, old, f"91.2.{n}.1", Referer="https://www.ringtones.example/top") for n in range(40)]
     scene.expect("a crowd gets nearly all the rest", (crowd.count(200) >= 25, crowd[-1]), (True, 503))
     named_in_status(anna, "--site ringtones.example")
     scene.expect("  another file", [status(anna, new, f"90.2.{n}.1") for n in range(2)], [200, 200])
+
+
+def feeds(scene: Scene) -> None:
+    [anna] = scene.network("anna", kind=TinyNode)
+    anna.succeed("allowance", "--share", "5MB")
+    account(anna, "show")
+    post(scene, anna, "talk.mp3", "--as", "show/talk.mp3", length=1000)
+    last = next((found for n in range(250) if (found := status(anna, "/show/feed.xml", f"12.{n}.0.1", CRAWLER)) != 200), 200)
+    scene.expect("a crawler is refused after a twentieth", (last, anna.spent("serving") < 350_000), (429, True))
+    scene.expect("  a directory", status(anna, "/show/feed.xml", agent="iTMS"), 200)
 
 
 def cancelled(scene: Scene) -> None:
@@ -124,4 +134,4 @@ def supporter(scene: Scene) -> None:
     scene.expect("it sends a crawler back", status(fan, path, agent=CRAWLER), 302)
 
 
-SCENES = separate(setup, named(loops, cancelled, crawlers, blocks, supporter))
+SCENES = separate(setup, named(loops, feeds, cancelled, crawlers, blocks, supporter))

@@ -275,7 +275,7 @@ def counts(check, node: Node, owner: Visitor, _) -> None:
 
     until(60, lambda: totals().keys() == {"DE", "US"}, "both countries are counted")
     for agent, ranges in [
-        ("probe", "0-1"), ("Googlebot/2.1", "0-"), ("leaves", "0-1500000"), ("leaves", "0-1500000"),
+        ("probe", "0-1"), ("iTMS", "0-"), ("leaves", "0-1500000"), ("leaves", "0-1500000"),
         ("resumes", "0-1999999"), ("resumes", "2000000-"),
     ]:  # fmt: skip
         fetch(agent, ranges)

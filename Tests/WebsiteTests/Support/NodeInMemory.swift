@@ -48,7 +48,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     func operations(with library: Library) -> NodeOperations {
         NodeOperations(
             status: self, publishing: library, members: NoNetwork(), moderation: NoNetwork(), limits: self,
-            routes: NoNetwork(), lifecycle: NoNetwork(), notifications: self)
+            routes: NoNetwork(), lifecycle: NoNetwork(), notifications: self, readers: NoReaders())
     }
 
     func sendTest() {}
@@ -139,4 +139,12 @@ private struct NoNetwork: MemberOperations, ModerationOperations, RouteOperation
     func place(of address: IPAddress) -> Place? { nil }
     func restart() throws { throw absent }
     func renewIdentity() throws -> IdentityRenewalView { throw absent }
+}
+
+private struct NoReaders: ReaderOperations {
+    func heaviest() -> HeavyReadersView { HeavyReadersView(HeavyReaders(), BlockList(), at: .latest) }
+
+    func blocks() -> BlocksView { BlocksView(BlockList(), missingAt: []) }
+
+    func change(_ request: BlockRequest) -> BlocksView { blocks() }
 }
