@@ -293,15 +293,18 @@ def allowance(check, node: Node) -> None:
     """A node with a share of 4 MB"""
     owner = account(node, "olga")
     style = owner.page("/").find(r'stylesheet" href="([^"]+)"')
-    first = Visitor(node, {"X-Forwarded-For": GERMANY})
     received = []
+
+    def visitor() -> Visitor:
+        """One address alone would get only a part of the share."""
+        return Visitor(node, {"X-Forwarded-For": f"91.0.{len(received) % 256}.1"})
 
     def is_refused(response) -> bool:
         received.append(len(response.body))
         return response.status != 200
 
-    until(120, lambda: any(is_refused(first.request("GET", style)) for _ in range(20)), "pages are refused")
-    until(120, lambda: any(is_refused(first.page("/")) for _ in range(20)), "small pages are refused")
+    until(120, lambda: any(is_refused(visitor().request("GET", style)) for _ in range(20)), "pages are refused")
+    until(120, lambda: any(is_refused(visitor().page("/")) for _ in range(20)), "small pages are refused")
     state = node.ask("allowance")
     check("the pages that have arrived are counted, and within the share", 0 < sum(received) <= state["spent"] <= 4_000_000, True)
     check("programs still get answers", Visitor(node).request("GET", "/").status, 200)
