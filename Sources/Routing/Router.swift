@@ -8,6 +8,8 @@ public struct Router: Sendable {
     private(set) var nodes: [NodeID: NodeEntry] = [:]
     /// The URLs of nodes in `nodes` besides those on their cards.
     private var urls: [NodeID: OtherURLs] = [:]
+    /// Whether the URL on this node's card has one.
+    private var hasStandardPort = false
     private(set) var files = FileTable<RoutingFile>()
     /// The traits of the files that have changed lately.
     private var traits: Set<RoutingFile.SharedTraits> = []
@@ -99,6 +101,7 @@ public struct Router: Sendable {
         let more = others.map { Entrance($0, named: named) }
         nodes[id]?.entrances =
             [Entrance(node.url, named: named)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
+        if id == own { hasStandardPort = nodes[own]?.entrances.first?.hasStandardPort == true }
     }
 
     private mutating func set(_ file: RoutingFile?, for id: FileID) {
@@ -269,7 +272,7 @@ public struct Router: Sendable {
             return Decision(choice: choice, candidates: [], exclusions: [])
         }
         let needsStandardPort =
-            query.port == .standard || query.port == .ofOwnURL && nodes[own]?.entrances.first?.hasStandardPort == true
+            query.port == .standard || query.port == .ofOwnURL && hasStandardPort
         var selection = HolderSelection(
             query, for: file, from: query.client.flatMap { coordinateEstimator.estimatedCoordinate(of: $0) },
             own: own, needsStandardPort: needsStandardPort, at: now, reusing: earlier)

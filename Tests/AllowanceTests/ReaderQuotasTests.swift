@@ -38,7 +38,7 @@ import Testing
         return count
     }
 
-    @Test(arguments: [(ReaderGroup.address, 86), (.block, 143), (.crawlers, 20), (.file, 397), (.site, 413)])
+    @Test(arguments: [(ReaderGroup.address, 86), (.block, 107), (.crawlers, 20), (.file, 397), (.site, 413)])
     mutating func `each takes its part of 430 downloads, and leaves the rest`(group: ReaderGroup, wanted: Int) {
         let (taken, refused, rest) = (loop([group: 1]), refusal([group: 1]), loop([:]))
         #expect(taken == wanted && rest == 430 - wanted)
@@ -52,7 +52,7 @@ import Testing
         let later = loop([.block: 1])
         (now, end, spent) = (end, end + .month, .zero)
         let next = loop([.block: 1])
-        #expect([later, next] == [0, 143])
+        #expect([later, next] == [0, 107])
     }
 
     @Test mutating func `twenty regular listeners get the whole share`() {
@@ -82,7 +82,7 @@ import Testing
         let wasters = [loop([.address: 1]), loop([.block: 1]), loop([.crawlers: 0])]
         offered = .gigabytes(300)
         let others = [loop([.address: 2, .block: 2]), loop([.file: 1, .site: 1], atMost: 30_000)]
-        #expect(wasters == [100, 200, 20] && others == [6000, 30_000])
+        #expect(wasters == [100, 133, 20] && others == [6000, 30_000])
     }
 
     @Test mutating func `downloads at the same time get no more, and what is not sent is free again`() {
@@ -95,7 +95,7 @@ import Testing
         let refused = refusal([.block: 1])
         for ticket in tickets { quotas.settle(ticket, sent: 0) }
         let afterwards = loop([.block: 1])
-        #expect(tickets.count == 143 && refused?.until == nil && afterwards == 143)
+        #expect(tickets.count == 107 && refused?.until == nil && afterwards == 107)
     }
 
     @Test mutating func `many light readers hide no heavy one, and cost a new one nothing`() {
@@ -111,7 +111,7 @@ import Testing
             let day = Period(starts: now, ends: now + .seconds(86_400))
             limits.day = LedgerDay(day, before: ClassTotals(serving: spent))
             let (taken, refused) = (loop([.block: 1]), refusal([.block: 1]))
-            #expect(taken == 143 && refused?.until == day.ends)
+            #expect(taken == 107 && refused?.until == day.ends)
             now = day.ends
         }
     }

@@ -186,9 +186,9 @@ struct HostileTests {
     }
 
     @Test
-    func `the readers of one network get a third of the share, and other networks the rest`() async throws {
+    func `the readers of one network get a quarter of the share, and other networks the rest`() async throws {
         let world = try await EdgeWorld(length: 1_000_000, share: .megabytes(130))
-        for host in 1...37 as ClosedRange<UInt32> {
+        for host in 1...27 as ClosedRange<UInt32> {
             #expect(try await world.client(network: 1, host: host).exchange(world.get()).body.count == 1_000_000)
         }
         #expect(try await world.client(network: 1, host: 101).exchange(world.get()).status == 429)

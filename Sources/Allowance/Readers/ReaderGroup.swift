@@ -17,7 +17,7 @@ public enum ReaderGroup: Int, CaseIterable, Sendable {
     private var part: Double {
         switch self {
         case .address: 1 / 4
-        case .block: 1 / 2
+        case .block: 1 / 3
         case .crawlers: 1 / 20
         case .site: 24
         case .file: 12

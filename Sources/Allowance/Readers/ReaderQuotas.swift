@@ -32,16 +32,18 @@ public struct ReaderQuotas: Sendable {
 
     /// It takes 0.5 MB. A group that is forgotten has taken less than a thousandth of all.
     private var taken = HeaviestEntries<Taken>(limit: 12_000)
+    /// It is emptied when it has `storedLimit` keys.
+    private var nearLimit: Set<UInt64> = []
     private var ends = (period: WallTime.latest, day: WallTime.latest)
     private static let storedLimit = 256
 
     public init() {}
 
-    /// Whether one of the groups has taken anything. If not, a refusal is unlikely.
-    public func knows(_ groups: ReaderGroups) -> Bool {
-        var isKnown = false
-        groups.forEachKey { isKnown = isKnown || taken.values[$1] != nil }
-        return isKnown
+    /// Whether one of the groups was beyond half of its limit at its last request. If not, a refusal is unlikely.
+    public func isNearLimit(_ groups: ReaderGroups) -> Bool {
+        var isNear = false
+        if !nearLimit.isEmpty { groups.forEachKey { isNear = isNear || nearLimit.contains($1) } }
+        return isNear
     }
 
     /// Nil if the ticket's groups may take `size` further bytes. A response that has begun is not ended for being part of a crowd.
@@ -59,10 +61,13 @@ public struct ReaderQuotas: Sendable {
                         left: Double(span.left.bytes - reserved), of: Double(span.whole.bytes), ample: ample,
                         length: Double(length.bytes))
             }
-            func end(reserved: Int64) -> WallTime? {
-                if exceeds(allowance.period, taken.inPeriod, reserved) { return allowance.period.ends }
-                return allowance.day.flatMap { exceeds($0, taken.today, reserved) ? $0.ends : nil }
+            func end(reserved: Int64, times: Int64 = 1) -> WallTime? {
+                if exceeds(allowance.period, times * taken.inPeriod, reserved) { return allowance.period.ends }
+                return allowance.day.flatMap { exceeds($0, times * taken.today, reserved) ? $0.ends : nil }
             }
+            guard end(reserved: 2 * taken.reserved + size, times: 2) != nil else { return _ = nearLimit.remove(key) }
+            if nearLimit.count >= Self.storedLimit { nearLimit = [] }
+            nearLimit.insert(key)
             if end(reserved: taken.reserved) != nil { first = Refusal(group: group, until: end(reserved: 0)) }
         }
         return first

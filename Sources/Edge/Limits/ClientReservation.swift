@@ -26,15 +26,15 @@ struct ClientReservation {
     /// Counts what was sent, and extends the reservation to `ahead` bytes, or else to the `next` ones. Returns false if the reader's
     /// limits permit neither.
     mutating func extend(
-        sent: Int64, next: Int64, ahead: Int64, of file: RoutingFile, _ services: borrowing EdgeServices
+        sent: Int64, next: Int64, ahead: Int64, of file: RoutingFile, _ shared: SharedServerState
     ) -> Bool {
         guard var ticket else { return true }
         let uncounted = sent - counted
         guard uncounted > counted / Self.countingDivisor || ticket.reserved < uncounted + ahead else { return true }
         counted = sent
         defer { self.ticket = ticket }
-        let allowance = services.allowance(forReadersOf: file)
-        return services.readers.withQuotas { quotas in
+        let allowance = shared.allowance(forReadersOf: file)
+        return shared.services.readers.withQuotas { quotas in
             quotas.count(sent, for: &ticket)
             for wanted in [ahead, next] where wanted > ticket.reserved {
                 let more = wanted - ticket.reserved

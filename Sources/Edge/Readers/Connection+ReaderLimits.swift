@@ -51,7 +51,7 @@ extension Connection {
     /// Reserves bytes for the reader's groups.
     func reserve(_ size: Int64, of file: RoutingFile) throws(SendFailure) -> ReaderQuotas.Ticket {
         var ticket = ticket(for: file)
-        let allowance = services.allowance(forReadersOf: file)
+        let allowance = shared.allowance(forReadersOf: file)
         let isLimited = isLimited
         let refusal = services.readers.withQuotas { quotas in
             let refusal = quotas.refusal(of: size, to: ticket, allowance)
@@ -66,10 +66,10 @@ extension Connection {
     /// What `reserve` would probably throw.
     func limit(on request: borrowing FileRequest) -> SendFailure? {
         let ticket = ticket(for: request.file)
-        guard head.method == .get, isLimited, services.readers.withQuotas({ $0.knows(ticket.groups) }) else {
+        guard head.method == .get, isLimited, services.readers.withQuotas({ $0.isNearLimit(ticket.groups) }) else {
             return nil
         }
-        let (size, allowance) = (request.bytesToReserve, services.allowance(forReadersOf: request.file))
+        let (size, allowance) = (request.bytesToReserve, shared.allowance(forReadersOf: request.file))
         return services.readers.withQuotas { $0.refusal(of: size, to: ticket, allowance) }.map(failure)
     }
 
@@ -77,7 +77,7 @@ extension Connection {
     func admit(page response: WebResponse) -> Bool {
         guard head.method == .get, !response.isEssential, head.pathText != "/robots.txt" else { return true }
         let length = ByteCount(response.body.count)
-        let (size, allowance) = (opening + cost.of(length.bytes + Self.pageHead), services.allowance(forReadersOf: nil))
+        let (size, allowance) = (opening + cost.of(length.bytes + Self.pageHead), shared.allowance(forReadersOf: nil))
         let (ticket, isLimited) = (services.readers.ticket(forPagesOf: currentReader, length: length), isLimited)
         let refusal = services.readers.withQuotas { quotas -> ReaderQuotas.Refusal? in
             if let refusal = quotas.refusal(of: size, to: ticket, allowance), isLimited { return refusal }

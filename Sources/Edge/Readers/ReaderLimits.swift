@@ -42,6 +42,8 @@ public final class ReaderLimits: Sendable {
 
     private let hash: ReaderHash
     private let state: Mutex<State>
+    /// Spares most nodes a lock in each request.
+    private let hasHadBlocks = Atomic(false)
 
     /// - Parameter key: a secret that is the same at each start.
     public init(key: Bytes32, _ counts: Counts = Counts()) {
@@ -65,6 +67,7 @@ public final class ReaderLimits: Sendable {
 
     public func set(_ list: BlockList, of publisher: NodeID) {
         state.withLock { $0.blocks[publisher] = list.entries.isEmpty ? nil : list }
+        if !list.entries.isEmpty { hasHadBlocks.store(true, ordering: .releasing) }
     }
 
     func review(_ allowance: ReaderAllowance) -> [HeavyReaders.Unusual] {
@@ -104,7 +107,9 @@ public final class ReaderLimits: Sendable {
         _ client: IPAddress, _ head: borrowing HTTPRequestHead, by publisher: NodeID, isForFile: Bool = true,
         at now: () -> WallTime
     ) -> Bool {
-        guard let list = state.withLock({ $0.blocks.isEmpty ? nil : $0.blocks[publisher] }) else { return false }
+        guard hasHadBlocks.load(ordering: .acquiring), let list = state.withLock({ $0.blocks[publisher] }) else {
+            return false
+        }
         let (agent, host) = (head.userAgent, isForFile ? head.referringHost : nil)
         let site = host.map { ReaderPattern.site(String(decoding: $0, as: UTF8.self).lowercased()) }
         return list.contains(at: now()) { pattern in
@@ -159,13 +164,12 @@ public final class ReaderLimits: Sendable {
     }
 }
 
-extension EdgeServices {
+extension SharedServerState {
     /// - Parameter file: nil for this node's own files.
     func allowance(forReadersOf file: RoutingFile?) -> ReaderAllowance {
-        let now = wallTime()
+        let (now, routing) = (services.wallTime(), services.routing)
         return ReaderAllowance(
-            allowance.usage, withheld: file.map { routing.withheld(from: $0, isCopy: false) } ?? .zero,
-            offered: routing.offered,
-            until: now + untilPeriodEnds(), at: now)
+            services.allowance.usage, withheld: file.map { routing.withheld(from: $0, isCopy: false) } ?? .zero,
+            offered: routing.offered, until: now + services.untilPeriodEnds(), at: now)
     }
 }

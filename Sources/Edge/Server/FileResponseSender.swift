@@ -331,8 +331,7 @@ final class FileResponseSender {
     private func extendReservation() -> Bool {
         let (unsent, next) = (bodySent - bodyOnWire, min(Int64(budget.rest.count), ResponseBudget.slice))
         let isWithin = reservation.extend(
-            sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, of: request.file,
-            connection.services)
+            sent: bodyOnWire, next: unsent + next, ahead: unsent + budget.bytesToReserve, of: request.file, shared)
         guard !isWithin, !connection.isLimited else { return isWithin }
         if reservation.prefix == nil { connection.noteUnnamedClient() }
         return true

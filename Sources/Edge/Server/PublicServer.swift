@@ -42,7 +42,7 @@ public final class PublicServer: Sendable {
             return nil
         }
         let (ticket, allowance) = (
-            limits.ticket(for: reader, file, isOwn: false), services.allowance(forReadersOf: file)
+            limits.ticket(for: reader, file, isOwn: false), shared.allowance(forReadersOf: file)
         )
         let end = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }?.until
         return end.map { .seconds(($0 - services.wallTime()).secondsRoundedUp) }
@@ -50,7 +50,7 @@ public final class PublicServer: Sendable {
 
     /// See `HeavyReaders.review`.
     public func unusualReaders() -> [HeavyReaders.Unusual] {
-        shared.services.readers.review(shared.services.allowance(forReadersOf: nil))
+        shared.services.readers.review(shared.allowance(forReadersOf: nil))
     }
 
     /// Limits how fast all connections together may send, including those that are sending now; nil removes the limit.

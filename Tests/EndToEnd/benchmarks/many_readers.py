@@ -1,6 +1,7 @@
 """A million readers, each with its own block of addresses, program and referring site, and ten heavy ones among them."""
 
 import socket
+import time
 from urllib.parse import urlsplit
 
 from harness.figures import Broken, Figures
@@ -9,6 +10,7 @@ from harness.network import Folder, Network, Node, Plan
 READERS = 1_000_000
 HEAVY = 10
 AT_ONCE = 50
+SETTLING = 45
 CONTENT = b"the end\n"
 
 
@@ -38,10 +40,12 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
         [node] = network.nodes
         path = urlsplit(node.post(file, 0)[0]).path
         read(node, path, [0] * 500)
-        before = node.memory().resident
+        # Memory that the node gives back after its start must not hide the growth.
+        time.sleep(SETTLING)
+        before = node.memory().own
         # Each heavy one makes a thousandth of the requests.
         read(node, path, [number // 100 % HEAVY if number % 100 == 0 else number for number in range(100, READERS + READERS // 90)])
-        growth = (node.memory().resident - before) / (1 << 20)
+        growth = (node.memory().own - before) / (1 << 20)
         figures.promise("memory grows by", f"{growth:.1f} MiB", "at most 8 MiB", growth <= 8)
         found = {row["name"].removesuffix(".0/24") for row in node.ask("allowance", "--by", "reader")["rows"]}
         figures.expect("names of the heavy ones that are missing", {name for number in range(HEAVY) for name in names(number)} - found, set())

@@ -38,7 +38,7 @@ def loops(scene: Scene) -> None:
     [anna] = scene.network("anna", kind=TinyNode)
     old, new = post(scene, anna, "old.bin"), post(scene, anna, "new.bin")
     taken = [status(anna, old, f"12.200.7.{n}") for n in range(30)]
-    scene.expect("a block gets a third of 50 downloads", (15 <= taken.count(200) <= 17, taken[-1]), (True, 429))
+    scene.expect("a block gets a quarter of 50 downloads", (11 <= taken.count(200) <= 13, taken[-1]), (True, 429))
     named_in_status(anna, "12.200.7.0/24 --for")
     anna.stop()
     start(anna)
