@@ -29,8 +29,10 @@ public struct RoutingQuery: Equatable, Sendable {
     public var network: UInt64?
     /// Only the publisher serves a crawler.
     public var isCrawler = false
-    /// A node at which the client has had its part.
-    public var fullAt: ShortID?
+    /// The node that has just redirected the client here, if it has said so.
+    public var sender: Sender?
+    /// Whether the client has reached a limit of its groups here. It may have at other holders too.
+    public var hasHadItsPart = false
     /// Whether the client plays the file while it arrives.
     public var isPlayer = false
     /// Whether the client will fetch the whole file, in parts like `bytes`.
@@ -53,12 +55,12 @@ public struct RoutingQuery: Equatable, Sendable {
     /// Whether the client fetches a series of files, and has to connect to this node again after each redirect.
     public var losesConnection = false
 
-    /// For a reader whom this node will not serve. One who was sent here has a single redirect left, and only its sender is known
-    /// to have room for it, or not to.
-    public mutating func leave(hasHadItsPart: Bool, sender: ShortID?, isFullThere: Bool) {
-        ownRemaining = .zero
-        guard tried.count == 1, let sender else { return }
-        if isFullThere { fullAt = sender } else if hasHadItsPart { staysAt = sender }
+    public struct Sender: Equatable, Sendable {
+        let node: ShortID
+        /// Whether it could have served this client itself. Its status does not show that.
+        let canServe: Bool
+
+        public init(_ node: ShortID, canServe: Bool) { (self.node, self.canServe) = (node, canServe) }
     }
 
     /// The port of the link that the client has opened.
@@ -118,6 +120,8 @@ public struct Decision: Equatable, Sendable {
     public internal(set) var wayBack: WayBack?
     /// Whether a holder to which the reader is redirected is to report what becomes of it.
     public internal(set) var isCounted = false
+    /// Whether this node is among the candidates.
+    public internal(set) var canServeHere = false
     /// Whether the reader is first redirected to this node itself, which shows that it follows redirects.
     public internal(set) var callsWitness = false
 

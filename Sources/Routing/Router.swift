@@ -24,7 +24,7 @@ public struct Router: Sendable {
     private(set) var withheld = WithheldAllowance()
     /// How many of `files` each publisher has posted.
     private(set) var postings: [NodeID: Int] = [:]
-    /// The length of all `files`.
+    /// The length of all files that are here. A member could claim any length for the others.
     public private(set) var offered = ByteCount.zero
     /// How many of this node's own files each holder has.
     private var ownFilesHeld: [NodeID: Int] = [:]
@@ -118,7 +118,7 @@ public struct Router: Sendable {
     private mutating func count(_ file: RoutingFile, _ change: Int) {
         func add(to count: inout Int?) { count = count == -change ? nil : (count ?? 0) + change }
         add(to: &postings[file.publisher])
-        offered += file.length * Int64(change)
+        if file.own == .complete { offered += file.length * Int64(change) }
         for holder in file.holders where file.publisher == own && holder.id != own { add(to: &ownFilesHeld[holder.id]) }
     }
 
@@ -281,11 +281,13 @@ public struct Router: Sendable {
             consider(holder, of: file, for: query, at: now, in: &selection)
         }
         for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
+        let canServeHere = selection.hasCandidate(own)
+        if !canServeHere { preferSender(of: file, for: query, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
         selection.compareEstimates()
-        let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && selection.hasCandidate(own)
+        let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
         if callsWitness { selection.prefer { $0.id == own } }
-        if file.publisher == own, withheld.kept > .zero, selection.hasCandidate(own) {
+        if file.publisher == own, withheld.kept > .zero, canServeHere {
             // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
             // Nodes that report their lines do, so they need only a margin for packet headers.
             selection.prefer { [size = selection.size] in
@@ -305,6 +307,7 @@ public struct Router: Sendable {
         }
         var decision = selection.decision(drawing: &generator)
         (decision.isLastResort, decision.callsWitness) = (isLastResort, callsWitness)
+        decision.canServeHere = canServeHere
         decision.isCounted =
             query.tried.isEmpty && selection.size >= Self.smallResponse && query.bytes?.lowerBound ?? 0 == 0
             && !selection.isEmpty && !callsWitness
@@ -312,6 +315,22 @@ public struct Router: Sendable {
         decision.isShortageHidden =
             !query.isCrawler && isShortageHidden(of: file, for: query, isLastResort: isLastResort)
         return decision
+    }
+
+    /// The client has one redirect left, and the status of a third holder may be as stale as this node's was. A publisher that can
+    /// serve its reader must not lose it that way.
+    private func preferSender(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection) {
+        guard let sender = query.sender, sender.canServe, query.hasHadItsPart || sender.node == file.publisher.short,
+            let holder = file.holders.first(where: { $0.id.short == sender.node && $0.id != own }),
+            let entry = nodes[holder.id],
+            reason(against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
+                == nil
+        else { return }
+        if !selection.hasCandidate(holder.id) {
+            selection.forgetExclusion(of: holder.id)
+            selection.admit(entry, remaining: entry.node.remaining)
+        }
+        selection.prefer { $0.id == holder.id }
     }
 
     /// Admits the holders that may have more for this file than they lend to everybody. Returns whether there are any.
@@ -382,7 +401,9 @@ public struct Router: Sendable {
         let node = entry.node
         if !node.isAlive { return node.isSuspected ? .suspected : .dead }
         if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
-        if query.tried.contains(holder.id.short) || query.fullAt == holder.id.short { return .alreadyTried }
+        if query.tried.contains(holder.id.short) || query.sender == .init(holder.id.short, canServe: false) {
+            return .alreadyTried
+        }
         if !holder.isComplete { return .incomplete }
         if remaining < size { return .cannotAfford(remaining: remaining) }
         if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }

@@ -111,12 +111,11 @@ extension VirtualNetwork {
         query.isCrawler = client.isCrawler
         let limit = limit(on: client, at: run)
         let hasHadItsPart = limit?.group.isCrowd == false
-        if limit != nil {
-            query.leave(hasHadItsPart: hasHadItsPart, sender: client.sender, isFullThere: client.isFullAtSender)
-        }
+        if limit != nil { (query.ownRemaining, query.hasHadItsPart) = (.zero, hasHadItsPart) }
+        if client.tried.count == 1 { query.sender = client.sender.map { .init($0, canServe: !client.isFullAtSender) } }
         guard let decision = decide(query, at: run) else { return }
         var response = decision.response(to: query, at: now)
-        if client.tried.isEmpty { clients[id]?.isFullAtSender = limit != nil }
+        if client.tried.isEmpty { clients[id]?.isFullAtSender = !decision.canServeHere }
         if case .nobody = decision.choice, response != .wait, hasHadItsPart || client.isCrawler {
             return tell(.answered(id, .unavailable(.exhausted)), id, at: run)
         }
@@ -136,6 +135,7 @@ extension VirtualNetwork {
             // The node cannot pay for the response. For example, its allowance covers the file, but not the HTTP head
             // as well.
             query.ownRemaining = .zero
+            if client.tried.isEmpty { clients[id]?.isFullAtSender = true }
             response = ClientAction(decide(query, at: run)?.choice ?? .unknown, hasWaited: query.hasWaited)
         }
         act(on: response, to: query, id, at: run)

@@ -79,6 +79,20 @@ import Testing
     }
 }
 
+/// This node has nothing left. The publisher lends nothing, and a third holder's status promises much.
+@Suite("A reader with one redirect left") struct SenderTests {
+    @Test(arguments: [(true, UInt64(1)), (false, 2)]) func `goes back to a publisher that can serve it`(
+        canServe: Bool, wanted: UInt64
+    ) {
+        let nodes = [Table.node(1, Table.dallas, remaining: LendingSignal.ownFilesOnly), Table.node(2, Table.berlin)]
+        var query = Table.query(from: Table.potsdam)
+        (query.tried, query.ownRemaining, query.sender) = (
+            [Table.own.short], .zero, .init(Table.id(1).short, canServe: canServe)
+        )
+        #expect(Table.router(nodes, ownCopy: .complete).choice(query) == Table.id(wanted))
+    }
+}
+
 @Suite("A distant holder") struct DistantHolderTests {
     private func choice(far: KnownLine, near rate: BitRate = .megabits(10)) -> NodeID? {
         let near = Table.node(2, Table.berlin, line: KnownLine(LineReport(speed: .measured(rate))))

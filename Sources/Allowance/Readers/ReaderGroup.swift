@@ -82,7 +82,7 @@ public struct ReaderAllowance: Sendable {
 
     /// - Parameters:
     ///   - withheld: what the readers of this file must leave.
-    ///   - offered: the length of all files that the node knows.
+    ///   - offered: the length of all files that the node has.
     public init(
         _ usage: AllowanceSnapshot, withheld: ByteCount = .zero, offered: ByteCount, until end: WallTime,
         at now: WallTime

@@ -129,6 +129,12 @@ public final class ReaderLimits: Sendable {
         return ReaderQuotas.Ticket(for: groups, length: file.length)
     }
 
+    func ticket(forAllReadersOf file: RoutingFile) -> ReaderQuotas.Ticket {
+        var groups = ReaderGroups()
+        groups[.file] = hash(file.id.bytes.words.0)
+        return ReaderQuotas.Ticket(for: groups, length: file.length)
+    }
+
     /// Pages and feeds have groups of their own, so that a reader who has had its part of the files still gets them.
     func ticket(forPagesOf reader: Reader, length: ByteCount) -> ReaderQuotas.Ticket {
         var groups = ReaderGroups()

@@ -9,7 +9,7 @@ struct RedirectNotes {
     var back: WayBack?
     /// Whether that node is to report what becomes of the reader.
     var isCounted = false
-    /// Whether the reader has had its part here, and must not be sent back.
+    /// Whether this node cannot serve the reader, who must then not be sent back.
     var isFull = false
 }
 
@@ -27,12 +27,8 @@ extension Connection {
         let (now, isGet) = (services.now(), head.method == .get)
         var query = query(for: request)
         (query.hasWaited, query.isOnlyForRedirect) = (request.isResolved || isSecondTry, isOnlyForRedirect)
-        let hasHadItsPart = if case .overQuota = failure { true } else { false }
-        if failure != nil {
-            query.leave(
-                hasHadItsPart: hasHadItsPart, sender: head.node(in: "from"), isFullThere: head.queryValue("full") != nil
-            )
-        }
+        if failure != nil { query.ownRemaining = .zero }
+        if case .overQuota = failure { query.hasHadItsPart = true }
         let reader = KnownReaders.Reader(hash: currentReader.identity)
         let wish = RecentRedirects.Reader(file: request.file.id, bytes: request.bytes, by: reader)
         var failed: KnownReaders.Visit?
@@ -54,8 +50,9 @@ extension Connection {
             isSecondTry
             ? ClientAction(decision.choice, hasWaited: request.isResolved) : decision.response(to: query, at: now)
         let notes = RedirectNotes(
-            back: decision.wayBack, isCounted: decision.isCounted && isGet, isFull: failure != nil)
-        if decision.isShortageHidden, isGet, !isSecondTry, !hasHadItsPart {
+            back: decision.wayBack, isCounted: decision.isCounted && isGet,
+            isFull: decision.isCounted && isGet && !decision.canServeHere)
+        if decision.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
         guard isGet, response != .wait, query.tried.count != 1, !decision.candidates.isEmpty else {
@@ -104,6 +101,9 @@ extension Connection {
         // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
         if !query.tried.isEmpty, request.bytes.lowerBound == 0, let back = head.queryValue("back") {
             query.wayBack = WayBack(head.text(back))
+        }
+        if query.tried.count == 1, let node = head.node(in: "from") {
+            query.sender = RoutingQuery.Sender(node, canServe: head.queryValue("full") == nil)
         }
         query.isCrawler = currentReader.isCrawler
         let isFromProxy = isFromProxy

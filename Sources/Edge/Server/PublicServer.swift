@@ -2,7 +2,7 @@ public import Allowance
 public import NIOCore
 import NIOPosix
 public import Primitives
-import Routing
+public import Routing
 import Synchronization
 
 /// The result of a shutdown.
@@ -46,6 +46,14 @@ public final class PublicServer: Sendable {
         )
         let end = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }?.until
         return end.map { .seconds(($0 - services.wallTime()).secondsRoundedUp) }
+    }
+
+    /// Whether this file of the node's own has had its part, so that the rest is kept for other files.
+    public func hasHadItsPart(_ file: RoutingFile) -> Bool {
+        guard shared.settings.limitsClients, file.publisher == shared.services.own else { return false }
+        let (limits, allowance) = (shared.services.readers, shared.allowance(forReadersOf: file))
+        let ticket = limits.ticket(forAllReadersOf: file)
+        return limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) } != nil
     }
 
     /// See `HeavyReaders.review`.

@@ -7,7 +7,7 @@ public struct SlowPath: Equatable, Sendable {
     let rate: Double
     private let roundTrip: Double
 
-    /// What an unknown long path costs on average: most lose nothing, and some are ten times as slow as this.
+    /// What an unknown long path costs on average: most lose nothing, and some are ten times as slow as this (a guess).
     static let presumed = SlowPath(rate: .megabits(30), roundTrip: .milliseconds(120))
 
     public init(rate: BitRate, roundTrip: Duration) {

@@ -23,6 +23,9 @@ struct RouteExplainer: RouteOperations {
             file: file, client: locator.place(of: address), family: AddressFamilies(address),
             isSecure: secureAddress.url != nil, ownRemaining: allowance.remaining)
         query.port = NodeURL(secureAddress.url ?? "")?.authority.port == 443 ? .standard : .ofOwnURL
+        if let known = routing.file(file), known.length <= query.ownRemaining, server.hasHadItsPart(known) {
+            query.ownRemaining = .zero
+        }
         return routing.explain(query, at: clock.now)
     }
 

@@ -49,6 +49,7 @@ def loops(scene: Scene) -> None:
     crowd = [status(anna, old, f"91.2.{n}.1", Referer="https://www.ringtones.example/top") for n in range(40)]
     scene.expect("a crowd gets nearly all the rest", (crowd.count(200) >= 25, crowd[-1]), (True, 503))
     named_in_status(anna, "--site ringtones.example")
+    scene.expect("  `why` says that they are served here", ["served here" in anna.succeed("why", name, "--from", "90.9.9.9") for name in ("old.bin", "new.bin")], [False, True])
     scene.expect("  another file", [status(anna, new, f"90.2.{n}.1") for n in range(2)], [200, 200])
 
 
