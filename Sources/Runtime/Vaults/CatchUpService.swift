@@ -114,8 +114,13 @@ final class CatchUpService: Service {
     /// Asks places for the vault.
     /// - Parameter wanted: nil for all, and for the members that they name.
     func search(_ wanted: [VaultPlace]? = nil, within timeout: Duration = timeouts.restored) async -> VaultSearch {
+        await search(wanted, among: candidates.withLock(\.self), within: timeout)
+    }
+
+    private func search(_ wanted: [VaultPlace]?, among members: [Member], within timeout: Duration) async -> VaultSearch
+    {
         var search = VaultSearch(for: context.identity, client: context.client, patience: timeout)
-        let members = candidates.withLock(\.self).filter { wanted?.contains(.member($0.id)) ?? true }
+        let members = members.filter { wanted?.contains(.member($0.id)) ?? true }
         await search.ask(
             members.map { VaultAnswer.Referral($0.id, at: $0.card.value.url) }, followingReferrals: wanted == nil)
         for vault in await stores.vaults(and: current.state.store) where wanted?.contains(vault.place) ?? true {
@@ -175,9 +180,10 @@ final class CatchUpService: Service {
     }
 
     private func ask(_ place: VaultPlace) async {
-        let card = candidates.withLock { $0.first { .member($0.id) == place }?.card.value }
-        let isProven = if let card { await context.sender.isProven(card) } else { true }
-        await take(search(isProven ? [place] : [], within: Self.timeouts.usual), of: [place])
+        // The member's next card, which may arrive meanwhile, can name a stranger's URL.
+        var members = candidates.withLock { $0.filter { .member($0.id) == place } }
+        if let card = members.first?.card.value, await !context.sender.isProven(card) { members = [] }
+        await take(search([place], among: members, within: Self.timeouts.usual), of: [place])
     }
 
     private func take(_ search: VaultSearch, of places: [VaultPlace]) async {
