@@ -121,6 +121,9 @@ extension Mallory {
 
     /// Makes the honest nodes copy a file of which Mallory claims to be one of two holders.
     func lure(_ file: PostedFile, _ stage: Stage) async throws {
+        // A holder that seems much slower than the other one would not be asked.
+        let boast = Envelope(.line(LineMessage(.answer, report: LineReport(speed: .measured(.megabits(10_000))))))
+        for target in stage.targets { send(try seal(boast, for: target), to: target) }
         let posting = try posting(
             of: file.id, length: file.manifest.posting.length, name: file.manifest.posting.name,
             sha256: file.manifest.posting.sha256, replicas: 3)
