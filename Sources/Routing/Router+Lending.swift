@@ -54,6 +54,14 @@ extension Router {
         borrowed[lender] = min(borrowed[lender, default: .zero] + size, .max / 2)
     }
 
+    /// A crowd that takes the end of what this node lends may have emptied other holders too. Their statuses take up to ten minutes
+    /// to show that.
+    mutating func noteLoan(for query: RoutingQuery, of file: RoutingFile, at now: Instant) {
+        guard file.publisher != own, (query.ownRemaining - withheld(from: file)) / 4 < Self.size(of: query, in: file)
+        else { return }
+        drainedUntil = now + .seconds(600)
+    }
+
     /// A reader of this node's file has opened the link at another node. This node never sees the readers whom that node
     /// sends to other holders, and assumes that each holder gets as many.
     mutating func noteUnseenReaders(like query: RoutingQuery, _ decision: Decision) {

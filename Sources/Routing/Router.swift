@@ -30,6 +30,8 @@ public struct Router: Sendable {
     private var ownFilesHeld: [NodeID: Int] = [:]
     /// See `takeBorrowed`.
     var borrowed: [NodeID: ByteCount] = [:]
+    /// See `noteLoan`.
+    var drainedUntil = Instant.zero
     /// See `takeLineDemand`.
     var recentDecisions = RecentDecisions()
     var readerNews: [ReaderNews] = []
@@ -191,6 +193,7 @@ public struct Router: Sendable {
         }
         if case .here = decision.choice, let file, !query.isOnlyForRedirect, !decision.callsWitness {
             noteUnseenReaders(like: query, decision)
+            noteLoan(for: query, of: file, at: now)
             countDownload(query, of: file, from: own, decision, at: now)
         }
         return decision
@@ -292,6 +295,7 @@ public struct Router: Sendable {
             // Nodes that report their lines do, so they need only a margin for packet headers.
             selection.prefer { [size = selection.size] in
                 let sendsBack = $0.line.reportedAt > .zero
+                guard sendsBack || now >= drainedUntil else { return $0.id == own }
                 let least = min($0.share / 20, .megabytes(sendsBack ? 16 : 32))
                 return $0.id == own || $0.remaining >= max(size + (sendsBack ? size / 16 : size), least)
             }

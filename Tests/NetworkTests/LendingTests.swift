@@ -67,6 +67,21 @@ extension NetworkTests {
             }
         }
 
+        @Test func `a check of the links is no demand`() async throws {
+            try await TestNetwork.with([.quick("home"), .quick("friend")]) { network in
+                let node = network.founder
+                let link = try await node.post(try network.makeFile("post.bin", Self.length), replicas: 0)
+                _ = try await node.succeed(["allowance", "--keep", "10MB"])
+                _ = try await node.succeed(["check"])
+                let readers = try Readers()
+                defer { readers.leave() }
+                #expect(try await readers.open(link + "?direct").status == 200)
+                try await eventually("only the download counts", within: .seconds(20)) {
+                    try await node.query("allowance", as: Allowance.self).kept == 8_000_000
+                }
+            }
+        }
+
         @Test func `a budget holds at all nodes and across restarts, until it is lifted`() async throws {
             try await TestNetwork.with([.quick("home"), .quick("friend")]) { network in
                 let (home, friend) = (network.nodes[0], network.nodes[1])

@@ -1,6 +1,7 @@
 import Allowance
 import Primitives
 import Routing
+import Transport
 
 /// A request for a file that this node knows.
 struct FileRequest {
@@ -34,6 +35,11 @@ struct FileRequest {
     /// response.
     var isOpenEnded: Bool {
         if case .part(_, isOpenEnded: true) = range { true } else { false }
+    }
+
+    /// Whether a member tries this node's link. That says nothing about the demand for the file.
+    var isLinkCheck: Bool {
+        range == .part(0..<LinkCheck.size.bytes, isOpenEnded: false) && link.name.elementsEqual(LinkCheck.fileName.utf8)
     }
 
     var bytesToReserve: Int64 { ResponseBudget.bytesToReserve(of: bytes, isOpenEnded: isOpenEnded) }

@@ -93,7 +93,7 @@ extension Connection {
         }
         let isPromised = isPromised(request, query)
         // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
-        if head.method != .head {
+        if head.method != .head, !request.isLinkCheck {
             services.routing.traffic.turnedAway(from: request.file.id)
             current.path?.note(.refused)
         }

@@ -24,7 +24,7 @@ extension Connection {
     ) -> (
         ClientAction, RoutingQuery, RedirectNotes
     ) {
-        let (now, isGet) = (services.now(), head.method == .get)
+        let (now, isGet) = (services.now(), head.method == .get && !request.isLinkCheck)
         var query = query(for: request)
         (query.hasWaited, query.isOnlyForRedirect) = (request.isResolved || isSecondTry, isOnlyForRedirect)
         if failure != nil { query.ownRemaining = .zero }

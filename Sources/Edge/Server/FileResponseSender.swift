@@ -343,7 +343,7 @@ final class FileResponseSender {
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
         guard budget.traffic == .serving, more >= least, !connection.current.isForUnposted,
-            !connection.currentReader.isCrawler
+            !connection.currentReader.isCrawler, !request.isLinkCheck
         else { return }
         let region = connection.place(of: request.client).map { ReaderRegion($0) }
         connection.services.routing.traffic.add(more, of: request.file.id, to: region)

@@ -48,6 +48,8 @@ public struct LinkCheck: WireCodable, Equatable, Sendable {
 
     /// So much of the file is downloaded at each URL.
     public static let size = ByteCount.kibibytes(128)
+    /// The name in the link, by which a node tells this download from a reader's.
+    public static let fileName = "check"
 
     /// A public file that the signer has; nil to download nothing.
     public let file: FileID?
@@ -80,7 +82,8 @@ extension PeerClient {
         guard outcome == .answered, let file = check.file else {
             return LinkCheck.Trial(at: url, isIPv6: isIPv6, outcome)
         }
-        var request = HTTPClientRequest("GET", url + PeerProtocol.path(of: file, name: "check") + "?direct&part")
+        var request = HTTPClientRequest(
+            "GET", url + PeerProtocol.path(of: file, name: LinkCheck.fileName) + "?direct&part")
         (request.address, request.opensConnection, request.refusesPrivate) = (address, true, refusesPrivate)
         (request.range, request.answerLimit, request.timeLimit) = (
             0..<LinkCheck.size.bytes, LinkCheck.size, .seconds(8)
