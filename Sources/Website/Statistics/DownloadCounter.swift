@@ -12,9 +12,9 @@ import Storage
 struct DownloadCounter {
     /// A minute of audio at 128 kbit/s.
     static let leastBytes: Int64 = 960_000
-    /// The most downloads that are remembered. They take about 10 MB. Beyond this, a reader who returns on the same day
+    /// The most downloads that are remembered. Two dictionaries of 1.5 MB just hold them. Beyond this, a reader who returns on the same day
     /// may count twice.
-    static let readerLimit = 100_000
+    static let readerLimit = 98_000
     /// The most separate ranges that are remembered for a download. Beyond this, the shortest is forgotten.
     private static let rangeLimit = 16
     /// The most rows that wait to be saved. Further downloads are not counted until then.
