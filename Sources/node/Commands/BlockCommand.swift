@@ -66,6 +66,10 @@ struct BlockCommand: AsyncParsableCommand {
             }
             let end = view.blocks.last?.until.map { " until \(HumanReadable.time($0))" } ?? ""
             Terminal.print("Readers \(phrase) get none of your files\(end).")
+            guard view.blocks.last?.name.hasSuffix("/0") == true else { return }
+            Terminal.remark(
+                "That range has every address of its kind; if you did not mean that, run the command again with --undo."
+            )
         }
     }
 
