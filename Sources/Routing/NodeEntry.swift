@@ -49,6 +49,7 @@ struct NodeEntry: Sendable {
     }
 
     /// The allowance that the node can be expected to have left now.
+    @inline(__always)
     func remaining(at now: Instant) -> ByteCount {
         node.remaining - outstanding(at: now)
     }
@@ -57,6 +58,7 @@ struct NodeEntry: Sendable {
     var isReachable: Bool { node.isAlive && node.isProven && !node.isSilent && !node.isPassedOver }
 
     /// The spent fraction of the node's allowance if `remaining` bytes are left.
+    @inline(__always)
     func spent(remaining: ByteCount) -> Double {
         remaining < node.remaining ? Self.spent(remaining: remaining, of: node.share) : spent
     }
@@ -68,6 +70,7 @@ struct NodeEntry: Sendable {
         return min(1, max(0, 1 - 1.189_207_115_002_721 * remaining.fraction(of: share)))
     }
 
+    @inline(__always)
     private func outstanding(at now: Instant) -> ByteCount {
         guard redirectedBytes.size > .zero else { return .zero }
         let age = max(0, now.nanoseconds - redirectedBytes.since.nanoseconds)

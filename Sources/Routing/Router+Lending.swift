@@ -62,15 +62,6 @@ extension Router {
         drainedUntil = now + .seconds(600)
     }
 
-    /// A reader of this node's file has opened the link at another node. This node never sees the readers whom that node
-    /// sends to other holders, and assumes that each holder gets as many.
-    mutating func noteUnseenReaders(like query: RoutingQuery, _ decision: Decision) {
-        guard query.tried.count == 1, let file = files[query.file], file.publisher == own else { return }
-        for candidate in decision.candidates where candidate.node.id != own {
-            noteBorrowed(Self.size(of: query, in: file), from: candidate.node.id)
-        }
-    }
-
     func branch(of member: NodeID) -> NodeID? {
         (invitations ?? InviteTree(founder: own)).branch(of: member, seenFrom: own)
     }

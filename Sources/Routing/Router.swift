@@ -5,17 +5,17 @@ public import Primitives
 public struct Router: Sendable {
     let own: NodeID
     private var generator: SeededGenerator
-    private(set) var nodes: [NodeID: NodeEntry] = [:]
+    private(set) var nodes = NodeTable()
     /// The URLs of nodes in `nodes` besides those on their cards.
     private var urls: [NodeID: OtherURLs] = [:]
     /// Whether the URL on this node's card has one.
-    private var hasStandardPort = false
+    private(set) var hasStandardPort = false
     private(set) var files = FileTable<RoutingFile>()
     /// The traits of the files that have changed lately.
     private var traits: Set<RoutingFile.SharedTraits> = []
     private static let traitsLimit = 4_096
     private var absences: [FileID: GoneReason] = [:]
-    private var coordinateEstimator = ClientCoordinateEstimator()
+    private(set) var coordinateEstimator = ClientCoordinateEstimator()
     private var redirectRates = RedirectRates()
     private var recent = RepeatedRequestFilter()
     private var retryAfter = RetryAfterEstimate()
@@ -67,12 +67,12 @@ public struct Router: Sendable {
             guard node != before else { return }
             if let before { coordinateEstimator.remove(before) }
             coordinateEstimator.add(node)
-            nodes[node.id] = NodeEntry(node, after: nodes[node.id])
+            nodes.set(NodeEntry(node, after: nodes[node.id]))
             if node.url != before?.url || node.families != before?.families { changeURLs(of: node.id) { _ in } }
         case .nodeGone(let id):
             urls[id] = nil
             supporters.set(nil, of: id)
-            guard let before = nodes.removeValue(forKey: id) else { return }
+            guard let before = nodes.remove(id) else { return }
             coordinateEstimator.remove(before.node)
         case .secureURL(let id, let url): changeURLs(of: id) { $0.secure = url }
         case .furtherURLs(let id, let further): changeURLs(of: id) { $0.further = further }
@@ -98,11 +98,13 @@ public struct Router: Sendable {
         change(&known)
         let others = [known.secure].compactMap(\.self) + known.further
         urls[id] = known == OtherURLs() ? nil : known
-        guard let node = nodes[id]?.node else { return }
+        guard let node = nodes[id]?.node, let position = nodes.position(of: id) else { return }
         let named = node.families.subtracting(known.silentFamily)
         let more = others.map { Entrance($0, named: named) }
-        nodes[id]?.entrances =
-            [Entrance(node.url, named: named)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
+        nodes.change(at: position) {
+            $0.entrances =
+                [Entrance(node.url, named: named)] + more.filter { !$0.isSecure } + more.filter(\.isSecure)
+        }
         if id == own { hasStandardPort = nodes[own]?.entrances.first?.hasStandardPort == true }
     }
 
@@ -163,54 +165,59 @@ public struct Router: Sendable {
     /// at most `NodeEntry.redirectLifetime`. Without this, the router would send too many clients to a holder whose
     /// status is late. If the chosen node has not answered lately, nothing is subtracted yet: the node is checked
     /// first, and a later decision redirects the client.
-    /// - Parameter earlier: a decision that is no longer needed. The new one takes over its memory.
-    public mutating func decide(_ query: RoutingQuery, at now: Instant, reusing earlier: consuming Decision? = nil)
-        -> Decision
-    {
+    public mutating func decide(_ query: RoutingQuery, at now: Instant) -> ClientRoute {
+        guard let file = files[query.file] else { return ClientRoute(choice: absentChoice(for: query.file)) }
         var drawing = generator
-        let file = files[query.file]
-        let decision = decide(query, of: file, at: now, drawing: &drawing, reusing: earlier)
+        let route = route(query, of: file, at: now, drawing: &drawing)
         generator = drawing
-        if !decision.candidates.isEmpty, !decision.isLastResort { retryAfter.ended(query.file) }
-        if case .redirect(let node) = decision.choice, let file,
-            query.hasWaited || node.isTrusted(at: now)
-        {
-            let size = Self.size(of: query, in: file)
-            redirectRates.count(size, to: node.id, at: now)
-            supporters.noteRedirect(of: size, of: file.id, to: node.id)
-            let request =
-                query.network.map { recent.note(query.file, from: $0, at: now, for: NodeEntry.redirectLifetime) }
-                ?? .first
-            // If a request is not followed by a download, the holder's next report corrects that.
-            if request == .first || request == .later && !query.isPlayer && node.line.reportedAt > .zero {
-                countDownload(query, of: file, from: node.id, decision, at: now)
-            }
-            if decision.isCounted { note(.sent, with: node.id.short) }
-            if request == .first {
-                nodes[node.id]?.debit(size, at: now)
-                if file.publisher == own, !decision.isLastResort { noteBorrowed(size, from: node.id) }
-            }
-        }
-        if case .here = decision.choice, let file, !query.isOnlyForRedirect, !decision.callsWitness {
-            noteUnseenReaders(like: query, decision)
+        guard let holder = route.holder else { return route }
+        if !route.isLastResort { retryAfter.ended(query.file) }
+        if holder.id != own {
+            if query.hasWaited || !route.needsCheck { countRedirect(query, of: file, to: holder, route, at: now) }
+        } else if !query.isOnlyForRedirect, !route.callsWitness {
+            // This node never sees the readers whom another one sends to other holders, and assumes that each gets as many.
+            for rival in route.rivals { noteBorrowed(Self.size(of: query, in: file), from: rival) }
             noteLoan(for: query, of: file, at: now)
-            countDownload(query, of: file, from: own, decision, at: now)
+            countDownload(query, of: file, from: holder, route, at: now)
         }
-        return decision
+        return route
+    }
+
+    private mutating func countRedirect(
+        _ query: RoutingQuery, of file: RoutingFile, to holder: ClientRoute.Holder, _ route: ClientRoute,
+        at now: Instant
+    ) {
+        let size = Self.size(of: query, in: file)
+        redirectRates.count(size, to: holder.id, at: now)
+        supporters.noteRedirect(of: size, of: file.id, to: holder.id)
+        let request =
+            query.network.map { recent.note(query.file, from: $0, at: now, for: NodeEntry.redirectLifetime) } ?? .first
+        // If a request is not followed by a download, the holder's next report corrects that.
+        if request == .first
+            || request == .later && !query.isPlayer && nodes.entries[holder.position].node.line.reportedAt > .zero
+        {
+            countDownload(query, of: file, from: holder, route, at: now)
+        }
+        if route.isCounted { note(.sent, with: holder.id.short) }
+        guard request == .first else { return }
+        nodes.change(at: holder.position) { $0.debit(size, at: now) }
+        // This node will not serve such a reader anyway, so it need keep nothing for it.
+        if file.publisher == own, !route.isLastResort, !query.hasHadItsPart { noteBorrowed(size, from: holder.id) }
     }
 
     /// Adds a download to what is running on the holder's line.
     private mutating func countDownload(
-        _ query: RoutingQuery, of file: RoutingFile, from holder: NodeID, _ decision: Decision, at now: Instant
+        _ query: RoutingQuery, of file: RoutingFile, from holder: ClientRoute.Holder, _ route: ClientRoute,
+        at now: Instant
     ) {
         let size = Self.size(of: query, in: file)
         guard size >= Self.smallResponse else { return }
-        let isRedirected = holder != own
-        nodes[holder]?.line.add(
-            DownloadEstimate(query, size: size, length: file.length), isOwn: holder == file.publisher,
-            isRedirected: isRedirected, at: now)
+        let (estimate, isRedirected) = (DownloadEstimate(query, size: size, length: file.length), holder.id != own)
+        nodes.change(at: holder.position) {
+            $0.line.add(estimate, isOwn: holder.id == file.publisher, isRedirected: isRedirected, at: now)
+        }
         guard query.tried.isEmpty, !query.isCrawler else { return }
-        recentDecisions.note(file.id, sentTo: holder, areLinesFull: decision.areLinesFull, at: now)
+        recentDecisions.note(file.id, sentTo: holder.id, areLinesFull: route.areLinesFull, at: now)
     }
 
     /// How long until the client should ask again for a file that no holder can afford to send just now. Nil if no
@@ -240,193 +247,50 @@ public struct Router: Sendable {
     /// keeps the list of its holders) asks other members to make such copies, which takes seconds.
     private mutating func canBeCopied(_ file: RoutingFile, for query: RoutingQuery, at now: Instant) -> Bool {
         if retryAfter.mostLeft.map({ now - $0.at >= RetryAfterEstimate.memory }) ?? true {
-            let most = nodes.values.reduce(ByteCount.zero) { $1.isReachable ? max($0, $1.node.remaining) : $0 }
+            let most = nodes.entries.reduce(ByteCount.zero) { $1.isReachable ? max($0, $1.node.remaining) : $0 }
             retryAfter.mostLeft = (most, now)
         }
         // A copy that serves fewer than two readers is hardly worth its cost.
         let least = file.length + file.length
         guard let most = retryAfter.mostLeft?.size, most >= least else { return false }
         let holders = Set(file.holders.map(\.id))
-        return nodes.contains { id, entry in
-            entry.isReachable && entry.node.remaining >= least && file.isPermitted(id) && !supporters.contains(id)
+        return nodes.entries.contains { entry in
+            let id = entry.node.id
+            return entry.isReachable && entry.node.remaining >= least && file.isPermitted(id)
+                && !supporters.contains(id)
                 && (id == own ? file.own == .none : !holders.contains(id))
                 && (!query.isSecure || id == own || entry.entrances.hasHTTPS)
         }
     }
 
     /// Returns the same choice as `decide`, but subtracts no bytes from any node's allowance and has no other effect.
-    public func explain(_ query: RoutingQuery, at now: Instant) -> Decision {
+    public func preview(_ query: RoutingQuery, at now: Instant) -> ClientRoute {
+        guard let file = files[query.file] else { return ClientRoute(choice: absentChoice(for: query.file)) }
         var generator = generator
-        return decide(query, of: files[query.file], at: now, drawing: &generator, reusing: nil)
+        return route(query, of: file, at: now, drawing: &generator)
+    }
+
+    /// The choice of `preview`, with its reasons.
+    public func explain(_ query: RoutingQuery, at now: Instant) -> Decision {
+        guard let file = files[query.file] else {
+            return Decision(choice: absentChoice(for: query.file), candidates: [], exclusions: [])
+        }
+        var generator = generator
+        return select(query, of: file, at: now, drawing: &generator).decision
     }
 
     /// Returns the holders that many clients were sent to, with the bytes requested there since the last call. The
     /// caller should check whether they still answer.
     public mutating func takeBusy(at now: Instant) -> [RedirectTraffic] { redirectRates.take(at: now) }
 
-    // MARK: -
+    private func absentChoice(for file: FileID) -> Choice { absences[file].map { .gone($0) } ?? .unknown }
 
-    private func decide(
-        _ query: RoutingQuery, of file: RoutingFile?, at now: Instant, drawing generator: inout SeededGenerator,
-        reusing earlier: consuming Decision?
-    ) -> Decision {
-        guard let file else {
-            let choice = absences[query.file].map { Choice.gone($0) } ?? .unknown
-            return Decision(choice: choice, candidates: [], exclusions: [])
-        }
-        let needsStandardPort =
-            query.port == .standard || query.port == .ofOwnURL && hasStandardPort
-        var selection = HolderSelection(
-            query, for: file, from: query.client.flatMap { coordinateEstimator.estimatedCoordinate(of: $0) },
-            own: own, needsStandardPort: needsStandardPort, at: now, reusing: earlier)
-        considerOwn(of: file, for: query, at: now, in: &selection)
-        for holder in file.holders where holder.id != own {
-            consider(holder, of: file, for: query, at: now, in: &selection)
-        }
-        for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
-        let canServeHere = selection.hasCandidate(own)
-        if !canServeHere { preferSender(of: file, for: query, in: &selection) }
-        let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
-        selection.compareEstimates()
-        let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
-        if callsWitness { selection.prefer { $0.id == own } }
-        if file.publisher == own, withheld.kept > .zero, canServeHere {
-            // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
-            // Nodes that report their lines do, so they need only a margin for packet headers.
-            selection.prefer { [size = selection.size] in
-                let sendsBack = $0.line.reportedAt > .zero
-                guard sendsBack || now >= drainedUntil else { return $0.id == own }
-                let least = min($0.share / 20, .megabytes(sendsBack ? 16 : 32))
-                return $0.id == own || $0.remaining >= max(size + (sendsBack ? size / 16 : size), least)
-            }
-        }
-        if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
-        if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
-        selection.avoidUnlikelyHolders()
-        if let node = query.staysAt { selection.prefer { $0.id.short == node } }
-        if !isLastResort {
-            let ownRemaining = query.ownRemaining - withheld(from: file)
-            selection.preferSureHolders(ownRemaining: ownRemaining)
-            selection.spareLowHolders(ownRemaining: ownRemaining)
-        }
-        var decision = selection.decision(drawing: &generator)
-        (decision.isLastResort, decision.callsWitness) = (isLastResort, callsWitness)
-        decision.canServeHere = canServeHere
-        decision.isCounted =
-            query.tried.isEmpty && selection.size >= Self.smallResponse && query.bytes?.lowerBound ?? 0 == 0
-            && !selection.isEmpty && !callsWitness
-        if callsWitness { decision.wayBack = nil }
-        decision.isShortageHidden =
-            !query.isCrawler && isShortageHidden(of: file, for: query, isLastResort: isLastResort)
-        return decision
-    }
-
-    /// The client has one redirect left, and the status of a third holder may be as stale as this node's was. A publisher that can
-    /// serve its reader must not lose it that way.
-    private func preferSender(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection) {
-        guard let sender = query.sender, sender.canServe, query.hasHadItsPart || sender.node == file.publisher.short,
-            let holder = file.holders.first(where: { $0.id.short == sender.node && $0.id != own }),
-            let entry = nodes[holder.id],
-            reason(against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
-                == nil
-        else { return }
-        if !selection.hasCandidate(holder.id) {
-            selection.forgetExclusion(of: holder.id)
-            selection.admit(entry, remaining: entry.node.remaining)
-        }
-        selection.prefer { $0.id == holder.id }
-    }
-
-    /// Admits the holders that may have more for this file than they lend to everybody. Returns whether there are any.
-    private func considerLastResorts(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection)
-        -> Bool
-    {
-        for holder in file.holders where holder.id != own {
-            guard let entry = nodes[holder.id], mayHaveMore(entry.node, for: file, query) else { continue }
-            switch reason(
-                against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
-            {
-            case nil:
-                selection.forgetExclusion(of: holder.id)
-                selection.admit(
-                    entry, remaining: entry.node.remaining)
-            case .unproven?:
-                selection.forgetExclusion(of: holder.id)
-                selection.exclude(holder.id, .unproven)
-            case .some: break
-            }
-        }
-        selection.prefer { $0.id == file.publisher }
-        return !selection.isEmpty
-    }
-
-    private func considerOwn(
-        of file: RoutingFile, for query: RoutingQuery, at now: Instant, in selection: inout HolderSelection
-    ) {
-        guard file.own != .none else { return }
-        if let reason = reasonAgainstOwn(of: file, for: query, size: selection.size) {
-            selection.exclude(own, reason)
-        } else if let entry = nodes[own] {
-            selection.admit(
-                entry, remaining: entry.remaining(at: now))
-        } else {
-            selection.exclude(own, .notMember)
-        }
-    }
-
-    private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount) -> Exclusion.Reason? {
-        if !file.isPermitted(own) || query.isCrawler && file.publisher != own { return .notPermitted }
-        if !file.own.covers(Self.range(of: query, in: file)) { return .incomplete }
-        let remaining = max(.zero, query.ownRemaining - withheld(from: file))
-        if remaining < size { return .cannotAfford(remaining: remaining) }
-        return nil
-    }
-
-    private func consider(
-        _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery, at now: Instant,
-        in selection: inout HolderSelection
-    ) {
-        guard let entry = nodes[holder.id] else { return selection.exclude(holder.id, .notMember) }
-        let remaining = entry.remaining(at: now)
-        if let reason = reason(
-            against: entry, holder, of: file, for: query, size: selection.size, remaining: remaining)
-        {
-            selection.exclude(holder.id, reason)
-        } else {
-            selection.admit(entry, remaining: remaining)
-        }
-    }
-
-    private func reason(
-        against entry: borrowing NodeEntry, _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery,
-        size: ByteCount,
-        remaining: ByteCount
-    ) -> Exclusion.Reason? {
-        let node = entry.node
-        if !node.isAlive { return node.isSuspected ? .suspected : .dead }
-        if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
-        if query.tried.contains(holder.id.short) || query.sender == .init(holder.id.short, canServe: false) {
-            return .alreadyTried
-        }
-        if !holder.isComplete { return .incomplete }
-        if remaining < size { return .cannotAfford(remaining: remaining) }
-        if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }
-        if query.tried.count >= Self.mostRedirects { return .redirectedEnough }
-        // The following reasons can be temporary, so a client may wait for the node. They are checked last: if another
-        // reason excludes the node, waiting would not help.
-        if !node.isProven { return node.isUnreached ? .unreached : .unproven }
-        if node.isPassedOver { return .passedOver }
-        if node.isSilent { return .silent }
-        return nil
-    }
-
-    private static func range(of query: RoutingQuery, in file: RoutingFile) -> Range<Int64> {
-        let whole = 0..<max(0, file.length.bytes)
-        return query.bytes.map { $0.clamped(to: whole) } ?? whole
-    }
-
-    static func size(of query: RoutingQuery, in file: RoutingFile) -> ByteCount {
-        let range = range(of: query, in: file)
-        return ByteCount(range.upperBound - range.lowerBound)
+    private func route(
+        _ query: RoutingQuery, of file: RoutingFile, at now: Instant, drawing generator: inout SeededGenerator
+    ) -> ClientRoute {
+        var route = select(query, of: file, at: now, drawing: &generator).route
+        route.isShortageHidden =
+            !query.isCrawler && isShortageHidden(of: file, for: query, isLastResort: route.isLastResort)
+        return route
     }
 }

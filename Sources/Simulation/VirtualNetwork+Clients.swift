@@ -114,7 +114,7 @@ extension VirtualNetwork {
         if limit != nil { (query.ownRemaining, query.hasHadItsPart) = (.zero, hasHadItsPart) }
         if client.tried.count == 1 { query.sender = client.sender.map { .init($0, canServe: !client.isFullAtSender) } }
         guard let decision = decide(query, at: run) else { return }
-        var response = decision.response(to: query, at: now)
+        var response = decision.action(hasWaited: query.hasWaited)
         if client.tried.isEmpty { clients[id]?.isFullAtSender = !decision.canServeHere }
         if case .nobody = decision.choice, response != .wait, hasHadItsPart || client.isCrawler {
             return tell(.answered(id, .unavailable(.exhausted)), id, at: run)
@@ -122,7 +122,7 @@ extension VirtualNetwork {
         if response != .wait { clients[id]?.wayBack = response == .serve ? nil : decision.wayBack }
         if client.tried.isEmpty { clients[id]?.sender = decision.isCounted ? nodes[run.node].id.short : nil }
         if case .redirect = response { clients[id]?.countedAt = nil }
-        let unchecked = decision.holdersToCheck(for: query, at: now)
+        let unchecked = decision.holdersToCheck
         if !unchecked.isEmpty {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
             deliver(.redirecting(to: unchecked, length), to: run)
@@ -141,7 +141,7 @@ extension VirtualNetwork {
         act(on: response, to: query, id, at: run)
     }
 
-    private mutating func decide(_ query: RoutingQuery, at run: Run) -> Decision? {
+    private mutating func decide(_ query: RoutingQuery, at run: Run) -> ClientRoute? {
         lookUpHolders(of: query.file, at: run)
         let decision = nodes[run.node].process?.publicServer.router.decide(query, at: now)
         scheduleTally(at: run)
@@ -196,10 +196,10 @@ extension VirtualNetwork {
         on response: ClientAction, to query: RoutingQuery, _ id: ClientID, at run: Run
     ) {
         switch response {
-        case .redirect(let node):
-            if let client = clients[id] { checkRedirect(of: client, from: run.node, to: node.id) }
-            clients[id]?.tried.append(node.id.short)
-            let next = index(of: node.id)
+        case .redirect(let node, _):
+            if let client = clients[id] { checkRedirect(of: client, from: run.node, to: node) }
+            clients[id]?.tried.append(node.short)
+            let next = index(of: node)
             // The client has to open a new connection to the next node.
             let connecting = clients[id].map { roundTrip(from: next, to: $0.location) * 3 / 2 } ?? .zero
             tell(.client(id, at: next), id, at: run, pausing: connecting)

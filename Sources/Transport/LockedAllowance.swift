@@ -158,6 +158,16 @@ public final class LockedAllowance: Sendable {
         renewing { $0.meter.spend(size, for: traffic) }
     }
 
+    public enum Payment: Sendable { case paid, unwanted, uncovered }
+
+    /// The same, within a further limit.
+    /// - Parameter isWanted: runs under the lock, so it must not use this allowance.
+    public func spend(_ size: ByteCount, for traffic: TrafficClass, if isWanted: (borrowing AllowanceSnapshot) -> Bool)
+        -> Payment
+    {
+        renewing { !isWanted($0.meter.usage) ? .unwanted : $0.meter.spend(size, for: traffic) ? .paid : .uncovered }
+    }
+
     /// Counts bytes that were sent before they were paid for, such as retransmissions, even if they exceed the limits.
     /// Also counts the bytes expected soon (`likely`), if the limits allow it. Returns the number of counted bytes.
     public func record(

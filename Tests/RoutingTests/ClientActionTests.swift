@@ -11,22 +11,22 @@ struct ClientActionTests {
     @Test func `a client waits until holders that have not answered lately are checked, and only once`() {
         let router = Table.router(nodes)
         var query = Table.query(from: Table.berlin)
-        let decision = router.explain(query, at: Table.now)
+        let decision = router.preview(query, at: Table.now)
         #expect(decision.choice == .redirect(nodes[0]))
-        #expect(decision.response(to: query, at: Table.now) == .wait)
-        #expect(decision.holdersToCheck(for: query, at: Table.now) == (1...3).map { Table.id($0) })
+        #expect(decision.action(hasWaited: query.hasWaited) == .wait)
+        #expect(decision.holdersToCheck == (1...3).map { Table.id($0) })
         query.hasWaited = true
-        #expect(decision.response(to: query, at: Table.now) == .redirect(nodes[0]))
-        #expect(decision.holdersToCheck(for: query, at: Table.now).isEmpty)
+        #expect(decision.action(hasWaited: query.hasWaited) == .redirect(nodes[0].id, url: nodes[0].url))
+        #expect(Table.router(nodes.dropLast()).preview(query, at: Table.now).holdersToCheck.isEmpty)
     }
 
     @Test func `a holder that a client has come back from is checked while the client is sent to another`() {
         let router = Table.router(nodes)
         var query = Table.query(from: Table.berlin)
         query.avoided = nodes.dropLast().map(\.id.short)
-        let decision = router.explain(query, at: Table.now)
-        #expect(decision.response(to: query, at: Table.now) == .redirect(nodes[4]))
-        #expect(decision.holdersToCheck(for: query, at: Table.now) == (1...4).map { Table.id($0) })
+        let decision = router.preview(query, at: Table.now)
+        #expect(decision.action(hasWaited: query.hasWaited) == .redirect(nodes[4].id, url: nodes[4].url))
+        #expect(decision.holdersToCheck == (1...4).map { Table.id($0) })
     }
 
     @Test(arguments: [true, false])
@@ -38,14 +38,14 @@ struct ClientActionTests {
         func response(_ nodes: [RoutingNode], hasWaited: Bool) -> ClientAction {
             var query = Table.query(from: Table.berlin)
             query.hasWaited = hasWaited
-            return Table.router(nodes).explain(query, at: Table.now).response(to: query, at: Table.now)
+            return Table.router(nodes).preview(query, at: Table.now).action(hasWaited: query.hasWaited)
         }
         let unreachable = ClientAction.retry(after: .seconds(30), .unreachable)
         for (holders, refusal) in [([away], unreachable), ([away, exhausted], .exhausted)] {
             #expect(response(holders, hasWaited: false) == (isSuspected ? .wait : refusal))
             #expect(response(holders, hasWaited: true) == refusal)
         }
-        #expect(response([away, nodes[4]], hasWaited: false) == .redirect(nodes[4]))
+        #expect(response([away, nodes[4]], hasWaited: false) == .redirect(nodes[4].id, url: nodes[4].url))
     }
 
     @Test func `without a holder, a client waits for a check, and then is told when to retry`() {

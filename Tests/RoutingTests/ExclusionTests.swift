@@ -121,8 +121,8 @@ struct ExclusionTests {
 
     @Test func `a client whose second redirect led to a former holder is told to retry in a moment`() {
         let query = Table.query(from: Table.berlin, tried: [1, 0])
-        let decision = Table.router([Table.node(1, nil), Table.node(2, nil)]).explain(query, at: Table.now)
-        #expect(decision.response(to: query, at: Table.now) == .retry(after: .busyPause, .redirectedEnough))
+        let decision = Table.router([Table.node(1, nil), Table.node(2, nil)]).preview(query, at: Table.now)
+        #expect(decision.action(hasWaited: false) == .retry(after: .busyPause, .redirectedEnough))
     }
 
     @Test func `only the bytes asked for must be affordable`() {

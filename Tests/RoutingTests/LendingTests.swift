@@ -36,7 +36,7 @@ import Testing
             var router = Table.router([Table.node(1, Table.berlin), Table.node(2, Table.tokyo)], ownCopy: .complete)
             let heldBack: [NodeID?: ByteCount] = [nil: .megabytes(200), Table.id(1): .megabytes(200)]
             router.apply(.withheld(WithheldAllowance(kept: .megabytes(100), heldBack: heldBack)))
-            return router.explain(Table.query(from: Table.berlin, tried: tried, ownRemaining: left), at: Table.now)
+            return router.preview(Table.query(from: Table.berlin, tried: tried, ownRemaining: left), at: Table.now)
                 .isShortageHidden
         }
         #expect([105, 305, 400].map { isNoticed(left: .megabytes($0)) } == [false, true, false])

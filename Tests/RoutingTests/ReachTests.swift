@@ -64,7 +64,7 @@ import Testing
         (query.avoided, query.comesBackFrom) = ([friend.short], friend.short)
         let decision = router.decide(query, at: Table.now)
         #expect(decision.chosen == Table.own && !decision.isCounted)
-        #expect(decision.response(to: query, at: Table.now) == .redirect(decision.candidates[0].node))
+        #expect(decision.action(hasWaited: false) == .redirect(Table.own, url: ""))
         router.apply(.node(Table.node(2, Table.berlin)))
         #expect(router.choice(query) == Table.id(3))
     }
@@ -106,6 +106,19 @@ import Testing
         let query = Table.query(from: Table.potsdam)
         #expect(router.choice(query) == Table.id(wanted))
         #expect(router.explain(query, at: Table.now + .seconds(600)).chosen == Table.id(1))
+    }
+}
+
+@Suite("A redirected reader") struct BorrowingTests {
+    @Test(arguments: [false, true]) func `counts as the publisher's demand, unless it has had its part`(
+        hasHadItsPart: Bool
+    ) {
+        let file = Table.file(holders: [RoutingHolder(id: Table.id(1), isComplete: true)], own: .complete, publisher: 0)
+        var router = Table.router([Table.node(1, Table.berlin)], file: file)
+        var query = Table.query(from: Table.potsdam, ownRemaining: .zero)
+        query.hasHadItsPart = hasHadItsPart
+        #expect(router.decide(query, at: Table.now).chosen == Table.id(1))
+        #expect(router.takeBorrowed().map(\.size) == (hasHadItsPart ? [] : [file.length]))
     }
 }
 

@@ -144,7 +144,8 @@ struct SpeedTests {
         let load = LineLoad(downloads: 65_535, backlog: backlog)
         let odd = KnownLine(LineReport(speed: .measured(rate), used: rate, load: load, ownLoad: load), at: Table.now)
         var router = router(near: odd, far: odd)
-        #expect(router.decide(reader, at: Table.now).candidates.map(\.seconds.isFinite) == [true, true])
+        #expect(router.decide(reader, at: Table.now).chosen != nil)
+        #expect(router.explain(reader, at: Table.now).candidates.map(\.seconds.isFinite) == [true, true])
         #expect(router.takeLineDemand(at: Table.now).holders.count == 2)
     }
 }

@@ -76,7 +76,7 @@ struct SpreadTests {
         var later = router
         let explained = router.explain(Table.query(from: nil), at: Table.now)
         #expect(router.explain(Table.query(from: nil), at: Table.now) == explained)
-        #expect(later.decide(Table.query(from: nil), at: Table.now) == explained)
+        #expect(later.decide(Table.query(from: nil), at: Table.now).choice == explained.choice)
     }
 
     @Test func `the same seed decides the same`() {

@@ -82,3 +82,7 @@ extension Decision {
         }
     }
 }
+
+extension ClientRoute {
+    var chosen: NodeID? { holder?.id }
+}

@@ -12,7 +12,7 @@ struct HeaviestEntries<Value: Weighted>: Sendable {
 
     mutating func change(_ key: UInt64, new: @autoclosure () -> Value, _ body: (inout Value) -> Void) {
         if values.count >= limit {
-            let median = values.values.map(\.weight).sorted()[limit / 2]
+            let median = values.values.map { $0.weight }.sorted()[limit / 2]
             var kept = [UInt64: Value](minimumCapacity: limit)
             for (key, value) in values where value.weight > median { kept[key] = value }
             values = kept

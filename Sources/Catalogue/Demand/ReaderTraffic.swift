@@ -6,7 +6,7 @@ public struct ReaderTraffic: Hashable, Sendable {
     /// `nil` if the readers' location is unknown.
     public let region: ReaderRegion?
     /// The bytes sent. Zero means that allowance was short: readers were told to come back later, or were redirected
-    /// for lack of it (`Decision.isShortageHidden`).
+    /// for lack of it (`ClientRoute.isShortageHidden`).
     public let size: ByteCount
 
     public init(file: FileID, region: ReaderRegion?, size: ByteCount) {

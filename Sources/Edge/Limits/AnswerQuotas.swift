@@ -98,11 +98,10 @@ final class AnswerQuotas: Sendable {
 
 extension Connection {
     /// Counts a small answer to this client. Returns false if it must not be sent.
-    func admitAnswer(_ size: ByteCount, isRefusal: Bool) -> Bool {
-        guard settings.limitsClients, namedClient != nil || isRefusal else { return true }
+    func admitAnswer(_ size: ByteCount, isRefusal: Bool, of usage: AllowanceSnapshot) -> Bool {
+        guard settings.limitsClients, case let client = namedClient, client != nil || isRefusal else { return true }
         return shared.answerQuotas.admit(
-            size, current.isUnwanted ? .rejection : isRefusal ? .refusal : .answer, to: namedClient,
-            services.allowance.usage,
+            size, current.isUnwanted ? .rejection : isRefusal ? .refusal : .answer, to: client, usage,
             at: services.now())
     }
 

@@ -27,6 +27,11 @@ struct FixedSizeTable<Value> {
         (slots[chosen], values[chosen]) = ((key, rank), value)
     }
 
+    /// Whether `set` would replace no other entry of this rank or a higher one.
+    func hasRoom(for key: UInt64, below rank: Int64) -> Bool {
+        places(of: key).contains { slots[$0].key == key || slots[$0].rank < rank }
+    }
+
     private func places(of key: UInt64) -> Range<Int> {
         let first = Int(truncatingIfNeeded: key) &* Self.ways & (slots.count - 1)
         return first..<first + Self.ways

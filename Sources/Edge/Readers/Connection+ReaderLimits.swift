@@ -6,7 +6,7 @@ import Routing
 extension Connection {
     var currentReader: Reader {
         if let known = current.reader { return known }
-        let found = services.readers.reader(of: head, client, from: peer, settings.trustedProxies)
+        let found = services.readers.reader(of: head, client, from: peer, shared.settings.trustedProxies)
         current.reader = found
         return found
     }

@@ -8,10 +8,6 @@ struct CurrentRequest {
     var reader: Reader?
     /// Whether the reader is refused for being blocked, or for having had its part.
     var isUnwanted = false
-    /// Set if it is for a path of a tree or a source.
-    var path: PathFile?
-    /// The publisher's URL, if this node sends the file as a supporter.
-    var home: String?
     /// Set once a response with several ranges has begun.
     var ranges: RangeParts?
     /// How often a request for a web seed has been made to wait.
@@ -23,6 +19,4 @@ struct CurrentRequest {
     var hasWaitedForMove = false
     /// Whether the response costs nothing.
     var isUnpaid = false
-
-    var isForUnposted: Bool { path?.body != nil }
 }

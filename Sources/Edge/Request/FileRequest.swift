@@ -5,23 +5,42 @@ import Transport
 
 /// A request for a file that this node knows.
 struct FileRequest {
-    var file: RoutingFile
-    var range: RangeRequest
-    var client: IPAddress
-    /// The member that signed the request in order to copy the file; nil if the client is a reader.
-    var signer: NodeID?
-    var link: RequestedLink
+    let resource: Resource
+    var range = RangeRequest.whole
+    let client: IPAddress
     /// Whether this request has already waited for a look-up of the file or a check of its holders.
-    var isResolved = true
-    /// The time until the link expires; nil if it never does.
-    var lifetime: Duration?
-    var isForWebSeed = false
+    let isResolved: Bool
     /// Whether a member wants the bytes only to measure this node's line.
-    var isSample = false
-    /// The `ETag`; nil for the ID in the link.
-    var tag: FileID?
+    private(set) var isSample = false
     /// Set if the reader wants several ranges. `range` is then as long as they are together.
     var ranges: [Range<Int64>]?
+
+    /// Asks for the whole file.
+    init(for resource: Resource, from client: IPAddress, isResolved: Bool = true) {
+        (self.resource, self.client, self.isResolved) = (resource, client, isResolved)
+    }
+
+    /// Asks for the bytes that the head names.
+    init(_ head: HTTPRequestHead, for resource: Resource, from client: IPAddress, isResolved: Bool) {
+        self.init(for: resource, from: client, isResolved: isResolved)
+        if signer != nil { isSample = head.queryValue("sample") != nil }
+        guard head.has("range") else { return }
+        let (tag, length, modified) = (resource.tag(for: head), file.length.bytes, resource.modified)
+        range = head.rangeRequest(for: tag, length: length, modified: modified)
+        guard range == .whole, signer == nil, file.own == .complete || file.own == .none,
+            let several = head.severalRanges(for: tag, length: length, modified: modified)
+        else { return }
+        let start = several.map(\.lowerBound).min() ?? 0
+        range =
+            several.isEmpty
+            ? .unsatisfiable : .part(start..<several.reduce(start) { $0 + Int64($1.count) }, isOpenEnded: false)
+        ranges = several.count > 1 ? several : nil
+    }
+
+    var file: RoutingFile { @inline(__always) _read { yield resource.file } }
+    var link: RequestedLink { @inline(__always) _read { yield resource.link } }
+    var signer: NodeID? { resource.signer }
+    var isForWebSeed: Bool { resource.isWebSeed }
 
     /// The bytes to send.
     var bytes: Range<Int64> {
@@ -109,5 +128,21 @@ extension RoutingFile {
     func isCalled(_ bytes: [UInt8]) -> Bool {
         var name = name
         return name.withUTF8 { $0.count == bytes.count && $0.elementsEqual(bytes) }
+    }
+}
+
+extension ReaderDownload {
+    /// - Parameter isLaterPart: whether other ranges of the same response have been sent.
+    init(_ request: FileRequest, _ head: HTTPRequestHead, isLaterPart: Bool) {
+        self.init(
+            file: request.file, bytes: request.bytes, client: request.client,
+            userAgent: head.only("user-agent").map(head.text) ?? "")
+        name = request.isForWebSeed ? request.link.nameOfSeededFile : request.link.name
+        (account, path) = (request.resource.account, request.resource.path)
+        isLikeAudit =
+            PeerClient.isLikeAudit(bytes, userAgent: userAgent) && head.queryValue("via") != nil
+            && head.value(of: "range")?.last?.isNumber == true
+        if request.isForWebSeed || head.queryValue("part") != nil || isLaterPart { extent = .part }
+        if head.queryValue("finished") != nil { extent = .lastPart }
     }
 }

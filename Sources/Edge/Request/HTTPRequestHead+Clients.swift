@@ -8,11 +8,11 @@ extension HTTPRequestHead {
     var userAgent: ArraySlice<UInt8> { only("user-agent").map { bytes[$0] } ?? [] }
 
     /// git follows a redirect only for the first request of a clone.
-    var followsRedirects: Bool { !userAgent.starts(with: "git/".utf8) && !userAgent.starts(with: "JGit/".utf8) }
+    var followsRedirects: Bool { !isAgent("git/") && !isAgent("jgit/") }
 
     /// ffmpeg, and the players that are built on it, keep one connection for the segments of a stream until they are redirected.
     func losesConnection(forFileCalled name: [UInt8]) -> Bool {
-        (userAgent.starts(with: "Lavf/".utf8) || userAgent.starts(with: "libmpv".utf8))
+        (isAgent("lavf/") || isAgent("libmpv"))
             && Self.segmentEndings.contains { name.suffix($0.utf8.count).elementsEqual($0.utf8) }
     }
 
@@ -27,6 +27,25 @@ extension HTTPRequestHead {
         }
         return host[colon...].elementsEqual(":443".utf8) || host[colon...].elementsEqual(":80".utf8)
             ? .standard : .other
+    }
+
+    /// Adds what the client will do with the file, and what the node that has sent it here says.
+    func describe(_ request: FileRequest, in query: inout RoutingQuery) {
+        query.isPlayer = only("sec-fetch-dest").map { matches($0, "video") || matches($0, "audio") } ?? false
+        query.losesConnection = losesConnection(forFileCalled: request.link.name)
+        // Safari and Apple's players begin with these two bytes.
+        query.wantsAllParts = request.bytes == 0..<2
+        guard !query.tried.isEmpty else { return }
+        // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
+        if request.bytes.lowerBound == 0, let back = queryValue("back") { query.wayBack = WayBack(text(back)) }
+        if query.tried.count == 1, let node = node(in: "from") {
+            query.sender = RoutingQuery.Sender(node, canServe: queryValue("full") == nil)
+        }
+    }
+
+    private func isAgent(_ start: StaticString) -> Bool {
+        guard let agent = only("user-agent") else { return false }
+        return matches(agent.prefix(start.utf8CodeUnitCount), start)
     }
 
     /// A node in a parameter of a redirect.

@@ -40,7 +40,7 @@ extension HTTPRequestHead {
 
     private func nextLine(_ position: inout Int) throws(HTTPError) -> Range<Int> {
         let start = position
-        position = bytes.withUnsafeBytes { $0.lineFeed(in: start..<$0.count) } ?? bytes.count
+        position = bytes.withUnsafeBytes { $0.first("\n", in: start..<$0.count) } ?? bytes.count
         guard position < bytes.count, position > start, bytes[position - 1] == UInt8(ascii: "\r") else {
             throw HTTPError(.badRequest, "A line of the request head ends without a carriage return and line feed.")
         }
@@ -53,7 +53,7 @@ extension HTTPRequestHead {
             let last = bytes[line].lastIndex(of: UInt8(ascii: " ")), first < last
         else { throw HTTPError(.badRequest, "The request line is not a method, a target and a version.") }
         methodName = line.lowerBound..<first
-        guard !methodName.isEmpty, bytes[methodName].allSatisfy({ Self.isToken[Int($0)] }) else {
+        guard !methodName.isEmpty, bytes[methodName].allSatisfy({ Self.isToken[$0] }) else {
             throw HTTPError(.badRequest, "The request line does not start with a method.")
         }
         version = try version(last + 1..<line.upperBound)
@@ -91,7 +91,7 @@ extension HTTPRequestHead {
     /// Splits a target into path and query. The target may be in origin form, or in absolute form, which every server
     /// has to accept (RFC 9112, section 3.2.2).
     private mutating func splitTarget(_ target: Range<Int>) throws(HTTPError) {
-        for byte in bytes[target] where byte <= 0x20 || byte == 0x7F || byte == UInt8(ascii: "#") {
+        if hasByte(in: target, where: { $0 <= 0x20 || $0 == 0x7F || $0 == UInt8(ascii: "#") }) {
             throw HTTPError(.badRequest, "The target of the request has a character that URLs may not have.")
         }
         var start = target.lowerBound
@@ -102,7 +102,7 @@ extension HTTPRequestHead {
             else { throw HTTPError(.badRequest, "The target of the request is not a path.") }
             start = slash
         }
-        let question = bytes[start..<target.upperBound].firstIndex(of: UInt8(ascii: "?"))
+        let question = bytes.withUnsafeBytes { $0.first("?", in: start..<target.upperBound) }
         path = start..<(question ?? target.upperBound)
         query = question.map { $0 + 1..<target.upperBound }
     }
@@ -118,14 +118,15 @@ extension HTTPRequestHead {
 
     private func parseField(_ line: Range<Int>) throws(HTTPError) -> Field {
         var end = line.lowerBound
-        while end < line.upperBound, Self.isToken[Int(bytes[end])] { end += 1 }
+        let isToken = Self.isToken
+        while end < line.upperBound, isToken[bytes[end]] { end += 1 }
         guard end < line.upperBound, end > line.lowerBound, bytes[end] == UInt8(ascii: ":") else {
             // This also refuses lines that begin with a space, an obsolete way to continue the previous line
             // (obs-fold).
             throw HTTPError(.badRequest, "A field of the request head is not a name, a colon and a value.")
         }
         let value = trimmed(end + 1..<line.upperBound)
-        for byte in bytes[value] where byte < 0x20 && byte != 0x09 || byte == 0x7F {
+        if hasByte(in: value, where: { $0 < 0x20 && $0 != 0x09 || $0 == 0x7F }) {
             throw HTTPError(.badRequest, "A field of the request head has a control character.")
         }
         return Field(name: line.lowerBound..<end, value: value)
@@ -133,9 +134,9 @@ extension HTTPRequestHead {
 
     private func checkHost() throws(HTTPError) {
         var count = 0
-        for value in values(of: "host") {
+        for field in fields where matches(field.name, "host") {
             count += 1
-            guard bytes[value].allSatisfy({ Self.isHost[Int($0)] }) else {
+            guard !hasByte(in: field.value, where: { [isHost = Self.isHost] in !isHost[$0] }) else {
                 throw HTTPError(.badRequest, "The Host field is not a host and a port.")
             }
         }
@@ -215,6 +216,12 @@ extension HTTPRequestHead {
         return nil
     }
 
+    /// Does not stop at the first one, so that the compiler can test many bytes at once.
+    @inline(__always)
+    private func hasByte(in range: Range<Int>, where isSought: (UInt8) -> Bool) -> Bool {
+        bytes[range].withUnsafeBufferPointer { $0.reduce(0 as UInt8) { $0 | (isSought($1) ? 1 : 0) } } != 0
+    }
+
     private func trimmed(_ range: Range<Int>) -> Range<Int> {
         var range = range
         while let first = range.first, Self.isBlank(bytes[first]) { range = first + 1..<range.upperBound }
@@ -231,15 +238,8 @@ extension HTTPRequestHead {
     private static func isDigit(_ byte: UInt8) -> Bool { byte &- UInt8(ascii: "0") < 10 }
 
     /// Characters of methods and field names (RFC 9110, section 5.6.2).
-    private static let isToken = characters("!#$%&'*+-.^_`|~")
+    private static let isToken = ASCIISet(lettersDigitsAnd: "!#$%&'*+-.^_`|~")
     /// Characters of a host and port (RFC 3986, section 3.2).
-    private static let isHost = characters("-._~%!$&'()*+;=:[]")
+    private static let isHost = ASCIISet(lettersDigitsAnd: "-._~%!$&'()*+;=:[]")
 
-    /// A table with an entry for each byte, which is true for ASCII letters, digits and these symbols.
-    static func characters(_ symbols: StaticString) -> [Bool] {
-        (UInt8.min...UInt8.max).map { byte in
-            isDigit(byte) || lowercase(byte) &- UInt8(ascii: "a") < 26
-                || UnsafeBufferPointer(start: symbols.utf8Start, count: symbols.utf8CodeUnitCount).contains(byte)
-        }
-    }
 }

@@ -49,6 +49,7 @@ public struct HTTPRequestHead: Sendable {
     public init() {}
 
     /// Values of all field lines of this name, in order. `name` is in lower case.
+    @inline(__always)
     func values(of name: StaticString) -> Values { Values(head: mayHave(name) ? self : nil, name: name) }
 
     struct Values: Sequence, IteratorProtocol {
@@ -68,6 +69,7 @@ public struct HTTPRequestHead: Sendable {
     }
 
     /// Whether there is a field of this name, which is in lower case.
+    @inline(__always)
     func has(_ name: StaticString) -> Bool { mayHave(name) && firstField(name, from: 0) != nil }
 
     @inline(__always)
@@ -81,8 +83,10 @@ public struct HTTPRequestHead: Sendable {
     }
 
     /// The value of the only field line of this name; nil if there is none or more than one. `name` is in lower case.
-    func only(_ name: StaticString) -> Range<Int>? {
-        guard mayHave(name) else { return nil }
+    @inline(__always)
+    func only(_ name: StaticString) -> Range<Int>? { mayHave(name) ? onlyField(name) : nil }
+
+    private func onlyField(_ name: StaticString) -> Range<Int>? {
         var found: Range<Int>?
         for field in fields where matches(field.name, name) {
             guard found == nil else { return nil }

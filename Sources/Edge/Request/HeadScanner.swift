@@ -11,7 +11,7 @@ struct HeadScanner: Sendable {
     mutating func length(of bytes: UnsafeRawBufferPointer) throws(HTTPError) -> Int? {
         let limit = min(bytes.count, HTTPRequestHead.byteLimit)
         while scanned < limit {
-            let lineFeed = bytes.lineFeed(in: scanned..<limit)
+            let lineFeed = bytes.first("\n", in: scanned..<limit)
             scanned = lineFeed.map { $0 + 1 } ?? limit
             guard lineFeed != nil else { break }
             guard scanned >= 2, bytes[scanned - 2] == UInt8(ascii: "\r") else {
@@ -35,8 +35,24 @@ struct HeadScanner: Sendable {
 }
 
 extension UnsafeRawBufferPointer {
-    func lineFeed(in range: Range<Int>) -> Int? {
-        guard let baseAddress, let found = memchr(baseAddress + range.lowerBound, 0x0A, range.count) else { return nil }
+    func first(_ character: Unicode.Scalar, in range: Range<Int>) -> Int? {
+        guard let baseAddress, let found = memchr(baseAddress + range.lowerBound, CInt(character.value), range.count)
+        else { return nil }
         return UnsafeRawPointer(found) - baseAddress
+    }
+}
+
+/// The characters that a part of a head may have.
+struct ASCIISet {
+    private var bits: UInt128 = 0
+
+    init(lettersDigitsAnd symbols: String) {
+        for byte in (symbols + "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz").utf8 {
+            bits |= 1 << byte
+        }
+    }
+
+    subscript(byte: UInt8) -> Bool {
+        byte < 128 && UInt64(truncatingIfNeeded: byte < 64 ? bits : bits >> 64) &>> UInt64(byte) & 1 != 0
     }
 }

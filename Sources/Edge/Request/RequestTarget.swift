@@ -72,7 +72,7 @@ extension HTTPRequestHead {
     private static func nextSegment(of path: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         let slash = UInt8(ascii: "/")
         path = path.drop { $0 == slash }
-        let segment = path.prefix { $0 != slash }
+        let segment = path.prefix(path.withUnsafeBytes { $0.first("/", in: $0.indices) ?? $0.count })
         path = path[segment.endIndex...]
         return segment.isEmpty ? nil : segment
     }
@@ -101,6 +101,8 @@ extension HTTPRequestHead {
     }
 
     private static func decode(_ segment: ArraySlice<UInt8>, into decoded: inout [UInt8]) throws(HTTPError) {
+        // The parser has refused control characters that are not encoded.
+        guard segment.contains(UInt8(ascii: "%")) else { return decoded += segment }
         var position = segment.startIndex
         while position < segment.endIndex {
             var byte = segment[position]
@@ -138,8 +140,10 @@ extension HTTPRequestHead {
     }
 
     /// The position of the undecoded value of the query's first `key=value`; an empty range for a bare `key`.
-    func queryValue(_ key: StaticString) -> Range<Int>? {
-        guard let query else { return nil }
+    @inline(__always)
+    func queryValue(_ key: StaticString) -> Range<Int>? { query.flatMap { value(of: key, in: $0) } }
+
+    private func value(of key: StaticString, in query: Range<Int>) -> Range<Int>? {
         var rest = bytes[query]
         while !rest.isEmpty {
             let item = rest.prefix { $0 != UInt8(ascii: "&") }

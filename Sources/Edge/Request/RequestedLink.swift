@@ -4,6 +4,16 @@ import Primitives
 
 /// The link with which a file is requested.
 struct RequestedLink {
+    /// How the request has come to this link.
+    enum Origin {
+        case link
+        indirect case stableName(NamedFile)
+        indirect case path(PathFile)
+        /// This node has the file as a supporter of the publisher at this URL.
+        indirect case supported(home: String)
+    }
+
+    var origin = Origin.link
     /// The ID in the link, which is the ID of the file's content.
     let id: FileID
     /// The key in the link to a private file; nil in other links.
@@ -13,8 +23,8 @@ struct RequestedLink {
     /// The ID by which the nodes know the linked file. With a wrong key, this ID matches no file.
     let file: FileID
 
-    init(_ id: FileID, name: [UInt8]) {
-        (self.id, self.name) = (id, name)
+    init(_ id: FileID, name: [UInt8], from origin: Origin = .link) {
+        (self.id, self.name, self.origin) = (id, name, origin)
         key = nil
         // Members know the IDs of private files. Such an ID must not let a reader open the file. So it is replaced by
         // an ID that matches no file, and the reader gets the answer for an unknown file.
@@ -26,6 +36,10 @@ struct RequestedLink {
         self.name = name
         file = link.file
     }
+
+    var isAtPath: Bool { if case .path = origin { true } else { false } }
+    /// For the link of a web seed.
+    var nameOfSeededFile: [UInt8] { name.dropLast(FileResourceKind.webSeedEnding.count) }
 
     func path(name: some Collection<UInt8>) -> String {
         var path = ByteBuffer()

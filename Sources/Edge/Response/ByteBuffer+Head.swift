@@ -41,16 +41,11 @@ extension ByteBuffer {
     }
 
     /// Writes the fields that describe a file.
-    /// - Parameters:
-    ///   - modified: the second in which the file was posted; nil to omit `Last-Modified`.
-    ///   - path: what the requested path leads to; nil for a link.
-    ///   - parts: set if the body has several ranges.
-    mutating func writeFields(
-        of request: FileRequest, modified: Int64?, path: PathFile? = nil, parts: RangeParts? = nil
-    ) {
-        let file = request.file
+    /// - Parameter parts: set if the body has several ranges.
+    mutating func writeFields(of request: FileRequest, parts: RangeParts? = nil) {
+        let (file, path) = (request.file, request.resource.path)
         writeContent(
-            ContentHeaders(of: request, at: path), type: parts?.mediaType,
+            ContentHeaders(of: request), type: parts?.mediaType,
             disposition: path?.fields["Content-Disposition"])
         write(field: "Accept-Ranges: ", "bytes")
         if parts == nil, case .part(let part, _) = request.range {
@@ -62,23 +57,18 @@ extension ByteBuffer {
             write(decimal: file.length.bytes)
             writeStaticString("\r\n")
         }
-        writeEntityTag(request.tag ?? request.link.id)
-        if let modified { write(field: "Last-Modified: ", HTTPDate.format(modified)) }
+        request.resource.writeValidity(into: &self)
         if let digest = file.sha256 {
             writeStaticString("Repr-Digest: sha-256=:")
             write(base64: digest)
             writeStaticString(":\r\n")
         }
         if let path {
-            writeCaching(of: path)
             for (name, value) in path.fields.sorted(by: <) where name != "Content-Disposition" && name != "Age" {
                 writeString("\(name): \(value)\r\n")
             }
             if path.source != nil, path.body == nil { write(field: "Potluck-File: ", file.id.description.utf8) }
-        } else {
-            writeCaching(of: request.link, lifetime: request.lifetime)
         }
-        writeSharing()
         // Without this field, nginx would buffer the whole file before the reader downloads it, and this node would pay
         // for bytes that may never be read.
         write(field: "X-Accel-Buffering: ", "no")
@@ -189,12 +179,12 @@ extension ByteBuffer {
 
     /// Writes all bytes in one call. If they were written one by one, the buffer would check its capacity and storage
     /// for each byte.
-    private mutating func write(_ bytes: some Collection<UInt8>, encodingAllBut isPlain: [Bool]) {
+    private mutating func write(_ bytes: some Collection<UInt8>, encodingAllBut isPlain: ASCIISet) {
         let hexadecimal = URLCharacters.hexadecimal
         writeWithUnsafeMutableBytes(minimumWritableBytes: 3 * bytes.count) { target in
             var count = 0
             for byte in bytes {
-                if isPlain[Int(byte)] {
+                if isPlain[byte] {
                     target[count] = byte
                     count += 1
                 } else {
@@ -227,6 +217,6 @@ extension ByteBuffer {
 private enum URLCharacters {
     static let hexadecimal = Array("0123456789ABCDEF".utf8)
     static let base64 = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-    static let isUnreserved = HTTPRequestHead.characters("-._~")
-    static let isAllowed = HTTPRequestHead.characters("-._~:/?#[]@!$&'()*+,;=%")
+    static let isUnreserved = ASCIISet(lettersDigitsAnd: "-._~")
+    static let isAllowed = ASCIISet(lettersDigitsAnd: "-._~:/?#[]@!$&'()*+,;=%")
 }

@@ -34,8 +34,8 @@ struct ContentHeaders: Sendable {
         disposition = (Self.isShown(type) ? "inline" : "attachment") + Self.parameters(of: name)
     }
 
-    init(of request: FileRequest, at path: PathFile?) {
-        if let type = path?.mediaType {
+    init(of request: FileRequest) {
+        if let type = request.resource.path?.mediaType {
             self.init(name: String(decoding: request.link.name, as: UTF8.self), mediaType: type)
         } else {
             self.init(name: request.file.name, mediaType: request.file.mediaType, asked: request.link.name)
@@ -71,11 +71,11 @@ struct ContentHeaders: Sendable {
         guard halves.count == 2, !halves[0].isEmpty, let first = halves[1].first, first != UInt8(ascii: ";") else {
             return false
         }
-        return text.utf8.count <= 127 && halves[0].allSatisfy { isInType[Int($0)] }
-            && halves[1].allSatisfy { isInType[Int($0)] || ";= \"".utf8.contains($0) }
+        return text.utf8.count <= 127 && halves[0].allSatisfy { isInType[$0] }
+            && halves[1].allSatisfy { isInType[$0] || ";= \"".utf8.contains($0) }
     }
 
-    private static let isInType = HTTPRequestHead.characters("!#$&-^_.+")
+    private static let isInType = ASCIISet(lettersDigitsAnd: "!#$&-^_.+")
 
     /// Writes the name in ASCII. If some characters had to be replaced, also writes the name in UTF-8 (RFC 8187). Old
     /// clients read only the ASCII name.

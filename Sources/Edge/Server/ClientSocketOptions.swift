@@ -50,6 +50,15 @@ struct ClientSocketOptions {
         return isRead && clinux_complete_tcp_info(&info) ? info : nil
     }
 
+    /// Removes from the buffer what the kernel takes at once.
+    func send(_ buffer: inout ByteBuffer) {
+        guard let descriptor, channel.isActive else { return }
+        let count = buffer.withUnsafeReadableBytes {
+            Glibc.send(descriptor, $0.baseAddress, $0.count, CInt(MSG_NOSIGNAL))
+        }
+        if count == buffer.readableBytes { buffer.clear() } else { buffer.moveReaderIndex(forwardBy: max(0, count)) }
+    }
+
     /// Limits the unsent bytes in the kernel's buffer, or removes the limit.
     mutating func limitBuffer(_ isLimited: Bool) {
         guard isLimited != hasLimitedBuffer, let options = channel as? any SocketOptionProvider else { return }

@@ -8,7 +8,7 @@ import Transport
 // Determines the requested resource and the sender of a request, and answers the request.
 extension Connection {
     /// The client that sent the request, perhaps through proxies.
-    var client: IPAddress { current.client ?? settings.trustedProxies.client(of: head, from: peer) }
+    var client: IPAddress { current.client ?? shared.settings.trustedProxies.client(of: head, from: peer) }
 
     /// Whether a reader sent the request. Only nodes sign requests, and readers do not use POST.
     var isFromReader: Bool { head.method != .post && !head.isSignedByNode }
@@ -165,31 +165,26 @@ extension Connection {
         // A member that has posted the same bytes sends its own readers.
         let isOfMember = file.isClaimedByMember && wasRedirected(for: file)
         if signer == nil, !isOfMember, refuseIfBlocked(by: file.publisher) { return }
-        if current.path?.isOfMember == true,
-            let reason = services.downloads?.access(to: file, name: link.name, account: linkAccount).refusal
-        {
-            return refuse(HTTPError(reason))
+        guard signer != nil || link.isAtPath || !followNeighbour(of: file, at: link) else { return }
+        answer(
+            Resource(file, at: link, for: signer, head, shared), asksForPage: asksForPage, isResolved: outcome != nil)
+    }
+
+    private func answer(_ resource: Resource, asksForPage: Bool, isResolved: Bool) {
+        if let reason = resource.refusal { return refuse(HTTPError(reason)) }
+        if case .path(let path) = resource.link.origin {
+            guard let format = path.format else { return answerBytes(of: resource, isResolved: isResolved) }
+            return answer(format, of: resource)
         }
-        if let format = current.path?.format { return answer(format, of: file, at: link) }
-        guard current.path == nil else { return answerBytes(of: file, at: link, isResolved: outcome != nil) }
-        guard signer != nil || !followNeighbour(of: file, at: link) else { return }
-        let access = signer == nil ? services.downloads?.access(to: file, name: link.name, account: linkAccount) : nil
-        if let reason = access?.refusal { return refuse(HTTPError(reason)) }
-        let lifetime = (access?.expires ?? file.expires).map {
-            $0 - services.wallTime()
-        }
-        // Members always get the file's bytes. The name in their links can differ from the name known here, so a suffix
-        // such as `.manifest` has no special meaning there.
-        let kind = signer == nil ? FileResourceKind(name: link.name, of: file) : .bytes
-        switch kind {
-        case .mirrorList: return answerMirrorList(of: file, at: link)
-        case .manifest: return answerManifest(of: link)
+        switch resource.kind {
+        case .mirrorList: return answerMirrorList(of: resource)
+        case .manifest: return answerManifest(of: resource.link)
         case .format(let format):
-            let isOtherName = services.otherNames(file.id).contains(String(decoding: link.name, as: UTF8.self))
-            if !isOtherName, !wasRedirected(for: file) {
-                return answer(format, of: file, at: link)
-            }
+            let isOtherName = services.otherNames(resource.file.id).contains(
+                String(decoding: resource.link.name, as: UTF8.self))
+            if !isOtherName, !wasRedirected(for: resource.file) { return answer(format, of: resource) }
         case .webSeed:
+            let file = resource.file
             guard services.torrents?.isOn == true, !file.id.isPrivate, file.own == .complete,
                 file.isPermitted(services.own)
             else {
@@ -197,73 +192,42 @@ extension Connection {
             }
         case .bytes: break
         }
-        if signer == nil, kind != .webSeed, asksForCompanion(of: file, at: link) {
+        if resource.signer == nil, resource.kind != .webSeed, asksForCompanion(of: resource.file, at: resource.link) {
             return refuse(
                 HTTPError(.notFound, "This link leads to one file only; other files have links of their own."))
         }
-        if head.queryValue("why") != nil { return explainDecision(about: file, at: link, toMember: signer != nil) }
+        if head.queryValue("why") != nil { return explainDecision(about: resource) }
         if asksForPage, let website = services.website {
-            return pass(to: website, segments: (try? head.segments()) ?? [], file: file)
+            return pass(to: website, segments: (try? head.segments()) ?? [], file: resource.file)
         }
-        answerBytes(
-            of: file, at: link, to: signer, isResolved: outcome != nil, lifetime: lifetime,
-            isForWebSeed: kind == .webSeed)
+        answerBytes(of: resource, isResolved: isResolved)
     }
 
-    /// The parameters are those of `FileRequest`.
-    func answerBytes(
-        of file: RoutingFile, at link: RequestedLink, to signer: NodeID? = nil, isResolved: Bool,
-        lifetime: Duration? = nil, isForWebSeed: Bool = false
-    ) {
-        let (version, length) = (pathVersion, file.length.bytes)
-        let (id, modified) = (version?.tag ?? link.id, modified(file))
-        // Older holders give a source's file its ID as the tag.
-        let known = version != nil && head.names(link.id) ? link.id : id
-        switch head.precondition(for: known, modified: modified) {
+    /// - Parameter isResolved: see `FileRequest`.
+    func answerBytes(of resource: Resource, isResolved: Bool = true) {
+        switch head.precondition(for: resource.tag(for: head), modified: resource.modified) {
         case .failed:
             return respond(.preconditionFailed, text: "The condition of the request is not met.") {
-                $0.writeEntityTag(id)
+                $0.writeEntityTag(resource.tag)
                 $0.writeSharing()
             }
-        case .notModified:
-            return respond(bare: .notModified) {
-                $0.writeEntityTag(id)
-                if let modified { $0.write(field: "Last-Modified: ", HTTPDate.format(modified)) }
-                if let path = current.path {
-                    $0.writeCaching(of: path)
-                } else {
-                    $0.writeCaching(of: link, lifetime: lifetime)
-                }
-                $0.writeSharing()
-            }
+        case .notModified: return respond(bare: .notModified, fields: resource.writeValidity)
         case .met: break
         }
-        var request = FileRequest(
-            file: file, range: head.rangeRequest(for: known, length: length, modified: modified),
-            client: client, signer: signer, link: link, isResolved: isResolved, lifetime: lifetime,
-            isForWebSeed: isForWebSeed, isSample: signer != nil && head.queryValue("sample") != nil, tag: version?.tag)
-        if request.range == .whole, signer == nil, file.own == .complete || file.own == .none,
-            let ranges = head.severalRanges(for: known, length: length, modified: modified)
-        {
-            let start = ranges.map(\.lowerBound).min() ?? 0
-            request.range =
-                ranges.isEmpty
-                ? .unsatisfiable : .part(start..<ranges.reduce(start) { $0 + Int64($1.count) }, isOpenEnded: false)
-            request.ranges = ranges.count > 1 ? ranges : nil
-        }
+        let request = FileRequest(head, for: resource, from: client, isResolved: isResolved)
         if request.range == .unsatisfiable {
             return respond(.rangeNotSatisfiable, text: "The file does not have the requested bytes.") {
                 $0.writeStaticString("Content-Range: bytes */")
-                $0.write(decimal: file.length.bytes)
+                $0.write(decimal: resource.file.length.bytes)
                 $0.writeStaticString("\r\n")
-                $0.writeEntityTag(id)
+                $0.writeEntityTag(resource.tag)
                 $0.writeSharing()
             }
         }
         if request.isForWebSeed, isRefusedFallback {
             return refuse(HTTPError(.notFound, "This node is a seed for your client, and no web seed."))
         }
-        if signer != nil { serveMember(request) } else { serveReader(request) }
+        if resource.signer != nil { serveMember(request) } else { serveReader(request) }
     }
 
     /// Only the publisher knows all names of a file, so a name that another node has accepted is accepted here too.
@@ -300,19 +264,6 @@ extension Connection {
         case nil: guard shared.negativeCache.contains(id, at: services.now()) else { return lookUp(link) }
         }
         refuse(HTTPError(.notFound, "No node of this network knows this file."))
-    }
-
-    /// The time at which a file was posted, in seconds. Nil if that time is in the future by this node's clock, since a
-    /// future date must not be sent (RFC 9110, section 8.8.2.1).
-    func modified(_ file: RoutingFile) -> Int64? {
-        if let second = pathVersion?.modified {
-            return second * 1000 <= services.wallTime().milliseconds ? second : nil
-        }
-        // If a stable name goes back to an earlier file, that has to look newer than the one in between.
-        let since = WallTime(milliseconds: (current.path?.modified ?? head.namedSince ?? 0) * 1000)
-        return file.postedAt.map { max($0, since) }.flatMap {
-            $0 <= services.wallTime() ? max(0, $0.milliseconds) / 1000 : nil
-        }
     }
 
     // MARK: Members

@@ -50,28 +50,26 @@ extension Connection {
     }
 
     /// Lists the nodes that could serve the file.
-    func answerMirrorList(of file: RoutingFile, at link: RequestedLink) {
-        var query = query(about: file, at: link)
+    func answerMirrorList(of resource: Resource) {
+        var query = query(for: FileRequest(for: resource, from: client))
         // A client that combines several holders can use those that afford only a part.
         let isDirect = head.queryValue("direct") != nil
         if isDirect { (query.bytes, query.tried) = (0..<PieceGeometry.largestPiece.bytes, []) }
         query.wantsAllParts = true
         let decision = services.routing.explain(query, at: services.now())
         respond(
-            JSONText.mirrorList(of: file, at: link, decision, own: services.own) {
-                isDirect ? directQuery(to: $0, link) : ""
+            JSONText.mirrorList(of: resource.file, at: resource.link, decision, own: services.own) {
+                isDirect ? directQuery(to: $0, resource) : ""
             })
     }
 
     /// Explains which node would serve the client. Only members learn of the other holders.
-    func explainDecision(about file: RoutingFile, at link: RequestedLink, toMember isMember: Bool) {
-        let query = query(about: file, at: link)
+    func explainDecision(about resource: Resource) {
+        let query = query(for: FileRequest(for: resource, from: client))
         let decision = services.routing.explain(query, at: services.now())
-        respond(JSONText.explanation(of: decision, link.id, for: client, at: query.client, toMember: isMember))
-    }
-
-    private func query(about file: RoutingFile, at link: RequestedLink) -> RoutingQuery {
-        query(for: FileRequest(file: file, range: .whole, client: client, link: link))
+        respond(
+            JSONText.explanation(
+                of: decision, resource.link.id, for: client, at: query.client, toMember: resource.signer != nil))
     }
 
     private func respond(_ json: JSONText) {

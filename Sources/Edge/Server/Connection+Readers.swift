@@ -7,13 +7,13 @@ import Transport
 // Readers are served here, redirected to a better holder, or asked to retry later.
 extension Connection {
     func serveReader(_ request: FileRequest) {
-        if let renewal = budgetRenewal(of: request.file, name: request.link.name, account: linkAccount) {
+        if let renewal = request.resource.budgetRenewal(shared) {
             let pause = max(.seconds(1), renewal - services.wallTime())
             return askToRetry(
                 after: pause,
                 "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
         }
-        if request.isForWebSeed || isSentAtPath(request) || current.home != nil {
+        if request.resource.isSentHere {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }
         let limit = limit(on: request)
@@ -28,14 +28,14 @@ extension Connection {
 
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
-        if let home = current.home { return sendBack(to: home) }
+        if let home = request.resource.home { return sendBack(to: home) }
         guard !request.isForWebSeed else {
             if failure == .unaffordable, current.heldTimes == 0, !currentReader.isCrawler {
                 services.routing.traffic.turnedAway(from: request.file.id)
             }
             return holdWebSeedRequest()
         }
-        guard !isBoundToPath(request) || current.path?.mayLeavePath == true else {
+        guard !request.resource.isBoundToPath || request.resource.path?.mayLeavePath == true else {
             noteFurtherProxy(after: failure)
             return refuseAtPath(request, because: failure)
         }
@@ -45,7 +45,7 @@ extension Connection {
 
     /// - Parameter failure: why this node does not send the file, if it has it.
     private func respond(
-        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: RedirectNotes,
+        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: Redirect.Notes,
         because failure: SendFailure?
     ) {
         if let failure { noteFurtherProxy(after: failure) }
@@ -66,13 +66,10 @@ extension Connection {
     }
 
     private func respond(
-        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: RedirectNotes
+        _ response: ClientAction, to request: FileRequest, _ query: RoutingQuery, _ notes: Redirect.Notes
     ) {
         switch response {
-        case .redirect(let node):
-            redirect(
-                request, to: node, after: query.tried, by: linkAccount,
-                since: current.path?.modified ?? head.namedSince, notes)
+        case .redirect(let node, let url): redirect(request, to: node, at: url, after: query.tried, notes)
         case .wait: wait(for: request.link)
         case .notFound where mayWaitForMove, .retry where mayWaitForMove: waitForMove(request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
@@ -95,7 +92,7 @@ extension Connection {
         // HEAD requests come from link checkers and previews, so they do not count as demand for more copies.
         if head.method != .head, !request.isLinkCheck {
             services.routing.traffic.turnedAway(from: request.file.id)
-            current.path?.note(.refused)
+            request.resource.path?.note(.refused)
         }
         let untilPeriodEnds = max(.seconds(1), services.untilPeriodEnds())
         let untilServed = services.routing.untilServed(query, at: services.now())
@@ -133,7 +130,7 @@ extension Connection {
         let around = ByteCount(opening + cost.ahead(size + 2048) - size)
         var query = query
         query.ownRemaining = max(.zero, usage.limits.room(for: .serving, beside: usage.spent) - around)
-        return services.routing.explain(query, at: services.now()).choice == .here
+        return services.routing.preview(query, at: services.now()).choice == .here
     }
 
     /// Formats a pause for people, rounded up: `"13 hours"`.
@@ -145,52 +142,25 @@ extension Connection {
         return "\((seconds + unit.length - 1) / unit.length) \(unit.name)"
     }
 
-    private static let redirectText = Array(
-        "The file is at the address in the Location field; curl follows it with -L.\n".utf8)
-
     func redirect(
-        _ request: FileRequest, to node: RoutingNode, after tried: [ShortID], by account: String?, since: Int64?,
-        _ notes: RedirectNotes
+        _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
     ) {
-        if head.method == .get, node.id != services.own,
-            let budget = budgetID(of: request.file, name: request.link.name, account: account)
-        {
-            services.budgets?.redirected(Int64(request.bytes.count), of: budget, to: node.id)
-        }
-        if head.method == .get, tried.isEmpty, node.id != services.own, request.file.publisher == services.own {
-            // A player that seeks asks for all the rest, and takes little of it.
-            let most = request.isOpenEnded && request.bytes.lowerBound > 0 ? ResponseBudget.slice : .max
-            count(.redirected(ByteCount(min(Int64(request.bytes.count), most))), length: request.file.length)
-        }
-        let token = services.via().token(
-            for: request.file.id, tried: tried, then: node.id.short, at: services.wallTime())
-        respond(.found, contentType: "text/plain; charset=utf-8", body: Self.redirectText) { buffer in
-            buffer.writeStaticString("Location: ")
-            var url = node.id == services.own ? "" : node.url
-            url.withUTF8 { buffer.write(url: $0) }
-            // Keep the name in the link, if it has one: the other node sends the file under this name.
-            let link = request.link
-            buffer.writePath(of: link, name: link.name.isEmpty ? Array(request.file.name.utf8) : link.name)
-            buffer.writeStaticString("?via=")
-            buffer.writeString(token)
-            if let account { buffer.write(url: "&by=\(account)".utf8) }
-            if head.queryValue("part") != nil { buffer.writeStaticString("&part") }
-            if let since { buffer.write(url: "&since=\(since)".utf8) }
-            if notes.isCounted {
-                buffer.writeStaticString("&from=")
-                buffer.write(hexadecimal: services.own.short.word)
+        let (resource, size) = (request.resource, Int64(request.bytes.count))
+        if head.method == .get, node != services.own {
+            if let budget = resource.budget { services.budgets?.redirected(size, of: budget, to: node) }
+            if tried.isEmpty, resource.file.publisher == services.own {
+                // A player that seeks asks for all the rest, and takes little of it.
+                let most = request.isOpenEnded && request.bytes.lowerBound > 0 ? ResponseBudget.slice : .max
+                services.readers.count(
+                    .redirected(ByteCount(min(size, most))), for: currentReader, head, length: resource.file.length,
+                    at: resource.foundAt)
             }
-            if notes.isFull { buffer.writeStaticString("&full") }
-            if let back = notes.back {
-                buffer.writeStaticString("&back=")
-                buffer.write(decimal: Int64(back.milliseconds))
-                buffer.writeStaticString(".")
-                buffer.write(hexadecimal: back.node.word)
-            }
-            writePathParameters(into: &buffer)
-            buffer.writeStaticString("\r\nCache-Control: no-store\r\nAccess-Control-Allow-Origin: *\r\n")
-            buffer.writeEntityTag(request.tag ?? link.id)
         }
+        let path = resource.link.isAtPath ? decodedPath : head.decodedQueryValue("at")
+        respond(
+            Redirect(
+                resource: resource, holder: node.short, url: url, tried: tried,
+                isForPart: head.queryValue("part") != nil, path: path), notes)
     }
 
     /// Asks the nodes that may know the file's holders (its trackers), then answers.
@@ -229,17 +199,6 @@ extension Connection {
     func waitForMove(_ link: RequestedLink) {
         current.hasWaitedForMove = true
         wait(for: link)
-    }
-}
-
-extension WayBack {
-    /// Reads the parameter `back`: the milliseconds, a full stop, and the node.
-    init?(_ text: String) {
-        let parts = text.split(separator: ".")
-        guard parts.count == 2, let milliseconds = UInt32(parts[0]), let node = UInt64(parts[1], radix: 16) else {
-            return nil
-        }
-        self.init(node: ShortID(node), milliseconds: milliseconds)
     }
 }
 

@@ -77,6 +77,15 @@ extension Connection {
             from: start, bodyLength: head.method == .head ? 0 : body.count, status, traffic, isStranger: isStranger)
     }
 
+    func respond(_ redirect: Redirect, _ notes: Redirect.Notes) {
+        let start = outgoing.writerIndex
+        rounds.redirects.write(redirect, notes, into: &outgoing) { services.via() }
+        outgoing.endHead(contentLength: nil, keepsAlive: !isLast)
+        pay(
+            from: start, bodyLength: head.method == .head ? 0 : outgoing.writeStaticString(Redirect.body), .found,
+            .answers)
+    }
+
     /// Sends a head without a body.
     func respond(bare status: HTTPStatus, contentLength: Int64? = nil, fields: (inout ByteBuffer) -> Void) {
         let start = outgoing.writerIndex
@@ -158,17 +167,19 @@ extension Connection {
         let size = ByteCount(opening + cost.of(Int64(length)))
         let allowance = services.allowance
         usage?.isForStranger = isStranger
-        let isAdmitted =
-            isStranger
-            ? allowance.admitAnswerToStranger(size + ByteCount(usage?.prepaidOpening ?? 0))
-            : traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400)
-        guard isAdmitted else {
+        let payment =
+            isStranger && !allowance.admitAnswerToStranger(size + ByteCount(usage?.prepaidOpening ?? 0))
+            ? .unwanted
+            : allowance.spend(size, for: traffic) {
+                isStranger || traffic != .answers || admitAnswer(size, isRefusal: status.rawValue >= 400, of: $0)
+            }
+        guard payment != .unwanted else {
             outgoing.moveWriterIndex(to: start)
             record(status, traffic, sent: .zero, isComplete: false)
             if !refuseThroughSite(status) { leaveUnanswered() }
             return
         }
-        if allowance.spend(size, for: traffic) {
+        if payment == .paid {
             return endPaid(status, traffic, size, sent: length, bodyLength: bodyLength)
         }
         guard allowance.reserve(size, for: traffic), let bytes = outgoing.getSlice(at: start, length: length) else {

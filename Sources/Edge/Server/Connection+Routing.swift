@@ -4,15 +4,6 @@ import Primitives
 import Routing
 import Transport
 
-/// What a redirect tells the node to which it leads.
-struct RedirectNotes {
-    var back: WayBack?
-    /// Whether that node is to report what becomes of the reader.
-    var isCounted = false
-    /// Whether this node cannot serve the reader, who must then not be sent back.
-    var isFull = false
-}
-
 // Tells the router about a reader, and what has become of it.
 extension Connection {
     /// Chooses the node that serves the reader.
@@ -22,7 +13,7 @@ extension Connection {
     func route(
         _ request: FileRequest, _ failure: SendFailure?, isOnlyForRedirect: Bool = false, isSecondTry: Bool = false
     ) -> (
-        ClientAction, RoutingQuery, RedirectNotes
+        ClientAction, RoutingQuery, Redirect.Notes
     ) {
         let (now, isGet) = (services.now(), head.method == .get && !request.isLinkCheck)
         var query = query(for: request)
@@ -35,36 +26,34 @@ extension Connection {
         if query.tried.isEmpty {
             if isGet { query.avoided = shared.recentRedirects.avoided(by: wish, at: now) }
             failed = shared.knownReaders.advise(&query, of: reader, isRange: request.range != .whole, at: now)
-            if failed?.isSure == true, current.path == nil { query.comesBackFrom = failed?.node }
+            if failed?.isSure == true, !request.link.isAtPath { query.comesBackFrom = failed?.node }
         } else if query.tried.count == 1, isGet, head.queryValue("direct") == nil {
             current.witnessAgainst = shared.knownReaders.lastMissed(by: reader, at: now)
             if request.bytes.lowerBound == 0 { noteArrival() }
         }
-        let decision =
-            isGet
-            ? services.routing.decide(query, at: now, replacing: &lastDecision)
-            : services.routing.explain(query, at: now)
-        let unchecked = decision.holdersToCheck(for: query, at: now)
-        if !unchecked.isEmpty { services.backend.redirecting(to: unchecked, ByteCount(request.bytes.count)) }
+        let route = isGet ? services.routing.decide(query, at: now) : services.routing.preview(query, at: now)
+        if !route.holdersToCheck.isEmpty {
+            services.backend.redirecting(to: route.holdersToCheck, ByteCount(request.bytes.count))
+        }
         let response =
             isSecondTry
-            ? ClientAction(decision.choice, hasWaited: request.isResolved) : decision.response(to: query, at: now)
-        let notes = RedirectNotes(
-            back: decision.wayBack, isCounted: decision.isCounted && isGet,
-            isFull: decision.isCounted && isGet && !decision.canServeHere)
-        if decision.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
+            ? ClientAction(route.choice, hasWaited: request.isResolved) : route.action(hasWaited: query.hasWaited)
+        let notes = Redirect.Notes(
+            back: route.wayBack, sender: route.isCounted && isGet ? services.own.short : nil,
+            isFull: !route.canServeHere)
+        if route.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
             services.routing.traffic.turnedAway(from: request.file.id)
         }
-        guard isGet, response != .wait, query.tried.count != 1, !decision.candidates.isEmpty else {
+        guard isGet, response != .wait, query.tried.count != 1, let holder = route.holder else {
             return (response, query, notes)
         }
-        let chosen = decision.candidates[0].node.id.short
+        let chosen = holder.id.short
         if chosen != services.own.short, query.tried.isEmpty {
             shared.recentRedirects.redirected(wish, to: chosen, at: now)
         }
         if request.file.length >= Router.smallResponse {
             shared.knownReaders.note(
-                chosen, isSure: decision.candidates[0].reach == .sure, for: request.file.id, of: reader,
+                chosen, isSure: holder.reach == .sure, for: request.file.id, of: reader,
                 isBeginning: query.wantsAllParts || request.bytes.count == request.file.length.bytes, at: now)
         }
         if let failed, failed.isSure { services.routing.note(.cameBack, with: failed.node) }
@@ -96,22 +85,10 @@ extension Connection {
             file: request.file.id, bytes: request.bytes, client: place(of: request.client),
             family: AddressFamilies(request.client), isSecure: isSecure, tried: tried ?? [],
             ownRemaining: services.allowance.remaining, network: request.client.network)
-        query.isPlayer =
-            head.only("sec-fetch-dest").map { head.matches($0, "video") || head.matches($0, "audio") } ?? false
-        // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
-        if !query.tried.isEmpty, request.bytes.lowerBound == 0, let back = head.queryValue("back") {
-            query.wayBack = WayBack(head.text(back))
-        }
-        if query.tried.count == 1, let node = head.node(in: "from") {
-            query.sender = RoutingQuery.Sender(node, canServe: head.queryValue("full") == nil)
-        }
-        query.isCrawler = currentReader.isCrawler
         let isFromProxy = isFromProxy
-        query.port = head.linkPort(at: channel.localAddress?.port, isFromProxy: isFromProxy)
-        query.carried = isFromProxy ? .zero : carried
-        query.losesConnection = head.losesConnection(forFileCalled: request.link.name)
-        // Safari and Apple's players begin with these two bytes.
-        query.wantsAllParts = request.bytes == 0..<2
+        head.describe(request, in: &query)
+        query.port = head.linkPort(at: localPort, isFromProxy: isFromProxy)
+        (query.isCrawler, query.carried) = (currentReader.isCrawler, isFromProxy ? .zero : carried)
         if !head.followsRedirects || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes {
             query.staysAt = services.own.short
         }

@@ -19,19 +19,19 @@ enum SendFailure: Error, Equatable {
 extension Connection {
     func send(_ request: FileRequest) throws(SendFailure) {
         let status = request.range == .whole ? HTTPStatus.ok : .partialContent
-        let (modified, mirrors) = (modified(request.file), mirrorFields(for: request))
+        let mirrors = mirrorFields(for: request)
         guard head.method != .head else {
             return respond(bare: status, contentLength: Int64(request.bytes.count)) {
-                $0.writeFields(of: request, modified: modified, path: current.path)
+                $0.writeFields(of: request)
                 $0.writeBytes(mirrors)
             }
         }
         var bytes = channel.allocator.buffer(capacity: 1024)
         bytes.beginHead(status, date: date.text(at: services.wallTime()))
         var parts = request.ranges.map {
-            RangeParts($0, of: request, type: ContentHeaders(of: request, at: current.path).mediaType)
+            RangeParts($0, of: request, type: ContentHeaders(of: request).mediaType)
         }
-        bytes.writeFields(of: request, modified: modified, path: current.path, parts: parts)
+        bytes.writeFields(of: request, parts: parts)
         bytes.writeBytes(mirrors)
         bytes.endHead(contentLength: parts?.length ?? Int64(request.bytes.count), keepsAlive: !isLast)
         let first = parts?.next(after: &bytes)
@@ -98,7 +98,7 @@ extension Connection {
 
     /// Nil if the file is in the node's own folder.
     private func body(for request: FileRequest) -> (any FileBody)? {
-        current.path?.body ?? services.buckets?.remoteFile(request.file.id)
+        request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
     }
 
     /// Bytes that are fetched for a reader who does not take them count against its limit, at what they cost this node.
@@ -117,7 +117,7 @@ extension Connection {
     }
 
     private func mayRedirect(_ request: FileRequest) -> Bool {
-        guard request.signer == nil, !request.file.holders.isEmpty, !isBoundToPath(request),
+        guard request.signer == nil, !request.file.holders.isEmpty, !request.resource.isBoundToPath,
             head.queryValue("via") == nil
         else { return false }
         var query = query(for: request)
@@ -133,34 +133,8 @@ extension Connection {
             guard let count = downloads.beginCopy(of: request.file.id, size: size) else { return nil }
             return { sent, _ in count(sent) }
         }
-        let userAgent = head.only("user-agent").map(head.text) ?? ""
-        var download = ReaderDownload(
-            file: request.file, bytes: request.bytes, client: request.client, userAgent: userAgent)
-        (download.name, download.account) = (request.link.name, linkAccount)
-        download.path = current.path
-        download.isLikeAudit =
-            PeerClient.isLikeAudit(request.bytes, userAgent: userAgent) && head.queryValue("via") != nil
-            && head.value(of: "range")?.last?.isNumber == true
-        if request.isForWebSeed { download.name.removeLast(FileResourceKind.webSeedEnding.count) }
-        if request.isForWebSeed || head.queryValue("part") != nil || current.ranges?.isUnderWay == true {
-            download.extent = .part
-        }
-        if head.queryValue("finished") != nil { download.extent = .lastPart }
-        return beginCounting(download)
-    }
-
-    func beginCounting(_ download: ReaderDownload) -> ((Int64, BitRate?) -> Void)? {
-        guard let downloads = services.downloads else { return { _, _ in } }
-        guard let count = downloads.begin(download) else { return nil }
-        guard let budget = budgetID(of: download.file, name: download.name, account: download.account),
-            let settle = services.budgets?.begin(Int64(download.bytes.count), of: budget)
-        else {
-            return count
-        }
-        return { sent, speed in
-            count(sent, speed)
-            settle(sent)
-        }
+        return request.resource.beginCounting(
+            ReaderDownload(request, head, isLaterPart: current.ranges?.isUnderWay == true), shared)
     }
 
     private func open(_ request: FileRequest, isWatched: Bool) throws -> OutgoingFile {

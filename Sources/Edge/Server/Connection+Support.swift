@@ -27,15 +27,17 @@ public struct SupportedFile: Sendable {
 extension Connection {
     /// A supporter sends only a file's bytes. For all else, the reader goes back to the publisher.
     func answer(_ supported: SupportedFile, at link: RequestedLink) {
-        guard let file = supported.file, !link.name.isEmpty, FileResourceKind(name: link.name, of: file) == .bytes,
-            !link.namesCompanion(ofFileCalled: [file.name]), neighbour(of: link) == nil,
-            services.downloads?.access(to: file, name: link.name, account: nil).refusal == nil
+        var link = link
+        link.origin = .supported(home: supported.home)
+        guard let file = supported.file, !link.name.isEmpty,
+            case let resource = Resource(file, at: link, head, shared),
+            resource.kind == .bytes, resource.refusal == nil, !link.namesCompanion(ofFileCalled: [file.name]),
+            neighbour(of: link) == nil
         else { return sendBack(to: supported.home) }
         noteProxy()
         guard !refuseIfBlocked(by: file.publisher) else { return }
         guard !currentReader.isCrawler else { return sendBack(to: supported.home) }
-        current.home = supported.home
-        answerBytes(of: file, at: link, isResolved: true, lifetime: file.expires.map { $0 - services.wallTime() })
+        answerBytes(of: resource)
     }
 
     /// The query stays as it is. So the publisher finds its own token in `via`, and does not choose this node again.
@@ -58,6 +60,6 @@ extension Connection {
         guard let file, !file.id.isPrivate, file.permittedServers == .network else {
             return refuse(HTTPError(.forbidden, "This node has not offered this file to your node."), isStranger: true)
         }
-        answerBytes(of: file, at: link, to: partner, isResolved: true)
+        answerBytes(of: Resource(file, at: link, for: partner, head, shared))
     }
 }

@@ -39,14 +39,17 @@ final class Connection: ChannelDuplexHandler {
     let shared: SharedServerState
     let channel: any Channel
     let loop: any EventLoop
+    let rounds: RequestRounds
+    let localPort: Int?
     private(set) var context: ChannelHandlerContext?
-    var phase = Phase.idle
+    var phase = Phase.idle {
+        didSet { if case .idle = phase {} else { isChannelEmpty = false } }
+    }
     var head = HTTPRequestHead()
     var current = CurrentRequest()
     lazy var number = UInt64.random(in: 0 ... .max)
     // Memory that one request after the other uses.
     var decodedPath: [UInt8] = []
-    var lastDecision: Decision?
     /// The bytes of files that readers have got over this connection.
     var carried = ByteCount.zero
     /// Response bytes that are already charged to the allowance ("paid"), but not yet handed to the channel.
@@ -75,6 +78,8 @@ final class Connection: ChannelDuplexHandler {
     private var timer = DeadlineTimer()
     /// Checks the client's pace while the socket has not taken all bytes of large responses; nil at other times.
     private var unsent: ResponsePaceCheck?
+    /// Whether the channel is known to hold no bytes for the socket. In all phases but `idle`, other code writes to it too.
+    private var isChannelEmpty = true
     private var isStopping = false
     private var isAdvancing = false
     private var lingered = 0
@@ -85,6 +90,7 @@ final class Connection: ChannelDuplexHandler {
         self.shared = shared
         self.channel = channel
         loop = channel.eventLoop
+        (rounds, localPort) = (shared.rounds(of: loop), channel.localAddress?.port)
         socket = ClientSocketOptions(channel)
     }
 
@@ -93,6 +99,8 @@ final class Connection: ChannelDuplexHandler {
 
     /// Whether the current request is the last one that this connection accepts.
     var isLast: Bool { !head.keepsAlive || isStopping }
+
+    private var isWritable: Bool { isChannelEmpty || channel.isWritable }
 
     // MARK: Channel events
 
@@ -129,7 +137,9 @@ final class Connection: ChannelDuplexHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         switch phase {
-        case .idle, .receiving: advance()
+        case .idle, .receiving:
+            answerReceived()
+            if outgoing.readableBytes > 0 { rounds.add(self) }
         case .seeding: context.read()
         case .paying, .asking, .sending: if reader.isTooFarAhead() { close() }
         case .handling(let exchange):
@@ -139,6 +149,8 @@ final class Connection: ChannelDuplexHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        // A response may be waiting for the end of its round.
+        if event is SharedServerState.CloseSignal { flush() }
         switch event {
         case ChannelEvent.inputClosed:
             reader.inputEnded = true
@@ -199,10 +211,16 @@ final class Connection: ChannelDuplexHandler {
 
     /// Processes requests as far as the received bytes allow.
     func advance() {
-        guard !isAdvancing, let context else { return }
+        guard !isAdvancing else { return }
+        answerReceived()
+        flush()
+    }
+
+    private func answerReceived() {
+        guard !isAdvancing, context != nil else { return }
         isAdvancing = true
         defer { isAdvancing = false }
-        loop: while context.channel.isWritable {
+        loop: while isWritable {
             switch phase {
             case .idle:
                 guard takeHead() else { break loop }
@@ -212,7 +230,7 @@ final class Connection: ChannelDuplexHandler {
                 if outgoing.readableBytes > Self.readSize { flush() }
             case .receiving(let body):
                 guard let bytes = reader.takeBody(body.length) else {
-                    if reader.inputEnded { close() } else { context.read() }
+                    if reader.inputEnded { close() } else { context?.read() }
                     break loop
                 }
                 perform(body, bytes)
@@ -220,7 +238,6 @@ final class Connection: ChannelDuplexHandler {
                 break loop
             }
         }
-        flush()
     }
 
     /// Reads the next request head. Returns false if there is none; the connection then reads more bytes or begins to
@@ -280,9 +297,19 @@ final class Connection: ChannelDuplexHandler {
 
     // MARK: Writing
 
+    /// Like `flush`, but gives the socket directly what it takes, which is faster. The channel deals with the rest, and with errors.
+    func endRound() {
+        if case .idle = phase, case .none = encryption, outgoing.readableBytes > 0 {
+            isChannelEmpty = isChannelEmpty || socket.unwritten == 0
+            if isChannelEmpty { socket.send(&outgoing) }
+        }
+        flush()
+    }
+
     /// Hands the paid responses to the channel.
     func flush() {
         guard outgoing.readableBytes > 0, let context else { return }
+        isChannelEmpty = false
         let isLarge = outgoing.readableBytes > Self.largeResponse
         context.writeAndFlush(wrapOutboundOut(.byteBuffer(outgoing)), promise: nil)
         outgoing.clear()

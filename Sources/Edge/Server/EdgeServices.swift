@@ -43,15 +43,11 @@ public final class RoutingTable: Sendable {
     }
 
     /// Chooses a node for the request, and counts the requested bytes as spent by that node.
-    public func decide(_ query: RoutingQuery, at now: Instant) -> Decision {
-        router.withLock { $0.decide(query, at: now) }
-    }
+    func decide(_ query: RoutingQuery, at now: Instant) -> ClientRoute { router.withLock { $0.decide(query, at: now) } }
 
-    /// - Parameter last: the last decision, whose memory is used again. It is replaced by the new one.
-    func decide(_ query: RoutingQuery, at now: Instant, replacing last: inout Decision?) -> Decision {
-        let decision = router.withLock { $0.decide(query, at: now, reusing: last.take()) }
-        last = decision
-        return decision
+    /// The same without counting.
+    func preview(_ query: RoutingQuery, at now: Instant) -> ClientRoute {
+        router.withLock { $0.preview(query, at: now) }
     }
 
     /// How long to wait for a file that no holder can afford to send at the moment.

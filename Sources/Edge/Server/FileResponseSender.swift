@@ -314,7 +314,7 @@ final class FileResponseSender {
         guard left > 0 else {
             connection.slot?.report(.brisk)
             guard silence >= settings.leaseLimit else { return true }
-            guard budget.sent == 0, connection.current.isForUnposted else { return false }
+            guard budget.sent == 0, request.resource.isUnposted else { return false }
             giveUp(because: .unreadable)
             return true
         }
@@ -342,7 +342,7 @@ final class FileResponseSender {
     /// bytes.
     private func countTraffic(atLeast least: Int64) {
         let more = bodyOnWire - counted
-        guard budget.traffic == .serving, more >= least, !connection.current.isForUnposted,
+        guard budget.traffic == .serving, more >= least, !request.resource.isUnposted,
             !connection.currentReader.isCrawler, !request.isLinkCheck
         else { return }
         let region = connection.place(of: request.client).map { ReaderRegion($0) }

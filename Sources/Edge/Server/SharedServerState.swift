@@ -42,6 +42,8 @@ final class SharedServerState: Sendable {
         var counts = EdgeCounts()
         /// Channels that are not closed yet, including those whose slot another connection has taken.
         var open: [ObjectIdentifier: any Channel] = [:]
+        /// By their event loops.
+        var rounds: [ObjectIdentifier: NIOLoopBound<RequestRounds>] = [:]
         var isStopping = false
         /// The number of responses cut off since `cut` was called; nil before that.
         var cut: Int?
@@ -140,6 +142,15 @@ final class SharedServerState: Sendable {
     }
 
     // MARK: Requests
+
+    /// Call this on that loop.
+    func rounds(of loop: any EventLoop) -> RequestRounds {
+        state.withLock { state in
+            let rounds = state.rounds[ObjectIdentifier(loop)] ?? NIOLoopBound(RequestRounds(), eventLoop: loop)
+            state.rounds[ObjectIdentifier(loop)] = rounds
+            return rounds
+        }.value
+    }
 
     /// Whether a client that is not a member is served now. This call can close another connection that is idle or
     /// slow.

@@ -24,17 +24,18 @@ extension Connection {
         case never(String)
     }
 
-    func answer(_ format: FileFormat, of file: RoutingFile, at link: RequestedLink) {
+    func answer(_ format: FileFormat, of resource: Resource) {
+        let (file, link) = (resource.file, resource.link)
         let given = link.name.dropLast(format.rawValue.utf8.count + 1)
         // The peer protocol cannot name an account, so another one would pay.
-        let mayBeTorrent = !file.id.isPrivate && linkAccount == nil
+        let mayBeTorrent = !file.id.isPrivate && resource.account == nil
         guard let source = services.torrents, !format.isForTorrents || source.isOn && mayBeTorrent,
             let torrent = format.isForTorrents
                 ? TorrentName(file.id, inLink: given, postedAs: file.name)
                 : TorrentName(file.id, given.isEmpty ? Array(file.name.utf8) : Array(given))
         else { return refuse(HTTPError(.notFound, "This node has no such document for this file.")) }
-        let holders = holders(of: file, at: link, isSecure: isSecure && !format.isForTorrents)
-        let urls = holders.paying.map { directURL(at: $0, link, name: torrent.name) }
+        let holders = holders(of: resource, isSecure: isSecure && !format.isForTorrents)
+        let urls = holders.paying.map { directURL(at: $0, resource, name: torrent.name) }
         let (mayRedirect, isBrowser) = (head.queryValue("direct") == nil, head.acceptsHTML)
         let readerSeeds = shared.torrentTracker.withLock { $0.hasSeed(of: torrent, at: services.now()) }
         ask { () async -> Document in
@@ -77,11 +78,12 @@ extension Connection {
                     ? Array("\(links.magnet(info))\n".utf8)
                     : info.torrent(trackers: links.trackers, webSeeds: links.webSeeds))
         } then: { connection, document in
-            connection.send(document, as: format, of: file, at: link)
+            connection.send(document, as: format, of: resource)
         }
     }
 
-    private func send(_ document: Document, as format: FileFormat, of file: RoutingFile, at link: RequestedLink) {
+    private func send(_ document: Document, as format: FileFormat, of resource: Resource) {
+        let link = resource.link
         var response = WebResponse(.ok, fields: [("Cache-Control", "no-store"), ("Access-Control-Allow-Origin", "*")])
         switch document {
         case .notYet: return askToRetry(after: .unreachablePause, "No holder of this file is ready; try again later.")
@@ -90,10 +92,11 @@ extension Connection {
             response.status = .found
             response.fields.append(("Location", link.path(name: name.utf8)))
         case .at(let node, let url):
-            let best = holders(of: file, at: link, isSecure: isSecure).paying.first { $0.id == node }?.url ?? url
-            guard !isSecure || best.hasPrefix("https:") else { return send(.notYet, as: format, of: file, at: link) }
+            let best = holders(of: resource, isSecure: isSecure).paying.first { $0.id == node }?.url ?? url
+            guard !isSecure || best.hasPrefix("https:") else { return send(.notYet, as: format, of: resource) }
             response.status = .found
-            response.fields.append(("Location", best + link.path(name: link.name) + "?direct" + accountQuery))
+            response.fields.append(
+                ("Location", best + link.path(name: link.name) + "?direct" + accountQuery(of: resource)))
         case .here(let bytes) where format == .magnet && head.acceptsHTML:
             // Web servers refuse heads of more than 4 kB.
             var magnet = bytes.dropLast()
@@ -117,9 +120,9 @@ extension Connection {
 
     /// The permitted holders of the whole file that answer: those that can afford a piece, the best for this reader
     /// first; and a few of all, with the publisher and this node.
-    func holders(of file: RoutingFile, at link: RequestedLink, isSecure: Bool) -> (paying: [RoutingNode], all: [NodeID])
-    {
-        var query = query(for: FileRequest(file: file, range: .whole, client: client, link: link))
+    func holders(of resource: Resource, isSecure: Bool) -> (paying: [RoutingNode], all: [NodeID]) {
+        let file = resource.file
+        var query = query(for: FileRequest(for: resource, from: client))
         (query.bytes, query.isSecure, query.tried) = (0..<PieceGeometry.pieceSize(for: file.length).bytes, isSecure, [])
         query.wantsAllParts = true
         let decision = services.routing.explain(query, at: services.now())
@@ -132,15 +135,17 @@ extension Connection {
     }
 
     /// Makes a holder send the bytes itself if it can. Older nodes know only `via`, which holds for a minute.
-    func directQuery(to node: NodeID, _ link: RequestedLink) -> String {
-        "?direct&via=" + services.via().token(for: link.file, tried: [node.short], at: services.wallTime())
-            + accountQuery
+    func directQuery(to node: NodeID, _ resource: Resource) -> String {
+        "?direct&via=" + services.via().token(for: resource.link.file, tried: [node.short], at: services.wallTime())
+            + accountQuery(of: resource)
     }
 
-    private var accountQuery: String { linkAccount.map { "&by=" + PeerProtocol.percentEncoded($0) } ?? "" }
+    private func accountQuery(of resource: Resource) -> String {
+        resource.account.map { "&by=" + PeerProtocol.percentEncoded($0) } ?? ""
+    }
 
-    private func directURL(at node: RoutingNode, _ link: RequestedLink, name: String) -> String {
-        node.url + link.path(name: name.utf8) + directQuery(to: node.id, link)
+    private func directURL(at node: RoutingNode, _ resource: Resource, name: String) -> String {
+        node.url + resource.link.path(name: name.utf8) + directQuery(to: node.id, resource)
     }
 
     /// The fields of RFC 6249. Only download managers use them, and those send `HEAD` or `Want-Digest`.
@@ -155,12 +160,12 @@ extension Connection {
         fields.writeString(
             "\r\nLink: <\(request.link.path(name: ".meta4".utf8))>; rel=describedby; type=\"\(FileFormat.meta4.contentType)\"\r\n"
         )
-        let others = holders(of: request.file, at: request.link, isSecure: isSecure).paying.filter {
+        let others = holders(of: request.resource, isSecure: isSecure).paying.filter {
             $0.id != services.own
         }
         for (rank, node) in others.prefix(3).enumerated() {
             fields.writeStaticString("Link: <")
-            fields.write(url: directURL(at: node, request.link, name: "").utf8)
+            fields.write(url: directURL(at: node, request.resource, name: "").utf8)
             fields.writeString(">; rel=duplicate; pri=\(rank + 1)\r\n")
         }
         return Array(fields.readableBytesView)

@@ -24,7 +24,10 @@ extension Connection {
             let torrent = TorrentName(file.id, inLink: name, postedAs: file.name),
             let request = TrackerRequest(head.decodedQueryValue)
         else { return refuseAnnouncement() }
-        let (holders, known) = (holders(of: file, at: link, isSecure: false), source.info(withHash: request.infoHash))
+        let (holders, known) = (
+            holders(of: Resource(file, at: link, head, shared), isSecure: false),
+            source.info(withHash: request.infoHash)
+        )
         let isKnown = known.flatMap { TorrentName($0.file, $0.name.utf8, kind: $0.kind) } == torrent
 
         ask {
@@ -50,7 +53,7 @@ extension Connection {
     private func respond(asTracker body: [UInt8]) {
         let size = ByteCount(usage?.costAround ?? 0) + ByteCount(body.count + Self.trackerHeadLength)
         // The client then asks the next tracker.
-        guard admitAnswer(size * Self.trackerWeight, isRefusal: false),
+        guard admitAnswer(size * Self.trackerWeight, isRefusal: false, of: services.allowance.usage),
             shared.trackerBudget.admit(size, of: services.allowance, at: services.now())
         else {
             return leaveUnanswered()

@@ -22,8 +22,9 @@ struct SeedingClaim {
         )
         guard let file = services.routing.file(info.file), file.own == .complete, file.isPermitted(services.own),
             !services.readers.blocks(peer, connection.head, by: file.publisher, at: services.wallTime),
-            connection.budgetRenewal(of: file, name: name, account: nil) == nil,
-            services.downloads?.access(to: file, name: name, account: nil).refusal == nil
+            case let resource = Resource(
+                file, at: RequestedLink(file.id, name: name), connection.head, connection.shared),
+            resource.refusal == nil, resource.budgetRenewal(connection.shared) == nil
         else { return nil }
         // Packets for tiny requests, and bytes that are read only to be hashed, count too.
         let size = Int64(max(batch.length, batch.reads.count)) + 2 * connection.cost.frame
@@ -40,7 +41,7 @@ struct SeedingClaim {
             services.routing.traffic.turnedAway(from: file.id)
             return nil
         }
-        guard let count = connection.beginCounting(download) else {
+        guard let count = resource.beginCounting(download, connection.shared) else {
             end(wasPaid: false)
             return nil
         }

@@ -39,13 +39,14 @@ extension Connection {
     }
 
     private func answer(_ file: PathFile, named name: [UInt8]) {
-        current.path = file
-        if currentReader.isCrawler { current.path?.note = { _ in } }
+        var file = file
+        if currentReader.isCrawler { file.note = { _ in } }
         switch file.content {
-        case .posted(let id): answerFile(RequestedLink(id, name: name), outcome: nil)
+        case .posted(let id): answerFile(RequestedLink(id, name: name, from: .path(file)), outcome: nil)
         case .unposted(let unposted):
             guard !refuseIfBlocked(by: services.own) else { return }
-            answerBytes(of: unposted, at: RequestedLink(unposted.id, name: name), isResolved: true)
+            answerBytes(
+                of: Resource(unposted, at: RequestedLink(unposted.id, name: name, from: .path(file)), head, shared))
         case .unmeasured:
             respond(bare: .ok) {
                 $0.writeContent(
@@ -61,8 +62,8 @@ extension Connection {
         guard let object = Base32.decode(name).flatMap({ services.buckets?.object($0, for: member) }),
             case .unposted(let file) = object.content
         else { return refuse(HTTPError(.notFound, "This node does not share this bucket with your node.")) }
-        current.path = object
-        answerBytes(of: file, at: RequestedLink(file.id, name: []), to: member, isResolved: true)
+        answerBytes(
+            of: Resource(file, at: RequestedLink(file.id, name: [], from: .path(object)), for: member, head, shared))
     }
 
     /// Programs such as pacman add an ending to the address that they were sent to, and mean a neighbour of the path
@@ -94,53 +95,20 @@ extension Connection {
             ?? services.routing.url(of: publisher, isSecure: isSecure)
     }
 
-    /// The `ETag` and the date of the source's path that the reader has asked for, here or before a redirect.
-    var pathVersion: (tag: FileID, modified: Int64)? {
-        if let path = current.path { return path.tag.map { ($0, path.modified) } }
-        guard let parts = head.queryValue("is").map({ head.text($0).split(separator: ".") }), parts.count == 2,
-            let tag = FileID(String(parts[0])), let modified = UInt32(parts[1])
-        else { return nil }
-        return (tag, Int64(modified))
-    }
-
-    /// The last parameters of a redirect.
-    func writePathParameters(into buffer: inout ByteBuffer) {
-        if let (tag, modified) = pathVersion { buffer.writeString("&is=\(tag).\(modified)") }
-        guard let path = current.path == nil ? head.decodedQueryValue("at") : decodedPath else { return }
-        buffer.writeStaticString("&at=")
-        buffer.write(encodingPath: path)
-    }
-
-    /// The parameter `by` of the requested link, or of the link that the requested path stands for.
-    var linkAccount: String? { current.path == nil ? head.publishingAccount : current.path?.ownerInLinks }
-
-    /// Whether only this node can answer the request. Another one would take some names for a document about the file.
-    func isBoundToPath(_ request: FileRequest) -> Bool {
-        guard current.path != nil else { return false }
-        return current.isForUnposted || current.path?.isBound == true
-            || PathFile.isBound(String(decoding: request.link.name, as: UTF8.self))
-            || FileResourceKind(name: request.link.name, of: request.file) != .bytes
-    }
-
-    func isSentAtPath(_ request: FileRequest) -> Bool {
-        current.path != nil
-            && (request.file.length <= PathFile.smallLimit && request.file.own == .complete || isBoundToPath(request))
-    }
-
     func refuseAtPath(_ request: FileRequest, because failure: SendFailure) {
         switch failure {
-        case .unreadable where current.isForUnposted:
+        case .unreadable where request.resource.isUnposted:
             askToRetry(after: .busyPause, "This file has just changed at its source, or has not arrived from there.")
         case .unreadable: refuseUnreadable()
         case .overQuota(let reason, let pause, let sentence):
             noteRefusal(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)
         case .unaffordable:
-            current.path?.note(.refused)
+            request.resource.path?.note(.refused)
             // A reader who comes back has the file copied.
             let pause = max(.seconds(1), services.untilAffordable(ByteCount(request.bytes.count)))
             askToRetry(
-                after: current.isForUnposted ? min(pause, .unreachablePause) : pause,
+                after: request.resource.isUnposted ? min(pause, .unreachablePause) : pause,
                 "Only this node can send this file now, and it has no allowance left for it.")
         }
     }

@@ -11,20 +11,19 @@ extension Connection {
             let named = namedFile, !PathFile.isBound(named.name), let file = services.routing.file(named.file),
             file.publisher == services.own,
             !file.id.isPrivate,
-            budgetRenewal(of: file, name: Array(named.name.utf8), account: named.account) == nil,
             !head.has("if-none-match"), !head.has("if-modified-since")
         else { return false }
+        let link = RequestedLink(file.id, name: Array(named.name.utf8), from: .stableName(named))
+        let resource = Resource(file, at: link, head, shared)
+        guard resource.budgetRenewal(shared) == nil else { return false }
         noteProxy()
         guard !refuseIfBlocked(by: file.publisher) else { return true }
-        let request = FileRequest(
-            file: file, range: head.rangeRequest(for: file.id, length: file.length.bytes), client: client,
-            link: RequestedLink(file.id, name: Array(named.name.utf8)), isResolved: hasWaited)
+        let request = FileRequest(head, for: resource, from: client, isResolved: hasWaited)
+        guard request.range != .unsatisfiable, head.precondition(for: resource.tag, modified: resource.modified) == .met
+        else { return false }
         let (action, _, notes) = route(request, limit(on: request), isOnlyForRedirect: true)
         switch action {
-        case .redirect(let node):
-            redirect(
-                request, to: node, after: [], by: named.account, since: named.since(ifPostedAt: file.postedAt),
-                notes)
+        case .redirect(let node, let url): redirect(request, to: node, at: url, after: [], notes)
         case .wait:
             ask { [backend = services.backend] in
                 await backend.resolve(file.id)

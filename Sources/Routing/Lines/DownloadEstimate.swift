@@ -63,6 +63,7 @@ struct DownloadEstimate {
     /// What a client loses that has to connect to this node again after a redirect.
     func reconnecting(roundTrip: Double) -> Double { max(roundTrip, Self.usualRoundTrip) * Self.redirectRounds }
 
+    @inline(__always)
     func time(at holder: borrowing NodeEntry, beside load: LineModel.Load, roundTrip: Double, isHere: Bool)
         -> Time
     {

@@ -1,0 +1,159 @@
+import Primitives
+
+// Which holders can serve a client, and which of them are preferred.
+extension Router {
+    func select(_ query: RoutingQuery, of file: RoutingFile, at now: Instant, drawing generator: inout SeededGenerator)
+        -> HolderSelection
+    {
+        let needsStandardPort =
+            query.port == .standard || query.port == .ofOwnURL && hasStandardPort
+        var selection = HolderSelection(
+            query, for: file, from: query.client.flatMap { coordinateEstimator.estimatedCoordinate(of: $0) },
+            own: own, needsStandardPort: needsStandardPort, among: nodes.entries, at: now)
+        considerOwn(of: file, for: query, at: now, in: &selection)
+        for holder in file.holders where holder.id != own {
+            consider(holder, of: file, for: query, at: now, in: &selection)
+        }
+        for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
+        let canServeHere = selection.hasCandidate(own)
+        if !canServeHere { preferSender(of: file, for: query, in: &selection) }
+        let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
+        selection.compareEstimates()
+        let callsWitness = query.comesBackFrom.map(selection.isSuspected) == true && canServeHere
+        if callsWitness { selection.prefer { $0.id == own } }
+        if file.publisher == own, withheld.kept > .zero, canServeHere {
+            // A holder that is nearly exhausted may refuse the reader, and older nodes do not send readers back.
+            // Nodes that report their lines do, so they need only a margin for packet headers.
+            selection.prefer { [size = selection.size, own, isDrained = now < drainedUntil] in
+                if $0.id == own { return true }
+                let sendsBack = $0.line.reportedAt > .zero
+                let least = min($0.share / 20, .megabytes(sendsBack ? 16 : 32))
+                return $0.remaining >= max(size + (sendsBack ? size / 16 : size), least) && (sendsBack || !isDrained)
+            }
+        }
+        if !query.avoided.isEmpty { selection.prefer { !query.avoided.contains($0.id.short) } }
+        if query.hasWaited { selection.prefer { $0.isTrusted(at: now) } }
+        selection.avoidUnlikelyHolders()
+        if let node = query.staysAt { selection.prefer { $0.id.short == node } }
+        if !isLastResort {
+            let ownRemaining = query.ownRemaining - withheld(from: file)
+            selection.preferSureHolders(ownRemaining: ownRemaining)
+            selection.spareLowHolders(ownRemaining: ownRemaining)
+        }
+        (selection.canServeHere, selection.isLastResort, selection.callsWitness) = (
+            canServeHere, isLastResort, callsWitness
+        )
+        selection.choose(drawing: &generator)
+        return selection
+    }
+
+    /// The client has one redirect left, and the status of a third holder may be as stale as this node's was. A publisher that can
+    /// serve its reader must not lose it that way.
+    private func preferSender(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection) {
+        guard let sender = query.sender, sender.canServe, query.hasHadItsPart || sender.node == file.publisher.short,
+            let holder = file.holders.first(where: { $0.id.short == sender.node && $0.id != own }),
+            let position = nodes.position(of: holder.id), case let entry = nodes.entries[position],
+            reason(against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
+                == nil
+        else { return }
+        if !selection.hasCandidate(holder.id) {
+            selection.forgetExclusion(of: holder.id)
+            selection.admit(at: position, remaining: entry.node.remaining)
+        }
+        selection.prefer { $0.id == holder.id }
+    }
+
+    /// Admits the holders that may have more for this file than they lend to everybody. Returns whether there are any.
+    private func considerLastResorts(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection)
+        -> Bool
+    {
+        for holder in file.holders where holder.id != own {
+            guard let position = nodes.position(of: holder.id), case let entry = nodes.entries[position],
+                mayHaveMore(entry.node, for: file, query)
+            else { continue }
+            switch reason(
+                against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
+            {
+            case nil:
+                selection.forgetExclusion(of: holder.id)
+                selection.admit(at: position, remaining: entry.node.remaining)
+            case .unproven?:
+                selection.forgetExclusion(of: holder.id)
+                selection.exclude(holder.id, .unproven)
+            case .some: break
+            }
+        }
+        selection.prefer { $0.id == file.publisher }
+        return !selection.isEmpty
+    }
+
+    private func considerOwn(
+        of file: RoutingFile, for query: RoutingQuery, at now: Instant, in selection: inout HolderSelection
+    ) {
+        guard file.own != .none else { return }
+        if let reason = reasonAgainstOwn(of: file, for: query, size: selection.size) {
+            selection.exclude(own, reason)
+        } else if let position = nodes.position(of: own) {
+            selection.admit(at: position, remaining: nodes.entries.span[position].remaining(at: now))
+        } else {
+            selection.exclude(own, .notMember)
+        }
+    }
+
+    private func reasonAgainstOwn(of file: RoutingFile, for query: RoutingQuery, size: ByteCount) -> Exclusion.Reason? {
+        if !file.isPermitted(own) || query.isCrawler && file.publisher != own { return .notPermitted }
+        if !file.own.covers(Self.range(of: query, in: file)) { return .incomplete }
+        let remaining = max(.zero, query.ownRemaining - withheld(from: file))
+        if remaining < size { return .cannotAfford(remaining: remaining) }
+        return nil
+    }
+
+    private func consider(
+        _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery, at now: Instant,
+        in selection: inout HolderSelection
+    ) {
+        guard let position = nodes.position(of: holder.id) else { return selection.exclude(holder.id, .notMember) }
+        let remaining = nodes.entries.span[position].remaining(at: now)
+        if let reason = reason(
+            against: nodes.entries.span[position], holder, of: file, for: query, size: selection.size,
+            remaining: remaining)
+        {
+            selection.exclude(holder.id, reason)
+        } else {
+            selection.admit(at: position, remaining: remaining)
+        }
+    }
+
+    @inline(__always)
+    private func reason(
+        against entry: borrowing NodeEntry, _ holder: RoutingHolder, of file: RoutingFile, for query: RoutingQuery,
+        size: ByteCount,
+        remaining: ByteCount
+    ) -> Exclusion.Reason? {
+        if !entry.node.isAlive { return entry.node.isSuspected ? .suspected : .dead }
+        if !file.isPermitted(holder.id) || query.isCrawler && file.publisher != holder.id { return .notPermitted }
+        if query.tried.contains(holder.id.short) || query.sender == .init(holder.id.short, canServe: false) {
+            return .alreadyTried
+        }
+        if !holder.isComplete { return .incomplete }
+        if remaining < size { return .cannotAfford(remaining: remaining) }
+        if query.isSecure, !entry.entrances.hasHTTPS { return .withoutHTTPS }
+        if query.tried.count >= Self.mostRedirects { return .redirectedEnough }
+        // The following reasons can be temporary, so a client may wait for the node. They are checked last: if another
+        // reason excludes the node, waiting would not help.
+        if !entry.node.isProven { return entry.node.isUnreached ? .unreached : .unproven }
+        if entry.node.isPassedOver { return .passedOver }
+        if entry.node.isSilent { return .silent }
+        return nil
+    }
+
+    private static func range(of query: RoutingQuery, in file: RoutingFile) -> Range<Int64> {
+        let whole = 0..<max(0, file.length.bytes)
+        return query.bytes.map { $0.clamped(to: whole) } ?? whole
+    }
+
+    static func size(of query: RoutingQuery, in file: RoutingFile) -> ByteCount {
+        let range = range(of: query, in: file)
+        return ByteCount(range.upperBound - range.lowerBound)
+    }
+}
