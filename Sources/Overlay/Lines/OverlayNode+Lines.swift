@@ -13,6 +13,8 @@ public enum LineEvent: Equatable, Sendable {
     case demand(LineDemand)
     /// The result of the action `.sample`.
     case sampled(SampleTiming)
+    /// A member's name has not led to it over one address family. It is made to check its links.
+    case familySilent(at: NodeID)
 }
 
 /// Connects `Lines` with the members, the catalogue and the router.
@@ -56,6 +58,9 @@ extension OverlayNode {
             }
             askForSampleIfNeeded(isPassedOver: demand.holders.contains(where: \.isChosen), at: now)
             for file in demand.crowded { reportCrowd(for: file, at: now) }
+        case .familySilent(let member):
+            guard membership[member]?.isPresent == true else { return }
+            lines.send(.readersWanted(areFailing: lines.known(member).standing == .failing), to: member, at: now)
         case .sampled(let timing):
             let roundTrip = lines.sampledMember.flatMap { membership[$0] }.flatMap { self.roundTrip(to: $0) }
             lines.endSample(timing, roundTrip: roundTrip, at: now)

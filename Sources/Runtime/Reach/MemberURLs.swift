@@ -28,11 +28,12 @@ final class MemberURLs: Sendable {
 
     private let client: PeerClient
     private let routing: Edge.RoutingTable
+    private let inbox: Inbox
     private let isPrivate: Bool
     private let checks = Mutex<[NodeID: [Way: Check]]>([:])
 
-    init(client: PeerClient, routing: Edge.RoutingTable, isPrivate: Bool) {
-        (self.client, self.routing, self.isPrivate) = (client, routing, isPrivate)
+    init(client: PeerClient, routing: Edge.RoutingTable, inbox: Inbox, isPrivate: Bool) {
+        (self.client, self.routing, self.inbox, self.isPrivate) = (client, routing, inbox, isPrivate)
     }
 
     /// Checks all again, because readers are missing there.
@@ -72,6 +73,10 @@ final class MemberURLs: Sendable {
         func works(_ url: String) -> Bool { results[Way(url: url)]?.isAnswered == true }
         let silent = families.filter { results[$0]?.isAnswered == false }
         routing.apply(.silentFamily(card.nodeID, silent.count != 1 ? [] : silent[0].isIPv6 == true ? .v6 : .v4))
+        // From now on, no readers will go missing there, so the member would never find out.
+        if silent.count == 1, trials.isEmpty, results[silent[0]]?.at == now {
+            inbox.post(.line(.familySilent(at: card.nodeID)))
+        }
         routing.apply(.furtherURLs(card.nodeID, further.filter(works)))
         routing.apply(.secureURL(card.nodeID, secure.flatMap { works($0) ? $0 : nil }))
         checks.withLock { checks in

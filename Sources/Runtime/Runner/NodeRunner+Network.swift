@@ -77,7 +77,7 @@ extension NodeRunner {
         }
         let support = SupportDesk(of: self)
         let checker = LinkChecker(
-            MemberURLs(client: client, routing: routing, isPrivate: settings.isPrivate), client: client,
+            MemberURLs(client: client, routing: routing, inbox: inbox, isPrivate: settings.isPrivate), client: client,
             verifier: statementVerifier)
         let readers = try ReaderLimits(of: identity, in: database, settings)
         let server = try await server(

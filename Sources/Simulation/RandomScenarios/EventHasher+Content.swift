@@ -235,7 +235,7 @@ extension WireWriter {
         case .measured(let freeDisk): tag(8) { $0.write(freeDisk) }
         case .line(.read(let reading)): tag(62) { $0.write(reading.rate) }
         case .line(.demand(let demand)): tag(63, UInt64(demand.holders.count))
-        case .line(.bound), .line(.sampled): tag(64)
+        case .line(.bound), .line(.sampled), .line(.familySilent): tag(64)
         case .redirected(let redirects):
             tag(9)
             for redirected in redirects {
