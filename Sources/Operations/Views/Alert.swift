@@ -103,6 +103,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case exposedPassword
         /// A supporter has files of this node that are missing here.
         case onlyAtSupporter
+        /// A supporter has not answered for a minute.
+        case supporterSilent
         /// Some readers cannot use this node's links.
         case links
         /// Readers are refused although members without a certificate have allowance left.
@@ -170,6 +172,7 @@ extension Alert.Kind {
         case .background: "Work in the background no longer fails."
         case .endedSinceBackup: "No file of the backup has been deleted lately."
         case .exposedPassword: "The publisher knows that an old host's password was public."
+        case .supporterSilent: "All supporters answer."
         case .onlyAtSupporter: "No supporter has a file that is missing here."
         case .outdated: "This node's records are the newest."
         case .indexes: "This node's records and names can be copied again."

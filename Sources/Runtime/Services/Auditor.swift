@@ -45,6 +45,11 @@ struct Auditor: Sendable {
         return await client.audit(proof, of: posting, at: url, via: via)
     }
 
+    func audit(wholeOf posting: Posting, at url: String) async -> AuditOutcome {
+        let via = currentNetwork.via.token(for: posting.file, tried: [own.short], at: SystemClock.wallTime)
+        return await client.audit(wholeOf: posting, at: url, via: via)
+    }
+
     private func proof(ofBlock block: Int, of manifest: Manifest) throws -> BlockProof? {
         guard let file = buckets.cachedFile(manifest.file) else {
             return try folder.proof(ofBlock: block, of: manifest)

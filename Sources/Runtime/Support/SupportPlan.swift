@@ -15,6 +15,8 @@ struct SupportPlan: Equatable {
         var isHeld = false
         /// The supporters that have it already.
         var supporters = 0
+        /// Whether it is new, and so large that its first readers could leave no allowance for a copy.
+        var isUrgent = false
 
         fileprivate var pays: Bool { read / Int64(2 * (supporters + 1)) >= length }
         fileprivate var downloads: Double { Double(read.bytes) / Double(length.bytes) }
@@ -27,6 +29,8 @@ struct SupportPlan: Equatable {
         /// What the publisher can still spend on copies, and how much of that on copies that do not pay yet.
         var forCopies: ByteCount
         var forUnread: ByteCount
+        /// The same for the first copy of an urgent file.
+        var forUrgent = ByteCount.zero
     }
 
     private(set) var take: [FileID] = []
@@ -44,6 +48,7 @@ struct SupportPlan: Equatable {
         for file in wanted where take.count < SupportOrder.offerLimit {
             guard file.length <= means.lendable / 2, file.length <= means.forCopies,
                 file.pays || file.length <= means.forUnread
+                    || file.isUrgent && file.supporters == 0 && file.length <= means.forUrgent
             else { continue }
             var (room, rest) = (means.room, held)
             func fits() -> Bool { file.length <= room && rest.count + take.count < SupportOrder.fileLimit }
@@ -57,6 +62,7 @@ struct SupportPlan: Equatable {
             (held, means.room) = (rest, room - file.length)
             means.forCopies -= file.length
             means.forUnread -= file.length
+            means.forUrgent -= file.length
         }
     }
 }

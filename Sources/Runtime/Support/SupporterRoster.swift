@@ -1,5 +1,6 @@
 import Library
 import Operations
+import Overlay
 import Primitives
 import Storage
 import Synchronization
@@ -46,6 +47,9 @@ final class SupporterRoster: Sendable {
         var isWanted = false
         /// Whether readers wait for its answer.
         var isAwaited = false
+        var isMissing = false
+        /// A result that the link has not seen yet.
+        var wholeAudit: AuditOutcome?
         fileprivate var greetings = TokenBucket()
     }
 
@@ -169,7 +173,19 @@ final class SupporterRoster: Sendable {
             + "\(files.count == 1 ? "it" : "them") again, starting with \(links)"
     }
 
-    func holderCount(of file: FileID) -> Int { contacts.withLock { $0.values.count { $0.held.contains(file) } } }
+    /// Nil unless a supporter has been silent for a while.
+    var missingSentence: String? {
+        let names = all.filter { contact(with: $0.node.id)?.isMissing == true }.map(\.node.shown)
+        guard !names.isEmpty else { return nil }
+        return
+            "This node cannot reach its \(names.count == 1 ? "supporter" : "supporters") \(HumanReadable.names(names)), and sends no readers there. "
+            + "Ask the operator to check the node and its firewall, or end the help with `\(program) supporters --remove`."
+    }
+
+    /// The supporters that have the file, or are fetching it.
+    func holderCount(of file: FileID) -> Int {
+        contacts.withLock { $0.values.count { $0.held.contains(file) || $0.offered[file] != nil } }
+    }
 
     /// Whether a supporter that says where it is gets an order for that. It cannot make this node spend much in this way.
     func admitGreeting(of node: NodeID, at now: Instant) -> Bool {

@@ -1,4 +1,5 @@
 public import Catalogue
+internal import Crypto
 public import Membership
 public import Overlay
 internal import Primitives
@@ -29,7 +30,25 @@ extension PeerClient {
         await self.audit(audit.proof, of: audit.posting, at: card.url, via: via)
     }
 
-    /// The same for a holder that is no member.
+    /// Downloads a whole file as a browser would, unless that takes more than a fiftieth of this node's remaining allowance.
+    public func audit(wholeOf posting: Posting, at url: String, via: String) async -> AuditOutcome {
+        guard allowance.cost(ofFetching: posting.length.bytes) <= allowance.remaining.bytes / 50 else {
+            return .inconclusive
+        }
+        let hash = Mutex(SHA256())
+        let (result, _) = await download(
+            PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via,
+            RangeExpectation(bytes: 0..<posting.length.bytes, length: posting.length, isRange: false), at: url,
+            fields: Self.browserFields
+        ) { bytes in
+            hash.withLock { $0.update(bufferPointer: bytes) }
+            return true
+        }
+        guard case .success = result else { return .inconclusive }
+        return hash.withLock { Array($0.finalize()) } == posting.sha256.array ? .passed : .wrongBytes
+    }
+
+    /// Audits a holder that is no member for one block.
     public func audit(_ proof: BlockProof, of posting: Posting, at url: String, via: String) async -> AuditOutcome {
         guard proof.belongs(to: posting.file, posting.geometry) else { return .inconclusive }
         let block = posting.geometry.bytes(ofBlock: proof.block)

@@ -95,7 +95,7 @@ extension PeerClient {
         var request = HTTPClientRequest("GET", url + path, fields: fields)
         if let limit { request.timeLimit = limit }
         request.metering = metering
-        request.range = expectation.bytes
+        if expectation.isRange { request.range = expectation.bytes }
         request.slowest = slowest
         request.authority = authority
         request.refusesPrivate = refusesPrivate
@@ -125,6 +125,8 @@ extension PeerClient {
 struct RangeExpectation: Sendable {
     let bytes: Range<Int64>
     let length: ByteCount
+    /// Whether the request names the range. If not, that has to be the whole file.
+    var isRange = true
 
     func isMet(by head: AnswerHead) -> Bool {
         guard head.fields.value(of: "content-length") == String(bytes.count) else { return false }

@@ -1,14 +1,15 @@
 internal import Allowance
 public import Catalogue
 internal import Membership
+internal import Overlay
 public import Primitives
 
 /// What a publisher tells a supporter. The signature of the request covers it. See Sources/Decisions/0065-Supporters.md.
 public struct SupportOrder: WireCodable, Hashable, Sendable {
     /// The most files that a supporter holds for one publisher.
-    public static let fileLimit = 2_000
+    public static let fileLimit = OutsideHolder.fileLimit
     /// The most files in `take`.
-    public static let offerLimit = 32
+    public static let offerLimit = OutsideHolder.offerLimit
     fileprivate static let version: UInt8 = 1
 
     /// The report repeats it.

@@ -230,7 +230,7 @@ def rescuing(scene: Scene) -> None:
     scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
 
 
-def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool]) -> str:
+def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool], spares_ranges: bool = False) -> str:
     """Adds a supporter whose web server can change the bytes. Returns that server's host and port."""
     [ben], port = scene.network("ben"), free_ports(1)[0]
 
@@ -245,7 +245,8 @@ def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool]) -> s
             for name, value in response.getheaders():
                 self.send_header(name, value)
             self.end_headers()
-            self.wfile.write(answer[::-1] if self.command == "GET" and is_lying() else answer)
+            is_spared = self.command != "GET" or (spares_ranges and "Range" in self.headers)
+            self.wfile.write(answer[::-1] if not is_spared and is_lying() else answer)
 
         do_GET = do_POST = forward
 
@@ -292,6 +293,15 @@ def lying_later(scene: Scene) -> None:
     scene.expect("readers once it is excluded", read(link, content, 30), ({"right"}, {urlsplit(anna.url).netloc}))
 
 
+def lying_in_whole_files(scene: Scene) -> None:
+    """A supporter answers rightly whenever it is asked for a range."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    add_forger(scene, anna, lambda: True, spares_ranges=True)
+    read_until_excluded(anna, link, content)
+    scene.expect("readers once it is excluded", read(link, content, 30), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
 def trespassing(scene: Scene) -> None:
     """A supporter signs the requests of members."""
     anna, ben = scene.network("anna", "ben")
@@ -311,4 +321,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, failing, changing, restoring, forgetting, rescuing, lying, lying_later, trespassing))
+SCENES = separate(setup, named(helping, failing, changing, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))

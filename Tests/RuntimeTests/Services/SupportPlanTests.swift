@@ -20,7 +20,7 @@ import Testing
     ) -> [[UInt64]] {
         let means = SupportPlan.Means(
             room: .megabytes(room), lendable: .megabytes(lendable), forCopies: .megabytes(forCopies),
-            forUnread: .megabytes(forUnread))
+            forUnread: .megabytes(forUnread), forUrgent: .megabytes(15))
         let plan = SupportPlan(for: files, with: means)
         return [plan.take, plan.drop].map { $0.map(\.bytes.words.0) }
     }
@@ -38,6 +38,12 @@ import Testing
         let files = [file(1, downloads: 1), file(2, downloads: 3, supporters: 1), file(3, downloads: 4, supporters: 1)]
         #expect(plan(files, forUnread: 0) == [[3], []])
         #expect(plan(files, lendable: 19) == [[], []])
+    }
+
+    @Test func `a large new file gets its first copy before its readers, within a budget of its own`() {
+        var files = [file(1), file(2), file(3, supporters: 1), file(4)]
+        for index in 0..<3 { files[index].isUrgent = true }
+        #expect(plan(files, forUnread: 0) == [[2], []])
     }
 
     @Test func `a full disk gives up a file only for one that is read much more`() {

@@ -1,0 +1,94 @@
+public import Catalogue
+public import Primitives
+
+/// The files that an `OutsideHolder` has, is offered, and has to give up.
+public struct OutsideCopies: Sendable {
+    private static let reviewPause = Duration.seconds(2)
+    private static let planPause = Duration.seconds(30)
+    /// With more postings than this, a further one does not cause a plan at once.
+    private static let fewPostings = 10_000
+
+    public private(set) var held: Set<FileID> = []
+    /// Those that it may fetch now.
+    public private(set) var offered: [Posting] = []
+    /// Those of `held` that get readers only after an audit, the latest last.
+    private(set) var new: [FileID] = []
+    /// Of the files that it may hold.
+    private(set) var lengths: [FileID: ByteCount] = [:]
+    /// What it has yet to be told.
+    private(set) var order: (take: [Posting], drop: [FileID]) = ([], [])
+    /// The sequence numbers of the postings that it has.
+    private var told: [FileID: UInt64] = [:]
+    private var resting: [FileID: (until: Instant, backoff: Backoff)] = [:]
+    private var (reviewDue, planDue, planBegan) = (Instant.zero, Instant.zero, Instant.zero)
+    private var needsPlan = false
+    private var postedCount = 0
+
+    var hasOrder: Bool { !order.take.isEmpty || !order.drop.isEmpty }
+    var audited: Set<FileID> { new.isEmpty ? held : held.subtracting(new) }
+    var largest: (ByteCount, FileID)? { held.compactMap { file in lengths[file].map { ($0, file) } }.max(by: <) }
+
+    mutating func next(after report: OutsideHolder.Report, at now: Instant) -> OutsideHolder.Step? {
+        if exchange(&needsPlan, with: false) {
+            (planBegan, resting) = (now, resting.filter { now < $0.value.until + $0.value.backoff.pause })
+            return .plan(holding: held, resting: Set(resting.filter { now < $0.value.until }.keys), report)
+        }
+        guard reviewDue <= now, !hasOrder else { return nil }
+        reviewDue = now + Self.reviewPause
+        return .review(all, copies: told.filter { held.contains($0.key) })
+    }
+
+    mutating func review(_ permitted: [Posting], stranded: Set<FileID>, postedCount count: Int, at now: Instant) {
+        reviewDue = now + Self.reviewPause
+        lengths = Dictionary(permitted.map { ($0.file, $0.length) }) { $1 }
+        drop(Array(all.filter { lengths[$0] == nil && !stranded.contains($0) }.prefix(OutsideHolder.fileLimit)))
+        order.take = Array(
+            permitted.filter { held.contains($0.file) && told[$0.file] != $0.sequence }.prefix(OutsideHolder.offerLimit)
+        )
+        needsPlan =
+            offered.isEmpty && !hasOrder && (planDue <= now || count != postedCount && postedCount < Self.fewPostings)
+        if needsPlan { postedCount = count }
+    }
+
+    mutating func follow(take: [Posting], drop: [FileID], at now: Instant) {
+        // Plans take at most a hundredth of the time.
+        planDue = now + max(Self.planPause, (now - planBegan) * 100)
+        self.drop(drop)
+        (order.take, offered) = (take, offered + take)
+        for posting in take { lengths[posting.file] = posting.length }
+    }
+
+    /// A holder that has missed an order lists all its files in its next report, so nothing has to be sent again.
+    mutating func endOrder(with report: OutsideHolder.Report?, after last: OutsideHolder.Report?, at now: Instant) {
+        let taken = exchange(&order, with: ([], [])).take
+        guard let report else { return }
+        let before = held
+        for posting in taken { told[posting.file] = posting.sequence }
+        if told.count > 2 * OutsideHolder.fileLimit { told = told.filter { before.contains($0.key) } }
+        told.merge(report.sequences) { known, _ in known }
+        held = (report.isContinued ? held : []).union(report.files)
+        if held.count > OutsideHolder.fileLimit { held = Set(report.files) }
+        new = report.files.filter { !before.contains($0) }
+        let hasFinished = !offered.isEmpty && !report.isFetching
+        if last.map({ report.lendable / 2 > $0.lendable }) ?? true || hasFinished || !before.isSubset(of: held) {
+            planDue = now
+        }
+        offered.removeAll { held.contains($0.file) }
+        guard hasFinished else { return }
+        for file in exchange(&offered, with: []).map(\.file) {
+            var backoff = resting[file]?.backoff ?? Backoff(from: .seconds(60))
+            let pause = backoff.next(upTo: .seconds(86_400))
+            resting[file] = (now + pause, backoff)
+        }
+    }
+
+    mutating func releaseNew() { new = [] }
+
+    private var all: [FileID] { held.union(offered.map(\.file)).sorted() }
+
+    private mutating func drop(_ files: [FileID]) {
+        order.drop = files
+        held.subtract(files)
+        offered.removeAll { files.contains($0.file) }
+    }
+}
