@@ -183,11 +183,7 @@ enum AddressAttacks {
         let request = PeerRequest.catalogue(.announce([mallory.identity.sign(holder).value], [posting]))
         for target in stage.targets { _ = try await target.status(for: mallory.signed(request, for: target)) }
         let took = try await eventually("every node sends readers to the member", within: .seconds(180)) {
-            if try await CatalogueAttacks.answers(file, stage) == [302] { return true }
-            // A real node would send pulses, and so refute that it is dead.
-            await mallory.introduce(to: stage.targets, mallory.statementVerifier.card(of: mallory.identity.nodeID))
-            try await Task.sleep(for: .seconds(1))
-            return false
+            try await CatalogueAttacks.leadsToMallory(file, stage)
         }
         return "believed again after \(took.components.seconds) s"
     }

@@ -80,6 +80,15 @@ enum CatalogueAttacks {
         return Set(try await stage.readers.ask(questions).map(\.status))
     }
 
+    /// If not, Mallory shows that it is alive. A real node would send pulses, and so refute a suspicion.
+    static func leadsToMallory(_ file: FileID, _ stage: Stage) async throws -> Bool {
+        if try await answers(file, stage) == [302] { return true }
+        let mallory = stage.mallory
+        await mallory.introduce(to: stage.targets, mallory.statementVerifier.card(of: mallory.identity.nodeID))
+        try await Task.sleep(for: .seconds(1))
+        return false
+    }
+
     static let replays = Attack(
         name: "old posting replayed after its withdrawal, and the withdrawal after a newer posting"
     ) { stage in
@@ -92,7 +101,7 @@ enum CatalogueAttacks {
         ).value
         let old = try posting()
         _ = try await announce([holder], [old], from: stage)
-        try await eventually("it is offered", within: .seconds(10)) { try await answers(file, stage) == [302] }
+        try await eventually("it is offered", within: .seconds(10)) { try await leadsToMallory(file, stage) }
         let tombstone = stage.mallory.identity.sign(Withdrawal(of: old, at: Mallory.now)).value
         _ = try await announce([], [], [tombstone], from: stage)
         try await eventually("it is withdrawn", within: .seconds(10)) { try await answers(file, stage) == [410] }
@@ -101,7 +110,7 @@ enum CatalogueAttacks {
         let afterReplay = try await answers(file, stage)
         #expect(afterReplay == [410])
         _ = try await announce([holder], [try posting()], from: stage)
-        try await eventually("it is offered again", within: .seconds(10)) { try await answers(file, stage) == [302] }
+        try await eventually("it is offered again", within: .seconds(10)) { try await leadsToMallory(file, stage) }
         _ = try await announce([], [], [tombstone], from: stage)
         try await Task.sleep(for: .milliseconds(500))
         let afterTombstone = try await answers(file, stage)
