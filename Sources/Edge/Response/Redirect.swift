@@ -15,6 +15,8 @@ struct Redirect {
     let isForPart: Bool
     /// The path that the reader has asked for, here or before a redirect. See `Connection.followNeighbour`.
     let path: [UInt8]?
+    /// A request may have waited long for a bucket since its resource was found, and a token holds only for a minute.
+    let time: WallTime
 
     /// What the holder is told of this one reader.
     struct Notes {
@@ -34,7 +36,7 @@ struct Redirect {
         // The other node sends the file under the name in the link.
         buffer.writePath(of: link, name: link.name.isEmpty ? Array(file.name.utf8) : link.name)
         buffer.writeStaticString("?via=")
-        buffer.writeString(tokens.token(for: file.id, tried: tried, then: holder, at: resource.foundAt))
+        buffer.writeString(tokens.token(for: file.id, tried: tried, then: holder, at: time))
         if let account = resource.account { buffer.write(url: "&by=\(account)".utf8) }
         if isForPart { buffer.writeStaticString("&part") }
         if let since = resource.since { buffer.write(url: "&since=\(since)".utf8) }
@@ -94,7 +96,7 @@ struct RedirectTexts {
         let resource = redirect.resource
         let (key, second) = (
             SeededGenerator.mix(resource.link.file.bytes.words.0 ^ redirect.holder.word),
-            resource.foundAt.milliseconds / 1000
+            redirect.time.milliseconds / 1000
         )
         let isUsual = redirect.tried.isEmpty && !redirect.isForPart && redirect.path == nil && resource.version == nil
         if isUsual, let text = texts[key], text.fits(redirect, in: second) {
@@ -105,7 +107,7 @@ struct RedirectTexts {
             }
         }
         let start = buffer.writerIndex
-        redirect.writeBeginning(into: &buffer, tokens(), date: date.text(at: resource.foundAt))
+        redirect.writeBeginning(into: &buffer, tokens(), date: date.text(at: redirect.time))
         let gap = buffer.writerIndex
         notes.write(into: &buffer)
         let rest = buffer.writerIndex

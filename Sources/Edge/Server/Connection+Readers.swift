@@ -160,7 +160,7 @@ extension Connection {
         respond(
             Redirect(
                 resource: resource, holder: node.short, url: url, tried: tried,
-                isForPart: head.queryValue("part") != nil, path: path), notes)
+                isForPart: head.queryValue("part") != nil, path: path, time: services.wallTime()), notes)
     }
 
     /// Asks the nodes that may know the file's holders (its trackers), then answers.
