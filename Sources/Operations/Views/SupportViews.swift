@@ -38,6 +38,11 @@ public struct SupportView: Codable, Equatable, Sendable {
 
 /// What a supporter serves, and whether the pages may name it.
 public struct SupportTerms: Codable, Equatable, Sendable {
+    /// For whoever accepts or invites a supporter.
+    public static let risk =
+        "A supporter sees its readers’ addresses, and could send some of them wrong bytes until an audit notices; "
+        + "checksums and signatures never come from it."
+
     /// Nil for all public files of the node.
     public var account: String?
     public var isNamed: Bool

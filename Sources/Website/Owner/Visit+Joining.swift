@@ -10,7 +10,7 @@ extension Visit {
             let accept = action(
                 "Accept", "accept", on: "\(request.id)",
                 asking: request.support != nil
-                    ? nil
+                    ? "Let “\(request.name)” help? \(SupportTerms.risk)"
                     : "Let “\(request.name)” join? As a member, it holds copies, also of private files, and can invite others."
             )
             let message: Markup? = request.message.isEmpty ? nil : #"<p dir="auto">\#(request.message)</p>"#

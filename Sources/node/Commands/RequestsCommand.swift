@@ -42,14 +42,18 @@ struct RequestsCommand: AsyncParsableCommand {
     func run() async throws {
         let change = ApplicationsChange(isOn: on ? true : off ? false : nil, accept: accept, decline: decline)
         let (daemon, option) = try (commonOptions.data.daemon(), commonOptions.data.option())
+        let before: ApplicationsView? = accept == nil ? nil : try await daemon.ask(AdminAPI.Path.requests)
         let view: ApplicationsView =
             change == ApplicationsChange()
             ? try await daemon.ask(AdminAPI.Path.requests) : try await daemon.tell(AdminAPI.Path.requests, change)
         try commonOptions.show(view) { view in
             for line in view.requests.flatMap(Self.lines) { Terminal.print(line) }
-            guard accept == nil || view.requests.contains(where: { $0.state == .accepted }) else {
+            // An accepted supporter leaves the list at once, while accepted members stay until they have joined.
+            let listed = Set(view.requests.map(\.id))
+            if before?.requests.contains(where: { $0.support != nil && !listed.contains($0.id) }) == true {
                 return Terminal.print(
-                    "The supporter is accepted; `\(program) supporters\(option)` shows what it holds.")
+                    "The supporter is accepted; `\(program) supporters\(option)` shows what it holds.\n\(SupportTerms.risk)"
+                )
             }
             Terminal.print(
                 view.isOn

@@ -23,6 +23,7 @@ from tests.recovery import erase, start
 
 # A node takes a reader who asks again for one who has not reached the holder.
 READERS = itertools.count()
+RISK = "wrong bytes until an audit notices"
 BROWSER = {"Accept": "text/html"}
 
 
@@ -71,6 +72,7 @@ def helping(scene: Scene) -> None:
     until(TIMEOUT, lambda: "as a supporter" in anna.succeed("status"), "`status` shows the offer")
     [request] = anna.ask("requests")["requests"]
     scene.expect("it asks to be a member instead", "ask for an invite" in ben.command("join", "--ask", anna.url).stderr, True)
+    scene.expect("the page names the risk", RISK in owner.page("/-/network").text, True)
     owner.submit("/-/network", action="accept", what=request["id"])
     until(TIMEOUT, lambda: serves(ben, link, content), "the supporter serves the file")
     later, later_content = scene.post(anna, "second.mp3", "--as", "show/second.mp3", seconds=60)
@@ -94,6 +96,16 @@ def helping(scene: Scene) -> None:
     anna.succeed("supporters", "--remove", "<i>ben")
     until(TIMEOUT, lambda: not held(ben) and "does not want" in ben.succeed("status"), "once removed, it deletes its copies, and says why")
     scene.expect("  readers", read(link, content), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
+def accepting(scene: Scene) -> None:
+    """The commands say what a stranger can still do."""
+    [anna] = scene.network("anna")
+    anna.succeed("supporters", "--on")
+    scene.add("ben", "--support", anna.url)
+    until(TIMEOUT, lambda: anna.ask("requests")["requests"], "the offer arrives")
+    texts = anna.succeed("requests", "--accept", "ben"), anna.command("invite", "--supporter").stderr, anna.command("invite").stderr
+    scene.expect("the risk is named on accepting, on inviting, and for a member", [RISK in text for text in texts], [True, True, False])
 
 
 def failing(scene: Scene) -> None:
@@ -321,4 +333,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, failing, changing, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
