@@ -10,6 +10,10 @@ extension HTTPRequestHead {
     /// git follows a redirect only for the first request of a clone.
     var followsRedirects: Bool { !isAgent("git/") && !isAgent("jgit/") }
 
+    /// Whether rclone asks for a path, here or before a redirect. It deletes its copy of a file if `HEAD` fails, or if an attachment
+    /// has a `filename`, which version 1.73 takes for the whole path.
+    func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }
+
     /// ffmpeg, and the players that are built on it, keep one connection for the segments of a stream until they are redirected.
     func losesConnection(forFileCalled name: [UInt8]) -> Bool {
         (isAgent("lavf/") || isAgent("libmpv"))

@@ -41,12 +41,14 @@ extension ByteBuffer {
     }
 
     /// Writes the fields that describe a file.
-    /// - Parameter parts: set if the body has several ranges.
-    mutating func writeFields(of request: FileRequest, parts: RangeParts? = nil) {
+    /// - Parameters:
+    ///   - isNamed: whether they have the file's name.
+    ///   - parts: set if the body has several ranges.
+    mutating func writeFields(of request: FileRequest, isNamed: Bool, parts: RangeParts? = nil) {
         let (file, path) = (request.file, request.resource.path)
         writeContent(
             ContentHeaders(of: request), type: parts?.mediaType,
-            disposition: path?.fields["Content-Disposition"])
+            disposition: isNamed ? path?.fields["Content-Disposition"] : "attachment")
         write(field: "Accept-Ranges: ", "bytes")
         if parts == nil, case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")

@@ -7,6 +7,8 @@ import Transport
 // Readers are served here, redirected to a better holder, or asked to retry later.
 extension Connection {
     func serveReader(_ request: FileRequest) {
+        // The file exists even if nobody can send it now, and another holder might describe it differently.
+        if head.method == .head, head.isSyncing(request.link), (try? send(request)) != nil { return }
         if let renewal = request.resource.budgetRenewal(shared) {
             let pause = max(.seconds(1), renewal - services.wallTime())
             return askToRetry(

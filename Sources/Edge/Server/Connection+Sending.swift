@@ -19,10 +19,10 @@ enum SendFailure: Error, Equatable {
 extension Connection {
     func send(_ request: FileRequest) throws(SendFailure) {
         let status = request.range == .whole ? HTTPStatus.ok : .partialContent
-        let mirrors = mirrorFields(for: request)
+        let (mirrors, isNamed) = (mirrorFields(for: request), !head.isSyncing(request.link))
         guard head.method != .head else {
             return respond(bare: status, contentLength: Int64(request.bytes.count)) {
-                $0.writeFields(of: request)
+                $0.writeFields(of: request, isNamed: isNamed)
                 $0.writeBytes(mirrors)
             }
         }
@@ -31,7 +31,7 @@ extension Connection {
         var parts = request.ranges.map {
             RangeParts($0, of: request, type: ContentHeaders(of: request).mediaType)
         }
-        bytes.writeFields(of: request, parts: parts)
+        bytes.writeFields(of: request, isNamed: isNamed, parts: parts)
         bytes.writeBytes(mirrors)
         bytes.endHead(contentLength: parts?.length ?? Int64(request.bytes.count), keepsAlive: !isLast)
         let first = parts?.next(after: &bytes)

@@ -3,6 +3,7 @@
 import getpass
 import secrets
 import threading
+import time
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -121,6 +122,51 @@ def mirrors(scene: TreeScene) -> None:
                 found = {str(path.relative_to(copy)): path.read_bytes() for path in copy.rglob("*") if path.is_file()}
                 different = sorted(path for path, _ in found.items() ^ files.items())
                 scene.figures.expect(f"differences in {name}'s copy of {target}", different, [])
+
+
+def syncing(scene: TreeScene) -> None:
+    for is_source in False, True:
+        sync_folder(scene, is_source)
+
+
+def sync_folder(scene: TreeScene, is_source: bool) -> None:
+    """The fields are checked too, since only newer versions of rclone than Debian's read them."""
+    expect, addresses = scene.figures.expect, scene.addresses["US"]
+    name = "synced-source" if is_source else "synced"
+    root, files = scene.fill(name, {"top.zip": SMALL, "1.0/small.zip": SMALL, "1.0/app.zip": LARGE, "1.0/a b/Grüße %.bin": LARGE})
+    files["1.0/a b/same.html"] = files["1.0/app.zip"]
+    (root / "1.0/a b/same.html").write_bytes(files["1.0/app.zip"])
+    link, copy = f"{scene.node.url}/{name}/", scene.folder.folder(f"copy-{name}")
+
+    def sync(when: str, copied: int) -> None:
+        log = scene.run(f"rclone sync -v --retries 1 --header 'X-Forwarded-For: {next(addresses)}' --http-url {link} :http: . 2>&1", copy)
+        found = {str(path.relative_to(copy)): path.read_bytes() for path in copy.rglob("*") if path.is_file()}
+        different = sorted(path for path, _ in found.items() ^ files.items())
+        expect(f"{name}, {when}: differences, and files copied", (different, log.count(": Copied")), ([], copied))
+
+    def publish() -> None:
+        if not is_source:
+            scene.publish(root, "synced/", "--wait --replicas 2")
+
+    if is_source:
+        scene.add(name, root)
+    publish()
+    sync("at first", len(files))
+    if is_source:
+        scene.copy(link + "1.0/app.zip")
+    sync("again", 0)
+    # A second change within one second is dated ahead, and has no date until then.
+    time.sleep(1)
+    files |= {path: write(root / path, len(files[path])) for path in ("1.0/small.zip", "1.0/a b/Grüße %.bin")}
+    publish()
+    (copy / "1.0/app.zip").unlink()
+    with scene.served_by_others(LARGE):
+        sync("with two changed files and a lost one", 3)
+    sync("again", 0)
+    readings = [scene.get(f"{link}1.0/{file}.zip", "US", **{"User-Agent": "rclone/v1.73.3"}) for file in ("small", "app")]
+    expect("  dispositions", {one.response.headers["Content-Disposition"] for one in readings}, {"attachment"})
+    head = scene.run(f"curl -sI -A rclone/v1.73.3 -H 'X-Forwarded-For: {next(addresses)}' {link}1.0/app.zip", copy)
+    expect("  HEAD: the status, and a name", (head.split()[1], "filename" in head), ("200", False))
 
 
 def hls(scene: TreeScene) -> None:
