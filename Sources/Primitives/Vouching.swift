@@ -34,15 +34,23 @@ public enum Vouching {
 
     /// Whether a file is of this kind. Of a path, only the last segment counts.
     public static func applies(toName name: String, length: ByteCount) -> Bool {
+        lengthLimit(forName: name).map { length <= $0 } ?? false
+    }
+
+    /// Up to which length a file with this name is of this kind; nil if it never is.
+    public static func lengthLimit(forName name: String) -> ByteCount? {
         let name = (name.utf8.split(separator: UInt8(ascii: "/")).last.map(Substring.init) ?? "").lowercased()
         var parts = name.utf8.split(separator: UInt8(ascii: ".")).map(Substring.init)
         let hasEnding = parts.count > 1
         if hasEnding, let last = parts.last, outerEndings.contains(last) { parts.removeLast() }
-        guard let ending = parts.last else { return false }
-        if isIndex(parts) || length <= likelyIndexLimit && isLikelyIndex(parts) { return true }
-        guard length <= smallLimit else { return false }
-        return endings.contains(ending) || !hasEnding && length < .kibibytes(64) || name.hasPrefix("rpm-gpg-key")
-            || name.utf8.split(whereSeparator: "._- ".utf8.contains).contains { checksumWords.contains(Substring($0)) }
+        guard let ending = parts.last else { return nil }
+        if isIndex(parts) { return .max }
+        if isLikelyIndex(parts) { return likelyIndexLimit }
+        let words = name.utf8.split(whereSeparator: "._- ".utf8.contains).lazy.map(Substring.init)
+        if endings.contains(ending) || name.hasPrefix("rpm-gpg-key") || words.contains(where: checksumWords.contains) {
+            return smallLimit
+        }
+        return hasEnding ? nil : .kibibytes(64)
     }
 
     private static func isIndex(_ parts: [Substring]) -> Bool {

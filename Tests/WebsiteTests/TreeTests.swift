@@ -136,6 +136,18 @@ struct TreeTests {
         }
     }
 
+    @Test func `knows that a file vouches for others while any of its names does`() async throws {
+        let (file, length) = (try await stage("key"), ByteCount.megabytes(1))
+        try await change(["a.bin": file])
+        #expect(!site.library.vouchesForOthers(file, length: length))
+        try await change(["a.bin": file, "d/key.asc": file])
+        #expect(site.library.vouchesForOthers(file, length: length))
+        #expect(!site.library.vouchesForOthers(file, length: .gigabytes(1)))
+        #expect(try await Site(after: site).library.vouchesForOthers(file, length: length))
+        try await change(["a.bin": file], keeps: .zero)
+        #expect(!site.library.vouchesForOthers(file, length: length))
+    }
+
     private func stage(_ text: String) async throws -> FileID {
         try await FileID(
             typed: paul.request("POST", "/-/trees/files?name=a", Array(text.utf8), ["Potluck-Token": paul.token]).find(

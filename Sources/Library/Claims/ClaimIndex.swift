@@ -9,6 +9,8 @@ struct ClaimIndex: Sendable {
     private(set) var detailed: [FileID: [Claim]] = [:]
     /// For the other files of accounts.
     private(set) var accounts = FileTable<String>()
+    /// For the files that have a name which may vouch for others: the largest `Vouching.lengthLimit` of their names.
+    private(set) var vouchingLimits = FileTable<ByteCount>()
     /// The file behind each ID under which one of its owners is counted.
     private(set) var filesOfOwnerIDs: [FileID: FileID] = [:]
 
@@ -20,8 +22,17 @@ struct ClaimIndex: Sendable {
         let file: FileID
         private(set) var claims: [Claim]?
         private(set) var account: String?
+        private(set) var vouchingLimit: ByteCount?
 
-        init(_ file: FileID, _ summary: ClaimSummary, in database: Database) throws {
+        init(_ file: FileID, in database: Database) throws {
+            try self.init(file, database.summaryOfClaims(on: file), in: database)
+            var names: Set<String> = []
+            try database.visitClaimedNames(of: file) { names.insert($1) }
+            vouchingLimit = names.compactMap(Vouching.lengthLimit).max()
+        }
+
+        /// Does not read the names.
+        fileprivate init(_ file: FileID, _ summary: ClaimSummary, in database: Database) throws {
             self.file = file
             if case .plain(let owner) = summary {
                 account = owner.account
@@ -35,11 +46,16 @@ struct ClaimIndex: Sendable {
         try database.visitClaimSummaries { file, summary in
             if summary != .unclaimed { update(try Entry(file, summary, in: database)) }
         }
-        for file in unreconciled { update(try Entry(file, database.summaryOfClaims(on: file), in: database)) }
+        try database.visitClaimedNames(of: nil) { file, name in
+            guard let limit = Vouching.lengthLimit(forName: name) else { return }
+            vouchingLimits[file] = max(limit, vouchingLimits[file] ?? .zero)
+        }
+        for file in unreconciled { update(try Entry(file, in: database)) }
     }
 
     mutating func update(_ entry: Entry) {
         set(entry.claims, on: entry.file)
+        if vouchingLimits[entry.file] != entry.vouchingLimit { vouchingLimits[entry.file] = entry.vouchingLimit }
         if accounts[entry.file] != entry.account { accounts[entry.file] = entry.account }
     }
 

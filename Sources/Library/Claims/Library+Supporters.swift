@@ -16,6 +16,11 @@ extension Library {
             }
     }
 
+    /// Whether `Vouching` applies to any of the names that a file has here. Its posting has only one of them.
+    public func vouchesForOthers(_ file: FileID, length: ByteCount) -> Bool {
+        store.readIndex { $0.vouchingLimits[file] }.map { length <= $0 } ?? false
+    }
+
     /// The account whose file a plain link leads to; nil if it is the node's, or not public.
     public func account(publishing file: FileID) -> String? {
         permit(for: file, of: own, linkedAs: [], by: nil, isClaimedByMember: false).payer.flatMap {

@@ -93,7 +93,7 @@ final class RecordStore: Sendable {
             return (
                 value,
                 try transaction.changedFiles.map {
-                    try ClaimIndex.Entry($0, database.summaryOfClaims(on: $0), in: database)
+                    try ClaimIndex.Entry($0, in: database)
                 }
             )
         }

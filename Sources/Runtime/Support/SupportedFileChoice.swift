@@ -95,6 +95,7 @@ struct SupportedFileChoice: Sendable {
         // A supporter is not told how much of a budget is spent.
         posting.isForSupporters && !budgets.isLimited(posting.file) && posting.expires ?? .latest > SystemClock.wallTime
             && !posting.vouchesForOthers && library.maySupport(posting.file, for: account)
+            && !library.vouchesForOthers(posting.file, length: posting.length)
     }
 }
 

@@ -107,6 +107,21 @@ extension Database {
         }
     }
 
+    /// Visits the names in the claims that are not withdrawn, some of them several times.
+    /// - Parameter file: nil for all files.
+    public func visitClaimedNames(of file: FileID?, _ body: (FileID, String) -> Void) throws(StorageError) {
+        let sql = "SELECT file, name, posted_name FROM claims WHERE NOT is_withdrawn"
+        try read { database in
+            let query = try database.cachedStatement(sql: file == nil ? sql : sql + " AND file = ?")
+            let rows = try Row.fetchCursor(query, arguments: file.map { [$0.bytes.data] })
+            while let row = try rows.next() {
+                let file = try FileID(row.bytes32(at: 0))
+                body(file, row[1])
+                if let posted = row[2] as String? { body(file, posted) }
+            }
+        }
+    }
+
     /// The files that only sources claim. The sources have their bytes, so backups and the store leave them out.
     public func filesOfSourcesAlone() throws(StorageError) -> Set<FileID> {
         let sql =

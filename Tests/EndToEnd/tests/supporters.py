@@ -162,6 +162,17 @@ def changing(scene: Scene) -> None:
     scene.expect("the publishers that it supports", len(ben.ask("supporters")["supported"]), 1)
 
 
+def renaming(scene: Scene) -> None:
+    """A file that a supporter serves gets a second name, under which it is a script."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file")
+    anna.succeed("post", "--as", "project/1.0/install.sh", str(scene.folder / "talk.mp3"))
+    until(TIMEOUT, lambda: not held(ben), "it deletes the file")
+    scene.expect("  readers", read(f"{anna.url}/project/1.0/install.sh", content), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
 def restoring(scene: Scene) -> None:
     """A posting changes, the supporter stops, and the publisher goes back to a backup."""
     [anna] = scene.network("anna")
@@ -333,4 +344,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
