@@ -22,6 +22,8 @@ struct Lending: Sendable {
     /// When a reader of each file of this node was last turned away.
     var refusals: [FileID: Instant] = [:]
 
+    /// See `WithheldAllowance.forVouching`. A checksum costs about two redirects, so this lasts about as long as the part for answers.
+    static let vouchingPercent: Int64 = 5
     static let agingInterval = Duration.seconds(600)
     /// A crash loses what was learned in this time, or a hundredth of the share if readers take that sooner.
     static let savingInterval = Duration.seconds(3600)
@@ -43,7 +45,9 @@ extension OverlayNode {
             guard let route = catalogue.route(of: file) else { return nil }
             // The allowance pays for packet headers too.
             let cost = route.posting.length + route.posting.length / 16
-            let forOtherFiles = ReaderGroup.file.leaves(of: min(ledger.limits.ceiling(.serving), ledger.limits.most))
+            let forOtherFiles =
+                ReaderGroup.file.leaves(of: min(ledger.limits.ceiling(.serving), ledger.limits.most))
+                + lending.withheld.forVouching
             return remaining - forOtherFiles < cost && candidates(of: route).isEmpty ? route.posting.name : nil
         }.sorted()
     }
@@ -64,6 +68,7 @@ extension OverlayNode {
         let division = lending.debts.divide(
             lendable, spare: spare, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
             partOfPeriodLeft: state.period.partLeft(at: wall))
+        lending.withheld.forVouching = limits.most.percent(Lending.vouchingPercent)
         lending.withheld.heldBack = division.heldBack
         lending.withheld.kept -= division.released
         lending.forOwnFiles -= division.released

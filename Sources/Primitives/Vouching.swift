@@ -2,7 +2,7 @@
 /// scripts. Whoever sends both could forge both, so these never come from outside the network.
 public enum Vouching {
     /// Only indexes are longer. A larger script is an installer with its program, and a larger `.gpg` an encrypted archive.
-    public static let smallLimit = ByteCount.mebibytes(4)
+    private static let smallLimit = ByteCount.mebibytes(4)
     /// For names that other files have too, such as databases and layers of containers.
     private static let likelyIndexLimit = ByteCount.mebibytes(64)
 

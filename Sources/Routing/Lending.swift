@@ -1,14 +1,17 @@
 public import Primitives
 
-/// The part of this node's allowance that readers of other publishers' files must leave.
+/// The part of this node's allowance that the readers of some files must leave.
 public struct WithheldAllowance: Equatable, Sendable {
     /// Kept for the files that were posted here.
     public var kept: ByteCount
     /// What a branch must leave in addition, for branches that have taken less.
     public var heldBack: [NodeID?: ByteCount]
+    /// Kept for this node's files that vouch for others, but only while it has holders outside the network.
+    public var forVouching: ByteCount
 
-    public init(kept: ByteCount = .zero, heldBack: [NodeID?: ByteCount] = [:]) {
+    public init(kept: ByteCount = .zero, heldBack: [NodeID?: ByteCount] = [:], forVouching: ByteCount = .zero) {
         self.kept = kept
+        self.forVouching = forVouching
         self.heldBack = heldBack
     }
 }

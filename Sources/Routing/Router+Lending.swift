@@ -4,13 +4,24 @@ public import Primitives
 extension Router {
     /// The bytes of this node's allowance that readers of this file must leave.
     public func withheld(from file: RoutingFile) -> ByteCount {
-        guard file.publisher != own else { return .zero }
-        return withheld.kept
+        guard file.publisher != own else { return withheld(fromOwn: file) }
+        return max(withheld.kept, forVouching)
             + (withheld.heldBack.isEmpty ? .zero : withheld.heldBack[branch(of: file.publisher)] ?? .zero)
     }
 
     /// The bytes of this node's allowance that copies of this file must leave.
-    public func withheld(fromCopiesOf file: RoutingFile) -> ByteCount { file.publisher == own ? .zero : withheld.kept }
+    public func withheld(fromCopiesOf file: RoutingFile) -> ByteCount {
+        file.publisher == own ? withheld(fromOwn: file) : max(withheld.kept, forVouching)
+    }
+
+    /// Holders outside the network go on sending a release when this node cannot, but never its checksums.
+    private var forVouching: ByteCount { supporters.all.isEmpty ? .zero : withheld.forVouching }
+
+    private func withheld(fromOwn file: RoutingFile) -> ByteCount {
+        guard file.vouchesForOthers else { return forVouching }
+        // One reader of a large index takes as much as thousands who check a signature.
+        return file.length > .mebibytes(1) ? forVouching / 2 : .zero
+    }
 
     /// What other nodes were asked to send of this node's files since the last call, in ascending order of the nodes.
     public mutating func takeBorrowed() -> [BorrowedTraffic] {

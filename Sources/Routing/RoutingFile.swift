@@ -35,6 +35,8 @@ public struct RoutingFile: Equatable, Sendable {
     public var expires: WallTime? { shared.traits.expires }
     /// Whether the file was posted here, and by a member too, which may send its readers here.
     public var isClaimedByMember: Bool { shared.traits.isClaimedByMember }
+    /// Whether `Vouching` applies to its name.
+    public var vouchesForOthers: Bool { shared.traits.vouchesForOthers }
 
     /// What many files have in common.
     struct Traits: Hashable, Sendable {
@@ -47,6 +49,7 @@ public struct RoutingFile: Equatable, Sendable {
         let hasDigest: Bool
         let hasDate: Bool
         let isClaimedByMember: Bool
+        let vouchesForOthers: Bool
     }
 
     final class SharedTraits: Hashable, Sendable, CustomDebugStringConvertible {
@@ -91,7 +94,7 @@ public struct RoutingFile: Equatable, Sendable {
             Traits(
                 mediaType: mediaType, publisher: publisher, permittedServers: permittedServers, holders: holders,
                 own: own, expires: expires, hasDigest: sha256 != nil, hasDate: postedAt != nil,
-                isClaimedByMember: isClaimedByMember))
+                isClaimedByMember: isClaimedByMember, vouchesForOthers: Vouching.applies(toName: name, length: length)))
     }
 
     /// Whether the publisher permits this node to hold and serve the file.

@@ -31,6 +31,20 @@ import Testing
         #expect(choice(other: .megabytes(300)) == .redirect(Table.node(2, Table.berlin, remaining: .megabytes(300))))
     }
 
+    @Test func `keep some for checksums only while they have holders outside the network`() {
+        let files = [("a.zip", 1, 0), ("a.zip.asc", 1, 0), ("Packages", 9, 0), ("b.asc", 1, 1)].map {
+            RoutingFile(
+                id: Table.file, length: .megabytes(Int64($1)), name: $0, mediaType: "", publisher: Table.id(UInt64($2)),
+                permittedServers: .network, holders: [], own: .complete, sha256: nil)
+        }
+        var router = Table.router([])
+        router.apply(.withheld(WithheldAllowance(kept: .megabytes(4), forVouching: .megabytes(50))))
+        #expect(files.map(router.withheld(from:)) == [.zero, .zero, .zero, .megabytes(4)])
+        router.apply(.supporter(Table.id(2), files: []))
+        #expect(files.map(router.withheld(from:)) == [.megabytes(50), .zero, .megabytes(25), .megabytes(50)])
+        #expect(files.map(router.withheld(fromCopiesOf:)) == files.map(router.withheld(from:)))
+    }
+
     @Test func `notice a reader who was sent to them for bytes that they hold back from its branch`() {
         func isNoticed(left: ByteCount, tried: [UInt64] = [1]) -> Bool {
             var router = Table.router([Table.node(1, Table.berlin), Table.node(2, Table.tokyo)], ownCopy: .complete)

@@ -114,12 +114,19 @@ extension Connection {
                 "The nodes that could still send this file have no certificate for https; tell its publisher, or try again in \(Self.text(pause))."
             )
         } else {
-            let untilRenewed = services.untilAffordable(ByteCount(request.bytes.count))
+            let untilRenewed = untilAffordable(request)
             let pause = max(.seconds(1), min(untilRenewed, services.routing.untilLent(query) ?? untilRenewed))
             askToRetry(
                 after: pause,
                 "\(Unavailability.exhausted.sentence); try again in \(Self.text(pause)).")
         }
+    }
+
+    /// Counts what this node keeps from its own file too. What it keeps from those of others shrinks with time; see `untilLent`.
+    func untilAffordable(_ request: FileRequest) -> Duration {
+        let isOwn = request.file.publisher == services.own
+        let withheld = isOwn ? services.routing.withheld(from: request.file, isCopy: false) : .zero
+        return services.untilAffordable(ByteCount(request.bytes.count) + withheld)
     }
 
     /// Whether this node could serve the request if no allowance were reserved for other downloads. If so, the client

@@ -106,7 +106,7 @@ extension Connection {
         case .unaffordable:
             request.resource.path?.note(.refused)
             // A reader who comes back has the file copied.
-            let pause = max(.seconds(1), services.untilAffordable(ByteCount(request.bytes.count)))
+            let pause = max(.seconds(1), untilAffordable(request))
             askToRetry(
                 after: request.resource.isUnposted ? min(pause, .unreachablePause) : pause,
                 "Only this node can send this file now, and it has no allowance left for it.")

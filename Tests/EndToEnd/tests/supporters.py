@@ -16,7 +16,7 @@ from harness.members import Messenger, key_of
 from harness.network import Node, free_ports, until
 from harness.releases import Release
 from harness.scenes import named, separate
-from harness.source_scene import Reading
+from harness.source_scene import Reading, write
 from harness.visitors import Visitor, account
 from tests.networks import MARKUP, TIMEOUT, Scene, alive, setup
 from tests.recovery import erase, start
@@ -171,6 +171,30 @@ def renaming(scene: Scene) -> None:
     anna.succeed("post", "--as", "project/1.0/install.sh", str(scene.folder / "talk.mp3"))
     until(TIMEOUT, lambda: not held(ben), "it deletes the file")
     scene.expect("  readers", read(f"{anna.url}/project/1.0/install.sh", content), ({"right"}, {urlsplit(anna.url).netloc}))
+
+
+def vouching(scene: Scene) -> None:
+    """Readers take all that they may of the publisher's share."""
+    [anna] = scene.network("anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    write(scene.folder / "release/key.asc", 20_000)
+    write(scene.folder / "source/InRelease", 100_000)
+    anna.succeed("post", "--as", "project/", str(scene.folder / "release"))
+    anna.succeed("source", "add", "apt", str(scene.folder / "source"))
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: serves(ben, link, content), "it serves the file")
+    anna.succeed("allowance", "--share", "40MB")
+    for length in 2_000_000, 200_000, 20_000:
+        write(path := scene.folder / f"{length}.zip", length)
+        filler = anna.succeed("post", "--replicas", "0", str(path)).split()[-1]
+        refusal = next(each for _ in range(200) if (each := download(filler)).status != 200)
+    scene.expect("other files", refusal.status, 503)
+    links = [f"{anna.url}/project/key.asc", f"{anna.url}/apt/InRelease", *(f"{link}.{ending}" for ending in ("sha256", "meta4", "torrent"))]
+    answers = {(each.status, urlsplit(each.url).netloc) for each in map(download, links * 10)}
+    scene.expect("keys, indexes and documents", answers, {(200, urlsplit(anna.url).netloc)})
+    scene.expect("the supporter still serves", serves(ben, link, content), True)
+    anna.succeed("supporters", "--remove", "ben")
+    until(TIMEOUT, lambda: download(filler).status == 200, "without supporters, other files get the rest")
 
 
 def restoring(scene: Scene) -> None:
@@ -344,4 +368,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
