@@ -19,6 +19,7 @@ public final class Library: Sendable {
     public let now: @Sendable () -> WallTime
 
     let own: NodeID
+    let appealSource = Mutex<@Sendable () -> Appeal?>({ nil })
     let store: RecordStore
     let reconciler: Reconciler
     let contents: Contents

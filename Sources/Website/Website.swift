@@ -16,8 +16,6 @@ public final class Website: Sendable {
         public var networkName: String?
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
-        /// Nil unless the owner wants help.
-        public var appeal: @Sendable () -> Appeal? = { nil }
         /// Gets the sentence that warns of passwords which feeds have shown, or nil.
         public var reportExposure: @Sendable (String?) -> Void = { _ in }
         public var timeZone: @Sendable () -> TimeZone = { .gmt }
@@ -85,6 +83,6 @@ extension Website: WebsiteBackend {
 
     public func page(explaining error: HTTPError, languages: String?) -> WebResponse {
         let text = preferredLanguage(in: languages)
-        return Page(explaining: error, in: text, appeal: settings.appeal()).response(error.status, at: settings)
+        return Page(explaining: error, in: text, appeal: library.appeal).response(error.status, at: settings)
     }
 }

@@ -1,7 +1,12 @@
 import Claims
 public import Primitives
+import Synchronization
 
 extension Library {
+    public var appeal: Appeal? { appealSource.withLock { $0 }() }
+
+    public func readAppeal(from source: @escaping @Sendable () -> Appeal?) { appealSource.withLock { $0 = source } }
+
     /// Whether a supporter may hold a file whose posting is public.
     /// - Parameter account: the one that it supports; nil for the whole node.
     public func maySupport(_ file: FileID, for account: String?) -> Bool {

@@ -113,6 +113,12 @@ public struct MemberShelf: Sendable {
         }
     }
 
+    public func appeal() async throws -> Appeal? {
+        try await library.names.entry(.channel, "", in: self).value.flatMap { bytes in
+            try checked { try channel(bytes, "").appeal?.checked(for: name) }
+        }
+    }
+
     /// Ordered by title.
     public func collections() async throws -> [Channel] {
         try await read(atMost: NetworkNames.readLimits.page) { index, _ in

@@ -165,6 +165,8 @@ struct ChannelEntry: Codable {
     var channel: Channel
     let cover: LinkEntry?
     let offersTorrents: Bool
+    /// Only for the channel of a whole account.
+    var appeal: Appeal?
 }
 
 /// What pages and feeds show of a publication, and nothing else of it.

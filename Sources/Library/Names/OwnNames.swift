@@ -15,6 +15,7 @@ public struct OwnNames: Sendable {
     /// The files of each source that other nodes can serve, by their paths.
     fileprivate let sources: [String: [(path: String, record: SourceRecord)]]
     fileprivate let isDenied: @Sendable (FileID) -> Bool
+    fileprivate let appeal: Appeal?
 
     /// The accounts and sources that have something for readers, and those of `earlier` whose feeds people may still follow.
     public func names(after earlier: some Sequence<String>) -> Set<String> {
@@ -78,6 +79,7 @@ public struct OwnNames: Sendable {
         var entry = ChannelEntry(
             channel: channel, cover: LinkEntry(records.imageLink(channel.image, snapshot)),
             offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents)
+        if channel.collection == nil { entry.appeal = appeal?.checked(for: channel.account) }
         (entry.channel.image, entry.channel.attachments) = (nil, nil)
         (entry.channel.held, entry.channel.isEditedSinceHeld, entry.channel.exposedHost) = (nil, nil, nil)
         return entry
@@ -123,7 +125,8 @@ extension Library {
                 .map { ($0, $1) }
         }
         return try await OwnNames(
-            records: records, snapshot: node.current(), trees: trees.spareReader(), sources: files, isDenied: isDenied)
+            records: records, snapshot: node.current(), trees: trees.spareReader(), sources: files, isDenied: isDenied,
+            appeal: appeal)
     }
 
     /// The posted files that a source can give again.

@@ -137,6 +137,7 @@ final class NameService: Service {
         hasher.combine([context.changes.published, context.losses, progress.sourceChanges])
         hasher.combine(context.library.sources.settings.mapValues { $0.embed == nil })
         hasher.combine(context.statementVerifier.founder)
+        hasher.combine(context.library.appeal)
         hasher.combine(catchUp.current.state.term)
         if exchange(&progress.hasTwin, with: context.hasTwin) != progress.hasTwin {
             progress.superseded = max(progress.superseded, progress.pointer?.time ?? progress.superseded)

@@ -201,7 +201,7 @@ struct NodeRunner {
         supportedCopies = try SupportedCopies(
             in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id))
         var site = Website.Settings(settings, node: identity.nodeID, locator, live: limits)
-        site.appeal = { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
+        library.readAppeal { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
         site.reportExposure = { [alerts] in alerts.update(.exposedPassword, $0) }
         website = Website(site, library: library)
     }

@@ -4,7 +4,6 @@ import Overlay
 import Primitives
 import Storage
 import Synchronization
-import Website
 
 /// A node that the operator has accepted as a supporter.
 struct Supporter: Codable, Equatable, Sendable {
@@ -84,10 +83,10 @@ final class SupporterRoster: Sendable {
         }
     }
 
-    /// Nil unless the pages ask for help.
-    func appeal(at url: String) -> Website.Appeal? {
+    /// Nil unless the pages ask for help, or thank somebody.
+    func appeal(at url: String) -> Appeal? {
         let named = views.filter { $0.terms.isNamed && $0.state != .excluded && $0.files > 0 }
-        return wantsHelp ? Website.Appeal(url: url, thanking: named.map { ($0.node.shown, $0.terms.account) }) : nil
+        return Appeal(url: wantsHelp ? url : nil, thanking: named.map { ($0.node.shown, $0.terms.account) })
     }
 
     // MARK: Changes

@@ -1,5 +1,6 @@
 import Drawing
 import Edge
+import Library
 
 /// A page of the website, without the frame that all pages share.
 struct Page {
@@ -71,7 +72,7 @@ struct Page {
 }
 
 extension Page {
-    init(explaining error: HTTPError, in language: any ReaderLanguage, appeal: Website.Appeal? = nil) {
+    init(explaining error: HTTPError, in language: any ReaderLanguage, appeal: Appeal? = nil) {
         let problem = ReaderProblem(error)
         let (headline, advice) = language.explanation(of: problem)
         let retry = error.pause.map { language.retry(after: $0) } ?? ""
@@ -83,7 +84,7 @@ extension Page {
         let torrent: Markup? = error.seededTorrent.map {
             #"<p><a class="button" href="\#($0)">\#(language.word(.torrentOffer))</a></p><p>\#(language.word(.torrentPrivacy))</p>"#
         }
-        let help = problem == .unavailable ? appeal?.markup(for: nil, in: language, isRefusal: true) : nil
+        let help = problem == .unavailable ? appeal?.call(for: nil, in: language, isOpen: true) : nil
         self.init(
             title: headline, lead: "\(advice) \(retry)",
             content:

@@ -83,7 +83,7 @@ extension Visit {
         guard file.publisher == site.settings.node, !file.id.isPrivate, file.permittedServers == .network,
             site.library.maySupport(file.id, for: nil)
         else { return nil }
-        return site.settings.appeal()?.markup(for: site.library.account(publishing: file.id), in: language)
+        return site.library.appeal?.markup(for: site.library.account(publishing: file.id), in: language)
     }
 
     private func details(

@@ -28,7 +28,7 @@ extension Visit {
                 <p class="actions"><a class="button" href="/-/sign-in">\(text.word(.signIn))</a>\
                 \(if: records.registration.isOpen, register)</p>
                 """
-            let appeal: Markup? = site.settings.appeal().map {
+            let appeal: Markup? = site.library.appeal.map {
                 #"<div class="folds">\#(markup: $0.markup(for: nil, in: text))</div>"#
             }
             return Page(
