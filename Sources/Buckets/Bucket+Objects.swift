@@ -71,7 +71,10 @@ extension Bucket {
             else { return nil }
             let name = String(
                 decoding: key.utf8.dropFirst(prefix.utf8.count).prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
-            return FolderEntry(name: name, length: item["Size"].map { ByteCount(max(0, Int64($0.text) ?? 0)) })
+            return FolderEntry(
+                name: name, length: item["Size"].map { ByteCount(max(0, Int64($0.text) ?? 0)) },
+                modified: item["LastModified"].flatMap { WallTime(iso8601: $0.text) }.map { $0.milliseconds / 1000 },
+                tag: item["ETag"]?.text)
         }
     }
 }

@@ -16,6 +16,8 @@ public final class Website: Sendable {
         public var networkName: String?
         /// The two-letter code of an address's country.
         public var country: @Sendable (IPAddress) -> String? = { _ in nil }
+        /// The host names of the mirrors that a folder's page thanks. Its path is decoded, such as `"project/1.0/"`.
+        public var mirrorHosts: @Sendable (_ folder: String) -> [String] = { _ in [] }
         /// Gets the sentence that warns of passwords which feeds have shown, or nil.
         public var reportExposure: @Sendable (String?) -> Void = { _ in }
         public var timeZone: @Sendable () -> TimeZone = { .gmt }

@@ -42,10 +42,22 @@ import Transport
         for number in 1...3 { try await paul.publish("\(number).mp3", "sound \(number)", ["title": "<b> & \(number)"]) }
         try await paul.submit(paul.publish("gone.mp3", "gone").page + "/withdraw")
         for name in ["d/a b", "d/e/f", "d/e/g", "d/é"] { try await paul.put("/paul/" + TreePath.encoded(name), name) }
+        publisher.library.readAppeal { Appeal(url: "http://a.example", thanking: [("<ben>", nil), ("carl", "otto")]) }
         try await share(publisher)
         let (wanted, found) = try await (publisher.visitor.request("GET", path), member.visitor.request("GET", path))
         #expect(found.status == wanted.status && found.fields["Location"] == wanted.fields["Location"])
-        #expect(found.text == wanted.text.replacing("http://192.0.2.1", with: "https://" + Self.host))
+        // This member has no postings, so it offers to look the checksums up.
+        let text = wanted.text.replacing(
+            /(<li><a href="([^"]+)">[^<]*<\/a><small>[^<]*<\/small><p>)SHA-256 <code>\w{64}<\/code>/
+        ) {
+            #"\#($0.1)<button formaction="\#($0.2).sha256">SHA-256</button>"#
+        }
+        #expect(found.text == text.replacing("http://192.0.2.1", with: "https://" + Self.host))
+    }
+
+    @Test(arguments: ["--data=/", "http://a.example/\nreboot"])
+    func `put only a web address into the command for supporters`(url: String) {
+        #expect(Appeal(url: url, thanking: [("a\nb", nil)])?.checked(for: "paul") == nil)
     }
 
     @Test func `have nothing that is private or unpublished`() async throws {

@@ -12,7 +12,7 @@ struct TreeTests {
     private let paul: Visitor
 
     init() async throws {
-        site = try await Site()
+        site = try await Site(mirrors: ["paul/d/": ["<i>.example"]])
         paul = try await site.person("paul")
     }
 
@@ -146,6 +146,28 @@ struct TreeTests {
         #expect(try await Site(after: site).library.vouchesForOthers(file, length: length))
         try await change(["a.bin": file], keeps: .zero)
         #expect(!site.library.vouchesForOthers(file, length: length))
+    }
+
+    @Test func `has a page with dates, checksums and thanks, which links only to its entries`() async throws {
+        let file = try await stage("abc")
+        try await change(["d/1.10.zip": file, "d/1.9.zip": file, "d/2.0/a": file, "d/2.0-rc1/a": file])
+        site.library.readAppeal { Appeal(url: "http://a.example", thanking: [("ben", nil), ("carl", "otto")]) }
+        let page = try await site.visitor.page("/paul/d/").text
+        let links = page.matches(of: /<a [^>]*href="([^"]+)"/).map(\.1)
+        #expect(links == ["/", "../", "2.0-rc1/", "2.0/", "1.9.zip", "1.10.zip"])
+        for part in [
+            English().date(NodeInMemory.now), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad",
+            "<bdi>&lt;i&gt;.example</bdi>, <bdi>ben</bdi></p>", "--support http://a.example/paul/<",
+        ] {
+            #expect(page.contains(part))
+        }
+    }
+
+    @Test func `leaves the checksums out of a long index`() async throws {
+        let (file, names) = (try await stage("abc"), (0...Visit.checksumLimit).map { "\($0)" })
+        try await change(Dictionary(uniqueKeysWithValues: names.map { ($0, file) }))
+        #expect(try await links(at: "/paul/") == names)
+        #expect(try await !site.visitor.page("/paul/").text.contains("ba7816bf"))
     }
 
     private func stage(_ text: String) async throws -> FileID {

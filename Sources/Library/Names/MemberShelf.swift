@@ -99,7 +99,10 @@ public struct MemberShelf: Sendable {
                 else { return .next }
                 let first = key.dropFirst(prefix.count).prefix { $0 != UInt8(ascii: "/") }
                 let (name, isFile) = (String(decoding: first, as: UTF8.self), first.endIndex == key.endIndex)
-                entries.append(FolderEntry(name: name, length: isFile ? latest.length : nil, file: isFile ? file : nil))
+                entries.append(
+                    isFile
+                        ? FolderEntry(name: name, length: latest.length, file: file, modified: latest.modified)
+                        : FolderEntry(name: name, length: nil))
                 // "0" follows the slash.
                 return isFile ? .next : .skip(to: prefix + first + [UInt8(ascii: "0")])
             }

@@ -3,7 +3,7 @@ import Claims
 public import Edge
 import Foundation
 import Operations
-import Primitives
+public import Primitives
 import Routing
 public import Storage
 
@@ -133,6 +133,12 @@ extension Library: PathBackend {
     }
 
     // MARK: Folders of sources
+
+    /// For each entry of a folder of a tree or a source, its ID if that is known.
+    public func files(among entries: [FolderEntry], at segments: [String]) async throws -> [FileID?] {
+        guard sources.settings[segments[0]] != nil else { return entries.map(\.file) }
+        return try await sources.paths(of: segments[0]).postedFiles(among: entries, at: Array(segments.dropFirst()))
+    }
 
     /// Nil if the source has no index of this folder. With more than `limit` names, some may be missing.
     public func entries(ofSourceAt segments: [String], limit: Int) async throws -> [FolderEntry]? {

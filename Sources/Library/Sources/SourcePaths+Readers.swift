@@ -68,12 +68,22 @@ extension SourcePaths {
         throw HTTPError(.unavailable, "This node is still checking this file.", pause: .seconds(10))
     }
 
+    /// For each entry of a folder's index, its ID if this version is posted.
+    func postedFiles(among index: [FolderEntry], at folder: [String]) -> [FileID?] {
+        index.map { entry in
+            guard let known = record(of: entry, at: folder), let origin = known.origin else { return nil }
+            return origin.tag == entry.tag && known.length == entry.length ? known.file : nil
+        }
+    }
+
     /// Leaves the files that are known to be denied out of a folder's index.
     func withoutDenied(_ index: [FolderEntry], at folder: [String]) -> [FolderEntry] {
         index.filter { entry in
-            let known = paths[([name] + folder + [entry.name]).map(PercentEncoding.encode).joined(separator: "/")]?
-                .posted?.record
-            return known.map { $0.length != entry.length || !outlet.isDenied($0.file) } ?? true
+            record(of: entry, at: folder).map { $0.length != entry.length || !outlet.isDenied($0.file) } ?? true
         }
+    }
+
+    private func record(of entry: FolderEntry, at folder: [String]) -> SourceRecord? {
+        paths[([name] + folder + [entry.name]).map(PercentEncoding.encode).joined(separator: "/")]?.posted?.record
     }
 }

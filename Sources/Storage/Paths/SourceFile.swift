@@ -16,6 +16,8 @@ public struct SourceFile: Sendable {
     public let version: String
     /// When it last changed, in seconds since 1970.
     public let changed: Int64
+    /// The date that `ls` shows, which a copy can keep.
+    let written: Int64
     public let device: UInt64
     /// Stays the same for an open file that is only renamed, replaced or deleted.
     private let content: [Int]
@@ -24,6 +26,7 @@ public struct SourceFile: Sendable {
         self.path = path
         length = ByteCount(facts.st_size)
         (changed, device) = (Int64(facts.st_ctim.tv_sec), UInt64(facts.st_dev))
+        written = Int64(facts.st_mtim.tv_sec)
         content = [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
         version = "\(facts.st_ino) \(facts.st_size) \(facts.st_ctim.tv_sec).\(facts.st_ctim.tv_nsec)"
     }

@@ -56,7 +56,8 @@ public struct SourceFolder: Sendable {
         return try names(in: folder, limit: 4 * limit + 1).filter { !isHidden($0) && $0.isPrintable }.compactMap {
             name in
             switch try? item(at: folder + "/" + name, &rules) {
-            case .file(let file): FolderEntry(name: name, length: file.length)
+            case .file(let file):
+                FolderEntry(name: name, length: file.length, modified: file.written, tag: file.version)
             case .folder: FolderEntry(name: name, length: nil)
             case .withheld, .nothing, nil: nil
             }

@@ -9,9 +9,13 @@ public struct FolderEntry: Equatable, Sendable {
     public let length: ByteCount?
     /// Only for the files of trees.
     public var file: FileID?
+    /// In seconds since 1970; nil for a folder.
+    public let modified: Int64?
+    /// `OriginFile.tag`, for the files of sources.
+    public let tag: String?
 
-    public init(name: String, length: ByteCount?, file: FileID? = nil) {
-        (self.name, self.length, self.file) = (name, length, file)
+    public init(name: String, length: ByteCount?, file: FileID? = nil, modified: Int64? = nil, tag: String? = nil) {
+        (self.name, self.length, self.file, self.modified, self.tag) = (name, length, file, modified, tag)
     }
 }
 
@@ -73,7 +77,9 @@ public struct TreeReader: Sendable {
                 let name = String(decoding: rest.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
                 let isFile = name.utf8.count == rest.count
                 entries.append(
-                    FolderEntry(name: name, length: isFile ? file.length : nil, file: isFile ? file.file : nil))
+                    isFile
+                        ? FolderEntry(name: name, length: file.length, file: file.file, modified: file.modified)
+                        : FolderEntry(name: name, length: nil))
                 next = isFile ? file.path + "\u{1}" : pathBounds(below: prefix + name).end
             }
             return entries

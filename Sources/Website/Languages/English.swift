@@ -38,6 +38,9 @@ struct English: ReaderLanguage {
         case .checkAdvice:
             "The publisher states this SHA-256 digest. Your copy is intact if the command for your system prints the "
                 + "same digest."
+        case .checkFolderAdvice:
+            "Each file’s SHA-256 digest is at its address with .sha256 added. Your copy is intact if the command for your "
+                + "system prints the same digest."
         case .placeholder: "Replace FILE with the name of your download."
         case .checkCommandAdvice: "If you have Potluck, this command checks every piece while it downloads:"
         case .helpHeading: "Help serve this"

@@ -38,6 +38,9 @@ struct German: ReaderLanguage {
         case .checkAdvice:
             "Der Herausgeber nennt diese SHA-256-Prüfsumme. Ihre Kopie ist unverändert, wenn der Befehl für Ihr "
                 + "System dieselbe Prüfsumme ausgibt."
+        case .checkFolderAdvice:
+            "Hängen Sie .sha256 an die Adresse einer Datei an, um ihre SHA-256-Prüfsumme zu erhalten. Ihre Kopie ist "
+                + "unverändert, wenn der Befehl für Ihr System dieselbe Prüfsumme ausgibt."
         case .placeholder: "Ersetzen Sie FILE durch den Namen Ihrer Datei."
         case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
         case .helpHeading: "Beim Ausliefern helfen"

@@ -24,7 +24,7 @@ protocol ReaderLanguage: Sendable {
 enum ReaderWord: CaseIterable {
     case introduction, publishers, signIn, register, contact, legalNotice, node, network, version
     case download, size, publisher, published, expires, copies, privateLink
-    case checkHeading, checkAdvice, placeholder, checkCommandAdvice, fileID
+    case checkHeading, checkAdvice, checkFolderAdvice, placeholder, checkCommandAdvice, fileID
     case feed, noFiles, newer, older, pages, frontPage, details
     case season, episode, subscribe, subscribeAdvice, feedAddress, feedSource, allEpisodes, copy, copied
     case otherWays, torrentPrivacy, magnetAdvice, torrentOffer, fetching, waiting, verified, wrongPiece, plainDownload

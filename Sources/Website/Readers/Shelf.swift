@@ -20,6 +20,9 @@ protocol Shelf: Sendable {
     func isFolder(_ segments: [String]) async throws -> Bool
     /// With more than `limit` names, some may be missing.
     func entries(in segments: [String], limit: Int) async throws -> [FolderEntry]
+    /// For each of these entries, its SHA-256 if this node knows that already.
+    func checksums(of entries: [FolderEntry], in segments: [String]) async throws -> [Bytes32?]
+    func appeal() async throws -> Appeal?
 }
 
 struct OwnShelf: Shelf {
@@ -75,6 +78,13 @@ struct OwnShelf: Shelf {
         }
     }
 
+    func checksums(of entries: [FolderEntry], in segments: [String]) async throws -> [Bytes32?] {
+        let (files, snapshot) = try await (library.files(among: entries, at: segments), site.node.recent())
+        return files.map { $0.flatMap(snapshot.posting(here:))?.sha256 }
+    }
+
+    func appeal() -> Appeal? { library.appeal }
+
     private func treeEntries(in segments: [String], limit: Int) async throws -> [FolderEntry] {
         guard records.trees[name] != nil else { return [] }
         let (folder, now) = (TreePath.composed(segments.dropFirst()), site.now())
@@ -120,6 +130,16 @@ struct CheckedShelf: Shelf {
     func entries(in segments: [String], limit: Int) async throws -> [FolderEntry] {
         try await member.entries(in: TreePath.composed(segments.dropFirst()), limit: limit + 1)
     }
+
+    func checksums(of entries: [FolderEntry], in segments: [String]) async throws -> [Bytes32?] {
+        let snapshot = try await site.node.recent()
+        // Another member's posting could state any digest.
+        return entries.map {
+            $0.file.flatMap(snapshot.posting(of:)).flatMap { $0.publisher == member.publisher ? $0.sha256 : nil }
+        }
+    }
+
+    func appeal() async throws -> Appeal? { try await member.appeal() }
 
     static func checked(_ listing: Listing) -> Listing {
         var listing = listing

@@ -140,6 +140,15 @@ extension Visit {
         return isPlain && name.unicodeScalars.first != "-" && name.count <= 80 ? "\"\(name)\"" : "FILE"
     }
 
+    /// Rows for a list of facts.
+    static func checksumCommands(for file: String) -> Markup {
+        """
+        <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>
+        <dt>macOS</dt><dd><code>shasum -a 256 <bdi>\(file)</bdi></code></dd>
+        <dt>Windows</dt><dd><code>certutil -hashfile <bdi>\(file)</bdi> SHA256</code></dd>
+        """
+    }
+
     private func checking(_ digest: Bytes32, of name: String, at link: String) -> Markup {
         let file = Self.shellWord(for: name)
         let advice = language.word(.checkAdvice) + (file == "FILE" ? " " + language.word(.placeholder) : "")
@@ -148,9 +157,7 @@ extension Visit {
             """
             <p class="take">\(advice)</p>
             <dl class="facts"><dt>SHA-256</dt><dd><code>\(digest.hexadecimal)</code></dd>
-            <dt>Linux</dt><dd><code>sha256sum <bdi>\(file)</bdi></code></dd>
-            <dt>macOS</dt><dd><code>shasum -a 256 <bdi>\(file)</bdi></code></dd>
-            <dt>Windows</dt><dd><code>certutil -hashfile <bdi>\(file)</bdi> SHA256</code></dd>
+            \(markup: Self.checksumCommands(for: file))
             <dt>\(language.word(.fileID))</dt><dd><code>\(String(parameters[0].prefix(52)))</code></dd></dl>
             <p class="take">\(language.word(.checkCommandAdvice))</p>
             <p><code>potluck get \(FileLink(link)?.page ?? link)</code></p>

@@ -43,7 +43,7 @@ final class Site: Sendable {
     }
 
     /// - Parameter earlier: a site whose node and database this one starts with, as after a crash.
-    init(after earlier: Site? = nil, seed: UInt64 = 1) async throws {
+    init(after earlier: Site? = nil, seed: UInt64 = 1, mirrors: [String: [String]] = [:]) async throws {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         node = try earlier?.node ?? NodeInMemory(folder: PieceFolder(at: path + "/files"), seed: seed)
         database = try earlier?.database ?? Database(at: path + "/potluck.sqlite")
@@ -51,7 +51,9 @@ final class Site: Sendable {
             of: node.identity.nodeID, reading: database, through: Access(database), denials: [:],
             uploads: UploadFolder(at: path + "/uploads"), now: { [clock] in clock.now.withLock { $0 } },
             report: { [trouble] new in trouble.sentence.withLock { $0 = new } })
-        website = Website(Website.Settings(node: node.identity.nodeID, name: "attic"), library: library)
+        var settings = Website.Settings(node: node.identity.nodeID, name: "attic")
+        settings.mirrorHosts = { mirrors[$0] ?? [] }
+        website = Website(settings, library: library)
         library.node.attach(node.operations(with: library), node)
         await website.start()
     }

@@ -181,7 +181,7 @@ def many(scene: TreeScene) -> None:
 
 
 # Nodes report counts less and less often, so these come first.
-CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.syncing, tree_clients.hls)
+CLIENTS = named(tree_clients.apt, tree_clients.pip, tree_clients.mirrors, tree_clients.syncing, tree_clients.checksums, tree_clients.hls)
 CLIENT_PACKAGES = "nginx", "apt-utils", "gpg", "gpg-agent", "python3-pip", "wget", "rclone", "ffmpeg"
 SCENES = [
     ScenePlan("posting", setup, named(counts, paths, changes, commands, restarts)),

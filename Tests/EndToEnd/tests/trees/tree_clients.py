@@ -1,6 +1,8 @@
 """Debian's programs read trees. The repository and the video are posted with the commands in the manual."""
 
 import getpass
+import hashlib
+import os
 import secrets
 import threading
 import time
@@ -8,7 +10,8 @@ import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness.source_scene import LARGE, SMALL, write
+from harness.network import until
+from harness.source_scene import LARGE, SMALL, TIMEOUT, write
 from harness.tree_scene import Proxy, TreeScene, recipe
 
 
@@ -167,6 +170,21 @@ def sync_folder(scene: TreeScene, is_source: bool) -> None:
     expect("  dispositions", {one.response.headers["Content-Disposition"] for one in readings}, {"attachment"})
     head = scene.run(f"curl -sI -A rclone/v1.73.3 -H 'X-Forwarded-For: {next(addresses)}' {link}1.0/app.zip", copy)
     expect("  HEAD: the status, and a name", (head.split()[1], "filename" in head), ("200", False))
+
+
+def checksums(scene: TreeScene) -> None:
+    """A source's page has only the checksums that the node knows, and buttons for the others."""
+    expect, (root, files) = scene.figures.expect, scene.fill("summed", {"app.zip": SMALL})
+    os.utime(root / "app.zip", (0, 1_000_000_000))
+    link, digest = scene.add("summed", root), hashlib.sha256(files["app.zip"]).hexdigest().encode()
+    page = scene.get(link).body
+    expect("a date, a button, the checksum", [part in page for part in (b" 2001<", b'"app.zip.sha256"', digest)], [True, True, False])
+    found = scene.run(f"wget -r -np -nd {link}; ls", scene.folder.folder("summed-copy"))
+    expect("wget fetches", found.split(), ["app.zip", "index.html"])
+    expect("the button leads to the checksum", scene.get(link + "app.zip.sha256?", Accept="text/html").body[:64] == digest, True)
+    until(TIMEOUT, lambda: digest in scene.get(link).body, "the page has the checksum")
+    write(root / "app.zip", SMALL)
+    until(TIMEOUT, lambda: digest not in scene.get(link).body, "a changed file loses it")
 
 
 def hls(scene: TreeScene) -> None:
