@@ -23,6 +23,7 @@ public final class Library: Sendable {
     let store: RecordStore
     let reconciler: Reconciler
     let contents: Contents
+    let ownMirrors = Mutex<[MirrorSettings]>([])
     let changedAtSources = Mutex<Set<FileID>>([])
     let returnedPostings = Mutex<Set<FileID>>([])
     let memberCopies = Mutex(MemberCopies())

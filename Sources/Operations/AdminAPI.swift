@@ -37,6 +37,8 @@ public enum AdminAPI {
         public static let ownRequest = "/v1/own-request"
         public static let supporters = "/v1/supporters"
         public static let ownSupport = "/v1/own-support"
+        public static let mirrors = "/v1/mirrors"
+        public static let mirrorRemovals = "/v1/mirror-removals"
         public static let moves = "/v1/moves"
         public static let lists = "/v1/lists"
         public static let why = "/v1/why"

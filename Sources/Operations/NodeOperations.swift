@@ -12,6 +12,7 @@ public struct NodeOperations: Sendable {
     let vault: (any RecoveryOperations)?
     let joinRequests: (any ApplicationOperations)?
     let supporters: (any SupportOperations)?
+    let plainMirrors: (any MirrorOperations)?
     let links: (any ReachOperations)?
     let readerLimits: (any ReaderOperations)?
     let moves: (any MoveOperations)?
@@ -23,9 +24,9 @@ public struct NodeOperations: Sendable {
         recovery: (any RecoveryOperations)? = nil, applications: (any ApplicationOperations)? = nil,
         moves: (any MoveOperations)? = nil, support: (any SupportOperations)? = nil,
         reach: (any ReachOperations)? = nil,
-        readers: (any ReaderOperations)? = nil
+        readers: (any ReaderOperations)? = nil, mirrors: (any MirrorOperations)? = nil
     ) {
-        (supporters, links, readerLimits) = (support, reach, readers)
+        (supporters, links, readerLimits, plainMirrors) = (support, reach, readers, mirrors)
         (vault, joinRequests, self.moves) = (recovery, applications, moves)
         self.notifications = notifications
         self.status = status

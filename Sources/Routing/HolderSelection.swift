@@ -7,6 +7,7 @@ import Primitives
 ///   equally fast, the nearest does.
 /// - If several of these are in one place, or the client's place is unknown, one is drawn in proportion to its remaining
 ///   allowance, so that all spend theirs at the same rate.
+/// - Mirrors cost nobody's share, so they serve unless they are clearly slower.
 /// - A small response is sent by this node if possible.
 /// - So is the response to a redirected client, since two nodes with different data could send it back and forth. Only
 ///   a node that has offered a `WayBack` gets its reader back, if this node is clearly slower.
@@ -226,6 +227,29 @@ struct HolderSelection {
         }
         keep { $0.reach == .sure }
     }
+
+    /// A mirror in reserve comes after all other holders, but before the last quarter of this node's share.
+    mutating func preferMirrors(ownRemaining: ByteCount) {
+        let mirror = { [nodes, mirrors = query.mirrors] (holder: Option) in
+            mirrors.first { $0.id == nodes[holder.position].node.id }
+        }
+        let isLow = { [nodes, size] (holder: Option) in
+            holder.isOwn && ownRemaining - size < nodes[holder.position].node.share / 4
+        }
+        if first(where: { mirror($0)?.isReserve != true && !isLow($0) }) != nil {
+            keep { mirror($0)?.isReserve != true }
+        }
+        guard !hasCandidate(own) || !isRedirected && !isSmall else { return }
+        let best = options[..<count].filter { !isLow($0) }.map(\.seconds).min() ?? .infinity
+        keep { [nodes] in
+            // Nothing says when a line is full whose limit is unknown.
+            let seconds = nodes[$0.position].node.line.speed.isMeasured ? $0.seconds : $0.time.idle
+            return mirror($0) != nil && seconds <= DownloadEstimate.about(best) + Self.mirrorDelay
+        }
+    }
+
+    /// The seconds that a reader may lose at a mirror: about a redirect to another continent.
+    private static let mirrorDelay = 1.0
 
     /// Passes over the holders that are running low while another has plenty. A small one would otherwise spend
     /// everything on readers nearby, and have nothing left for its next file, or for its first.

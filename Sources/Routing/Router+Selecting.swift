@@ -14,7 +14,9 @@ extension Router {
         for holder in file.holders where holder.id != own {
             consider(holder, of: file, for: query, at: now, in: &selection)
         }
-        for holder in supportingHolders(of: file) { consider(holder, of: file, for: query, at: now, in: &selection) }
+        for holder in outsideHolders(of: file, for: query) {
+            consider(holder, of: file, for: query, at: now, in: &selection)
+        }
         let canServeHere = selection.hasCandidate(own)
         if !canServeHere { preferSender(of: file, for: query, in: &selection) }
         let isLastResort = selection.isEmpty && considerLastResorts(of: file, for: query, in: &selection)
@@ -26,6 +28,8 @@ extension Router {
             // Nodes that report their lines do, so they need only a margin for packet headers.
             selection.prefer { [size = selection.size, own, isDrained = now < drainedUntil] in
                 if $0.id == own { return true }
+                let id = $0.id
+                if query.mirrors.contains(where: { $0.id == id }) { return true }
                 let sendsBack = $0.line.reportedAt > .zero
                 let least = min($0.share / 20, .megabytes(sendsBack ? 16 : 32))
                 return $0.remaining >= max(size + (sendsBack ? size / 16 : size), least) && (sendsBack || !isDrained)
@@ -38,6 +42,7 @@ extension Router {
         if !isLastResort {
             let ownRemaining = query.ownRemaining - withheld(from: file)
             selection.preferSureHolders(ownRemaining: ownRemaining)
+            if !query.mirrors.isEmpty { selection.preferMirrors(ownRemaining: ownRemaining) }
             selection.spareLowHolders(ownRemaining: ownRemaining)
         }
         (selection.canServeHere, selection.isLastResort, selection.callsWitness) = (

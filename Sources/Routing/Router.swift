@@ -78,6 +78,9 @@ public struct Router: Sendable {
         case .furtherURLs(let id, let further): changeURLs(of: id) { $0.further = further }
         case .silentFamily(let id, let family): changeURLs(of: id) { $0.silentFamily = family }
         case .supporter(let id, let files): supporters.set(files, of: id)
+        case .mirror(let node):
+            apply(.node(node))
+            if supporters.mirrors.insert(node.id).inserted { supporters.set([], of: node.id) }
         case .file(let file):
             set(file, for: file.id)
             absences[file.id] = nil
@@ -129,7 +132,8 @@ public struct Router: Sendable {
     /// The members and supporters that may serve this node's files, and whether each answers at its URL.
     public var holdersOfOwnFiles: [NodeID: Bool] {
         nodes.compactMapValues {
-            ownFilesHeld[$0.node.id] != nil || supporters.contains($0.node.id) ? $0.isReachable : nil
+            ownFilesHeld[$0.node.id] != nil
+                || supporters.contains($0.node.id) && !supporters.mirrors.contains($0.node.id) ? $0.isReachable : nil
         }
     }
 
@@ -198,6 +202,8 @@ public struct Router: Sendable {
         {
             countDownload(query, of: file, from: holder, route, at: now)
         }
+        // A mirror reports no readers, is owed nothing, and has its amount counted exactly.
+        guard !query.mirrors.contains(where: { $0.id == holder.id }) else { return }
         if route.isCounted { note(.sent, with: holder.id.short) }
         guard request == .first else { return }
         nodes.change(at: holder.position) { $0.debit(size, at: now) }
@@ -235,7 +241,7 @@ public struct Router: Sendable {
         let size = Self.size(of: query, in: file)
         // The holder's allowance pays for packet headers too.
         let cost = size + size / 16
-        return (file.holders + supportingHolders(of: file)).contains { holder in
+        return (file.holders + outsideHolders(of: file, for: query)).contains { holder in
             guard let entry = nodes[holder.id], holder.id != own else { return false }
             let mayKeep = mayHaveMore(entry.node, for: file, query) && !query.tried.contains(holder.id.short)
             return entry.isReachable && (entry.node.remaining >= cost || mayKeep) && file.isPermitted(holder.id)

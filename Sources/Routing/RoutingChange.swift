@@ -109,6 +109,8 @@ public enum RoutingChange: Equatable, Sendable {
     case silentFamily(NodeID, AddressFamilies)
     /// The files of this node that a supporter has. A supporter is a node like a member, but only this node knows it.
     case supporter(NodeID, files: Set<FileID>)
+    /// A plain web server. Each `RoutingQuery` says whether it has the file.
+    case mirror(RoutingNode)
     case file(RoutingFile)
     /// A file was offered, and no longer is.
     case fileEnded(FileID, GoneReason)

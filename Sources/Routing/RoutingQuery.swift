@@ -54,6 +54,7 @@ public struct RoutingQuery: Equatable, Sendable {
     public var carried = ByteCount.zero
     /// Whether the client fetches a series of files, and has to connect to this node again after each redirect.
     public var losesConnection = false
+    public var mirrors: [RoutingMirror] = []
 
     public struct Sender: Equatable, Sendable {
         let node: ShortID

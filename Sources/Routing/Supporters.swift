@@ -4,6 +4,8 @@ public import Primitives
 struct Supporters: Sendable {
     /// In ascending order of the IDs.
     private(set) var all: [(id: NodeID, files: Set<FileID>)] = []
+    /// Those of them that are plain web servers.
+    var mirrors: Set<NodeID> = []
     fileprivate var uses: [NodeID: SupporterUse] = [:]
 
     func contains(_ node: NodeID) -> Bool { all.contains { $0.id == node } }
@@ -11,12 +13,12 @@ struct Supporters: Sendable {
     /// Nil removes the supporter.
     mutating func set(_ files: Set<FileID>?, of node: NodeID) {
         all.removeAll { $0.id == node }
-        guard let files else { return }
+        guard let files else { return mirrors.subtract([node]) }
         all.insert((node, files), at: all.firstIndex { $0.id > node } ?? all.count)
     }
 
     mutating func noteRedirect(of size: ByteCount, of file: FileID, to node: NodeID) {
-        guard contains(node) else { return }
+        guard contains(node), !mirrors.contains(node) else { return }
         uses[node] = SupporterUse(size: min((uses[node]?.size ?? .zero) + size, .max / 2), file: file)
     }
 }
@@ -37,9 +39,11 @@ extension Router {
     /// This node's own line, as it would report it.
     public var ownLine: LineReport? { nodes[own]?.node.line.report }
 
-    /// The supporters that may serve a file. Only public files of this node have any.
-    func supportingHolders(of file: RoutingFile) -> [RoutingHolder] {
-        guard !supporters.all.isEmpty, file.publisher == own, file.permittedServers == .network else { return [] }
-        return supporters.all.filter { $0.files.contains(file.id) }.map { RoutingHolder(id: $0.id, isComplete: true) }
+    /// The supporters and mirrors that may serve a file. Only public files have any.
+    func outsideHolders(of file: RoutingFile, for query: RoutingQuery) -> [RoutingHolder] {
+        guard !supporters.all.isEmpty, file.permittedServers == .network else { return [] }
+        let supporting = file.publisher == own ? supporters.all.filter { $0.files.contains(file.id) } : []
+        return supporting.map { RoutingHolder(id: $0.id, isComplete: true) }
+            + query.mirrors.map { RoutingHolder(id: $0.id, isComplete: $0.isChecked) }
     }
 }

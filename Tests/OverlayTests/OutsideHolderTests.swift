@@ -63,6 +63,7 @@ import Testing
                 counts.wholes += 1
                 return .auditedWhole(wholes)
             case .checkHTTPS: return .checkedHTTPS(isAnswered: true)
+            case .request(let request): return .answered(request, .inconclusive)
             case .sample: return .sampled(.unknown)
             }
         }

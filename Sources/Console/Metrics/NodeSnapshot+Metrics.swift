@@ -15,7 +15,31 @@ extension NodeSnapshot {
         add(allowance, sent, to: &text)
         add(status, to: &text)
         addSpeeds(to: &text)
+        addOutsideHolders(to: &text)
         return text.text
+    }
+
+    private func addOutsideHolders(to text: inout PrometheusText) {
+        typealias Row = (kind: String, node: NodeReference, values: [Int64])
+        let supporters: [Row] = facts.support.supporters.map {
+            ("supporter", $0.node, [$0.state == .serving ? 1 : 0, Int64($0.files), $0.sent.bytes])
+        }
+        let mirrors: [Row] = (facts.support.mirrors ?? []).map {
+            ("mirror", $0.node, [$0.state == .serving ? 1 : 0, Int64($0.files), $0.sent.bytes])
+        }
+        let metrics = [
+            ("outside_holder_serving", "1 if a supporter or a mirror is in order and can take readers."),
+            ("outside_holder_files", "The files for which it gets readers."),
+            ("outside_holder_sent_bytes", "What it has sent for this node in this period."),
+        ]
+        for (index, (name, help)) in metrics.enumerated() {
+            let samples = (supporters + mirrors).map {
+                PrometheusText.Sample(
+                    labels: [("kind", $0.kind), ("holder", $0.node.shown), ("id", "\($0.node.id.short)")],
+                    value: $0.values[index])
+            }
+            text.add(name, help, samples)
+        }
     }
 
     /// The most members whose speed is listed, since each is a time series.

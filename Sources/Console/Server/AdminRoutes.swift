@@ -78,6 +78,9 @@ struct AdminRoutes: Sendable {
         get(AdminAPI.Path.supporters) { try node.support.view() }
         accept(AdminAPI.Path.supporters) { try await node.support.change($0) }
         accept(AdminAPI.Path.ownSupport) { try await node.support.offer($0) }
+        get(AdminAPI.Path.mirrors) { try node.mirrors.views() }
+        accept(AdminAPI.Path.mirrors) { try await node.mirrors.add($0) }
+        accept(AdminAPI.Path.mirrorRemovals) { try await node.mirrors.remove($0) }
         accept(AdminAPI.Path.moves) { try await node.move($0) }
         get(AdminAPI.Path.lists) { await node.reading().lists() }
         accept(AdminAPI.Path.lists) { (request: ListRequest) in try await node.change(request) }

@@ -16,6 +16,8 @@ struct CurrentRequest {
     var sender: ShortID?
     /// The holder from which the reader has come back, if this download is to show that it is no crawler.
     var witnessAgainst: ShortID?
+    /// Nil unless they have been looked for.
+    var mirrors: RequestMirrors?
     var hasWaitedForMove = false
     /// Whether the response costs nothing.
     var isUnpaid = false

@@ -61,6 +61,9 @@ struct FileRequest {
         range == .part(0..<LinkCheck.size.bytes, isOpenEnded: false) && link.name.elementsEqual(LinkCheck.fileName.utf8)
     }
 
+    /// A player that seeks asks for all the rest, and takes little of it.
+    var likelySize: Int64 { min(Int64(bytes.count), isOpenEnded && bytes.lowerBound > 0 ? ResponseBudget.slice : .max) }
+
     var bytesToReserve: Int64 { ResponseBudget.bytesToReserve(of: bytes, isOpenEnded: isOpenEnded) }
 
     var traffic: TrafficClass { signer == nil ? .serving : .replication }

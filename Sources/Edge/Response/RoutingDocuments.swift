@@ -8,17 +8,22 @@ extension JSONText {
 
     /// The nodes that could serve the file, the best first.
     static func mirrorList(
-        of file: RoutingFile, at link: RequestedLink, _ decision: Decision, own: NodeID,
+        of file: RoutingFile, at link: RequestedLink, _ decision: Decision, own: NodeID, mirrors: RequestMirrors? = nil,
         query: (NodeID) -> String = { _ in "" }
     ) -> JSONText {
+        let prefersMirrors = decision.candidates.first.flatMap { mirrors?[$0.node.id] } != nil
         let pathText = link.path(name: file.name.utf8)
         var json = JSONText()
         json.array { json in
             for candidate in decision.candidates.prefix(listLimit) {
-                let node = candidate.node
+                let (node, mirror) = (candidate.node, mirrors?[candidate.node.id])
                 json.object { json in
                     json.key("url")
-                    json.value(node.url + pathText + query(node.id))
+                    json.value(mirror?.url ?? node.url + pathText + query(node.id))
+                    if mirror != nil {
+                        json.key("plain")
+                        json.value(true)
+                    }
                     json.key("node")
                     json.value("\(node.id)")
                     json.key("complete")
@@ -27,7 +32,7 @@ extension JSONText {
                             ? file.own == .complete : !file.holders.contains { $0.id == node.id && !$0.isComplete })
                     json.key("length")
                     json.value(file.length.bytes)
-                    if candidate.isLow {
+                    if candidate.isLow || prefersMirrors && mirror == nil {
                         json.key("low")
                         json.value(true)
                     }

@@ -166,8 +166,9 @@ extension Connection {
         let isOfMember = file.isClaimedByMember && wasRedirected(for: file)
         if signer == nil, !isOfMember, refuseIfBlocked(by: file.publisher) { return }
         guard signer != nil || link.isAtPath || !followNeighbour(of: file, at: link) else { return }
-        answer(
-            Resource(file, at: link, for: signer, head, shared), asksForPage: asksForPage, isResolved: outcome != nil)
+        let resource = Resource(file, at: link, for: signer, head, shared)
+        guard asksForPage || !findMirrors(of: resource, outcome: outcome) else { return }
+        answer(resource, asksForPage: asksForPage, isResolved: outcome != nil)
     }
 
     private func answer(_ resource: Resource, asksForPage: Bool, isResolved: Bool) {

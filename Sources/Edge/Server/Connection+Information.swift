@@ -58,7 +58,9 @@ extension Connection {
         query.wantsAllParts = true
         let decision = services.routing.explain(query, at: services.now())
         respond(
-            JSONText.mirrorList(of: resource.file, at: resource.link, decision, own: services.own) {
+            JSONText.mirrorList(
+                of: resource.file, at: resource.link, decision, own: services.own, mirrors: current.mirrors
+            ) {
                 isDirect ? directQuery(to: $0, resource) : ""
             })
     }

@@ -154,14 +154,15 @@ extension Connection {
     func redirect(
         _ request: FileRequest, to node: NodeID, at url: String, after tried: [ShortID], _ notes: Redirect.Notes
     ) {
+        if let mirrors = current.mirrors, let link = mirrors[node] {
+            return redirect(request, to: link, for: mirrors.wish)
+        }
         let (resource, size) = (request.resource, Int64(request.bytes.count))
         if head.method == .get, node != services.own {
             if let budget = resource.budget { services.budgets?.redirected(size, of: budget, to: node) }
             if tried.isEmpty, resource.file.publisher == services.own {
-                // A player that seeks asks for all the rest, and takes little of it.
-                let most = request.isOpenEnded && request.bytes.lowerBound > 0 ? ResponseBudget.slice : .max
                 services.readers.count(
-                    .redirected(ByteCount(min(size, most))), for: currentReader, head, length: resource.file.length,
+                    .redirected(ByteCount(request.likelySize)), for: currentReader, head, length: resource.file.length,
                     at: resource.foundAt)
             }
         }

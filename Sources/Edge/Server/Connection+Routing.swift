@@ -50,6 +50,9 @@ extension Connection {
         let chosen = holder.id.short
         if chosen != services.own.short, query.tried.isEmpty {
             shared.recentRedirects.redirected(wish, to: chosen, at: now)
+        } else if let last = query.avoided.last, query.mirrors.contains(where: { $0.id.short == last }) {
+            // Otherwise a crowd behind one address would never be seen as one, and would stay with this node.
+            shared.recentRedirects.redirected(wish, to: last, at: now)
         }
         if request.file.length >= Router.smallResponse {
             shared.knownReaders.note(
@@ -87,6 +90,7 @@ extension Connection {
             ownRemaining: services.allowance.remaining, network: request.client.network)
         let isFromProxy = isFromProxy
         head.describe(request, in: &query)
+        if let mirrors = current.mirrors { query.mirrors = mirrors.links.map(\.forRouter) }
         query.port = head.linkPort(at: localPort, isFromProxy: isFromProxy)
         (query.isCrawler, query.carried) = (currentReader.isCrawler, isFromProxy ? .zero : carried)
         if !head.followsRedirects || request.ranges?.count ?? 0 > RangeParts.limitOfOlderNodes {

@@ -36,6 +36,10 @@ extension Connection {
         else { return refuse(HTTPError(.notFound, "This node has no such document for this file.")) }
         let holders = holders(of: resource, isSecure: isSecure && !format.isForTorrents)
         let urls = holders.paying.map { directURL(at: $0, resource, name: torrent.name) }
+        let outside = holders.paying.filter { node in
+            node.id != services.own && !file.holders.contains { $0.id == node.id }
+        }
+        .map { current.mirrors?[$0.id]?.url ?? $0.url + link.path(name: file.name.utf8) }
         let (mayRedirect, isBrowser) = (head.queryValue("direct") == nil, head.acceptsHTML)
         let readerSeeds = shared.torrentTracker.withLock { $0.hasSeed(of: torrent, at: services.now()) }
         ask { () async -> Document in
@@ -72,7 +76,8 @@ extension Connection {
                 }
                 guard holders.paying.contains(where: { seeds.contains($0.id) }) else { return .notYet }
             }
-            let links = TorrentLinks(torrent, by: file.publisher, others, paying: holders.paying.map(\.id))
+            var links = TorrentLinks(torrent, by: file.publisher, others, paying: holders.paying.map(\.id))
+            links.webSeeds = outside + links.webSeeds
             return .here(
                 format == .magnet
                     ? Array("\(links.magnet(info))\n".utf8)
@@ -128,7 +133,7 @@ extension Connection {
         let decision = services.routing.explain(query, at: services.now())
         let able = decision.candidates.map(\.node).filter { $0.id != services.own || file.own == .complete }
         let all =
-            able.map(\.id)
+            able.map(\.id).filter { current.mirrors?[$0] == nil }
             + decision.exclusions.compactMap { if case .cannotAfford = $0.reason { $0.node } else { nil } }
         let further = all.dropFirst(Self.holderLimit).filter { $0 == file.publisher || $0 == services.own }
         return (Array(able.prefix(Self.holderLimit)), all.prefix(Self.holderLimit) + further)
@@ -145,7 +150,8 @@ extension Connection {
     }
 
     private func directURL(at node: RoutingNode, _ resource: Resource, name: String) -> String {
-        node.url + resource.link.path(name: name.utf8) + directQuery(to: node.id, resource)
+        current.mirrors?[node.id]?.url ?? node.url + resource.link.path(name: name.utf8)
+            + directQuery(to: node.id, resource)
     }
 
     /// The fields of RFC 6249. Only download managers use them, and those send `HEAD` or `Want-Digest`.
@@ -161,7 +167,7 @@ extension Connection {
             "\r\nLink: <\(request.link.path(name: ".meta4".utf8))>; rel=describedby; type=\"\(FileFormat.meta4.contentType)\"\r\n"
         )
         let others = holders(of: request.resource, isSecure: isSecure).paying.filter {
-            $0.id != services.own
+            $0.id != services.own && current.mirrors?[$0.id] == nil
         }
         for (rank, node) in others.prefix(3).enumerated() {
             fields.writeStaticString("Link: <")

@@ -30,7 +30,7 @@ struct TorrentLinks {
     private static let trackerLimit = 4
 
     let trackers: [String]
-    let webSeeds: [String]
+    var webSeeds: [String]
 
     /// - Parameter paying: the holders that can afford to send pieces.
     init(_ torrent: TorrentName, by publisher: NodeID, _ holders: [TorrentHolder], paying: [NodeID]) {

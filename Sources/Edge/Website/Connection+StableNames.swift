@@ -15,7 +15,7 @@ extension Connection {
         else { return false }
         let link = RequestedLink(file.id, name: Array(named.name.utf8), from: .stableName(named))
         let resource = Resource(file, at: link, head, shared)
-        guard resource.budgetRenewal(shared) == nil else { return false }
+        guard resource.budgetRenewal(shared) == nil, !mayHaveMirrors(resource) else { return false }
         noteProxy()
         guard !refuseIfBlocked(by: file.publisher) else { return true }
         let request = FileRequest(head, for: resource, from: client, isResolved: hasWaited)

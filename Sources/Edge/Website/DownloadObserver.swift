@@ -8,6 +8,9 @@ public protocol DownloadObserver: Sendable {
     ///   speed if the response was timed. Nil if this node must not send the bytes.
     func begin(_ download: ReaderDownload) -> (@Sendable (Int64, BitRate?) -> Void)?
 
+    /// Counts a reader of this node's file who is sent to a mirror, which will report nothing.
+    func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID)
+
     /// Like `begin`, for bytes that a member fetches to make a copy.
     func beginCopy(of file: FileID, size: ByteCount) -> (@Sendable (Int64) -> Void)?
 
@@ -43,6 +46,8 @@ public struct ReaderDownload: Sendable {
     public var isLikeAudit = false
     /// Set if the reader has asked for a path of a tree or a source.
     public var path: PathFile?
+    /// Nil if this node sends the bytes.
+    public var mirror: NodeID?
 
     public enum Extent: Sendable {
         case unknown

@@ -13,6 +13,8 @@ enum NameKey: UInt8 {
     case item = 0x65
     /// The account whose item a file's plain link is. Its key has the file's ID in place of an owner.
     case file = 0x66
+    /// A list of `MirrorSettings`, as JSON.
+    case mirrors = 0x6D
     /// `NamedEntry`
     case stableName = 0x6E
     /// `PathEntry`

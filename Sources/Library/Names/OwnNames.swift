@@ -11,6 +11,7 @@ import Storage
 public struct OwnNames: Sendable {
     fileprivate let records: Records
     fileprivate let snapshot: NodeSnapshot
+    fileprivate let mirrors: [MirrorSettings]
     fileprivate let trees: TreeReader
     /// The files of each source that other nodes can serve, by their paths.
     fileprivate let sources: [String: [(path: String, record: SourceRecord)]]
@@ -52,6 +53,9 @@ public struct OwnNames: Sendable {
             for (_, item) in items where !item.link.namesOwner { plainLinks[item.link.file] = channel.account }
         }
         try add(plainLinks.map { (NameKey.file.of("\($0)"), Array($1.utf8)) })
+        // Other nodes could not count their readers towards an amount.
+        let shared = Dictionary(grouping: mirrors.filter { $0.amount == nil && since[$0.owner] != nil }, by: \.owner)
+        try add(shared.map { (NameKey.mirrors.of($0), Array(try encoder.encode($1))) })
         try add(
             records.index.byName.filter { since[$0.key.account] != nil && sources[$0.key.account] == nil }.map {
                 (NameKey.stableName.of($0.account, $0.name), entry(of: $1).wireBytes)
@@ -118,15 +122,16 @@ extension Library {
         // Other nodes cannot check who embeds a file, or what its origin allows.
         for paths in sources.all where paths.pieces.source.embed == nil && files[paths.name] != nil {
             let shared = await paths.records.filter {
-                $1.wantsCopies != false && $1.allowsStale != false && !$0.contains("?")
+                ($1.wantsCopies != false || isMirrored(PercentEncoding.decode($0) ?? $0)) && $1.allowsStale != false
+                    && !$0.contains("?")
             }
             let byPath = shared.sorted { $0.key < $1.key }.map { (TreePath.composed(SourcePaths.segments(of: $0)), $1) }
             files[paths.name] = Dictionary(byPath) { first, _ in first }.filter { $0.key.utf8.count <= TreePath.limit }
                 .map { ($0, $1) }
         }
         return try await OwnNames(
-            records: records, snapshot: node.current(), trees: trees.spareReader(), sources: files, isDenied: isDenied,
-            appeal: appeal)
+            records: records, snapshot: node.current(), mirrors: mirrors, trees: trees.spareReader(), sources: files,
+            isDenied: isDenied, appeal: appeal)
     }
 
     /// The posted files that a source can give again.

@@ -51,6 +51,16 @@ extension Library: PathBackend {
         let paths = try await sources.paths(of: name)
         guard var file = try await paths.file(for: wish) else { return nil }
         let isForAll = request.head.method == .get && [nil, "bytes=0-"].contains(request.head.value(of: "range"))
+        if isForAll, !mustBePosted, !file.isBound, case .unposted(let unposted) = file.content,
+            unposted.length > PathFile.smallLimit,
+            case let path = TreePath.composed(request.segments), isMirrored(path),
+            Self.suitsMirrors(path, length: unposted.length)
+        {
+            // A mirror can be checked only against a posted file. If that takes longer, this node sends the file meanwhile.
+            _ = try? await paths.id(of: file, at: wish.key, mustBePosted: true, within: .seconds(2))
+            guard let later = try await paths.file(for: wish) else { return nil }
+            file = later
+        }
         if isForAll, !mustBePosted, await paths.waitInCrowd(for: file, at: wish.key, from: request.client) {
             guard let later = try await paths.file(for: wish) else { return nil }
             file = later

@@ -52,9 +52,11 @@ extension SourcePaths {
 
     /// Hashes a file, if need be.
     /// - Parameter mustBePosted: whether to wait for that too.
-    func id(of file: PathFile, at key: String, mustBePosted: Bool) async throws -> FileID {
+    func id(of file: PathFile, at key: String, mustBePosted: Bool, within limit: Duration = .seconds(25)) async throws
+        -> FileID
+    {
         if case .posted(let id) = file.content { return id }
-        let end = clock.now() + .seconds(25)
+        let end = clock.now() + limit
         guard let version = file.body as? SourceVersion else { throw HTTPError.notFound }
         version.hash(isWanted: true)
         while clock.now() < end {

@@ -86,7 +86,9 @@ public struct NodeSnapshot: Sendable {
     /// A node with the name from its card.
     public func name(of id: NodeID) -> NodeReference {
         let name = id == facts.id ? facts.name : overlay.membership[id]?.card.value.name
-        let partners = facts.support.supporters.map(\.node) + facts.support.supported.map(\.node)
+        let partners =
+            facts.support.supporters.map(\.node) + facts.support.supported.map(\.node)
+            + (facts.support.mirrors ?? []).map(\.node)
         return NodeReference(id: id, name: name ?? partners.first { $0.id == id }?.name)
     }
 

@@ -79,6 +79,8 @@ extension NodeOperations {
         var view = try await reading().known(file)
         let claims = view.file.isOwn ? try await publishing.claims(on: file) : []
         view.claims = claims.isEmpty ? nil : claims
+        let outside = await outsideCopies(of: view.file.id)
+        view.outsideCopies = outside.isEmpty ? nil : outside
         return view
     }
 
@@ -87,6 +89,7 @@ extension NodeOperations {
         let ended = try await publishing.withdraw(view.id, as: question)
         let remaining = question.endsEverything ? [] : try await publishing.claims(on: view.id)
         if !remaining.isEmpty { view = WithdrawnView(id: view.id, name: view.name, holders: 0, remaining: remaining) }
+        view.mirrorRemark = plainMirrors?.views().remark(onWithdrawing: ended.map(\.name))
         view.ended = ended.isEmpty ? nil : ended
         view.isHeld = publishing.holdsWithdrawals ? true : nil
         return view

@@ -17,6 +17,13 @@ extension NodeOperations {
         let decision = try await routes.why(file, from: address)
         let place = await routes.place(of: address)
         var view = await reading().decision(decision, file: file, from: address, place: place)
+        let known = view.candidates.map(\.node.id) + view.exclusions.map(\.node.id)
+        for copy in await outsideCopies(of: file) {
+            if copy.node.id == view.redirect?.id, let url = copy.url { view.location = url }
+            if !known.contains(copy.node.id) {
+                view.exclusions.append(ExclusionView(node: copy.node, reason: copy.exclusion))
+            }
+        }
         if view.choice == .here || view.candidates.contains(where: \.isThisNode) {
             view.refusedHereUntil = await routes.refusal(of: file, to: address)
         }

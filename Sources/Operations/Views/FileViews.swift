@@ -86,6 +86,8 @@ public struct FileDetailView: Codable, Equatable, Sendable {
     public var formats: FormatLinks?
     /// Why this node offers the file; nil unless it was posted here.
     public var claims: [ClaimView]?
+    /// At supporters and mirrors; nil if there are none.
+    public var outsideCopies: [OutsideCopyView]?
 }
 
 /// A member that may hold the file and has no complete copy.

@@ -56,6 +56,8 @@ public struct Source: Codable, Equatable, Sendable {
         names.contains { $0 == host || $0.hasPrefix("*.") && host.hasSuffix($0.dropFirst()) }
     }
 
+    static func isHost(_ text: String) -> Bool { text.wholeMatch(of: #/(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*/#) != nil }
+
     /// A host's name as people give it, perhaps as a link.
     public static func host(_ text: String) -> String {
         let rest = text.trimmingCharacters(in: .whitespaces).split(separator: "://").last ?? ""
@@ -75,9 +77,7 @@ public struct Source: Codable, Equatable, Sendable {
         guard url != nil || cookies == nil && follow == nil && query == nil else {
             return "cookies, follow and query apply only to a url"
         }
-        if let host = ((follow ?? []) + (embed ?? [])).first(where: {
-            $0.wholeMatch(of: #/(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*/#) == nil
-        }) {
+        if let host = ((follow ?? []) + (embed ?? [])).first(where: { !Self.isHost($0) }) {
             return "“\(host.excerpt)” is not a host's name; write for example cdn.example.org or *.example.org"
         }
         guard (0...366 * 86_400).contains(lifetime ?? 0) else { return "a lifetime is at most a year" }

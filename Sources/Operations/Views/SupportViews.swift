@@ -6,6 +6,8 @@ public struct SupportView: Codable, Equatable, Sendable {
     public var wantsHelp = false
     public var supporters: [SupporterView] = []
     public var supported: [SupportedView] = []
+    /// Only in `status`, and nil if there are none.
+    public var mirrors: [MirrorView]?
 
     public init() {}
 
@@ -15,7 +17,13 @@ public struct SupportView: Codable, Equatable, Sendable {
         let sent = supporters.reduce(ByteCount.zero) { $0 + $1.sent }
         let summary =
             "\(serving) of \(supporters.count) serving, \(sent) sent in this period; `\(program) supporters\(option)` lists them"
-        return (supporters.isEmpty ? [] : [("Supporters", summary)])
+        let mirrored = mirrors.map { all in
+            "\(all.count { $0.state == .serving }) of \(all.count) in order, asked for \(all.reduce(ByteCount.zero) { $0 + $1.sent }) in this "
+                + "period; `\(program) mirror list\(option)` lists them"
+        }
+        let own: [(String, String)] =
+            (supporters.isEmpty ? [] : [("Supporters", summary)]) + (mirrored.map { [("Mirrors", $0)] } ?? [])
+        return own
             + supported.filter { !$0.hasEnded }.map { ("Supports", $0.sentence(option: option)) }
     }
 
@@ -32,7 +40,10 @@ public struct SupportView: Codable, Equatable, Sendable {
                 "supported-\($0.node.id.short)", $0.sentence(option: option),
                 end: "The support of “\($0.node.shown)” needs no more attention.")
         }
-        return (liars + ended).compactMap(\.self)
+        let faulty = (mirrors ?? []).map {
+            Problem("mirror-\($0.id.short)", $0.problem, end: "The mirror \($0.mirror.url) needs no more attention.")
+        }
+        return (liars + ended + faulty).compactMap(\.self)
     }
 }
 

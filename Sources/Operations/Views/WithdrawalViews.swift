@@ -43,4 +43,6 @@ public struct WithdrawnView: Codable, Equatable, Sendable {
     public var remaining: [ClaimView]?
     /// True if this node was restored, and tells the other nodes only when it has caught up; nil otherwise.
     public var isHeld: Bool?
+    /// Names the mirrors that may keep a copy.
+    public var mirrorRemark: String?
 }

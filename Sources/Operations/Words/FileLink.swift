@@ -88,13 +88,15 @@ extension FileLink {
     /// nothing if the data are not such a list.
     public static func mirrors(in data: Data, of file: FileID) -> [Mirror] {
         guard let entries = try? JSONDecoder().decode([Mirror].self, from: data) else { return [] }
-        return entries.filter { FileLink($0.url)?.file == file }
+        return entries.filter { FileLink($0.url)?.file == file || $0.plain == true && $0.url.hasPrefix("http") }
     }
 
     public struct Mirror: Decodable, Sendable {
         public let url: String
         /// True if its allowance runs low while another has plenty.
         public let low: Bool?
+        /// True for a web server that is no node.
+        public let plain: Bool?
     }
 }
 

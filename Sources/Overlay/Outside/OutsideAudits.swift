@@ -9,27 +9,34 @@ struct OutsideAudits: Sendable {
     private static let downloads: (first: Int64, further: Int64) = (2, 125)
 
     private var (sinceBlock, sinceWhole) = (ByteCount.zero, ByteCount.zero)
-    private var latest: FileID?
+    private var hasHadFirst: Bool
+    private(set) var latest: FileID?
     private var blockAt = Instant.zero
     private var isDownloading = false
     /// Anybody can cause redirects without following them.
     private var wholePause = Backoff(from: .seconds(60))
 
+    init(hasHadFirst: Bool = false) { self.hasHadFirst = hasHadFirst }
+
     mutating func noteRedirects(of size: ByteCount, latest file: FileID) {
         (sinceBlock, sinceWhole, latest) = (min(sinceBlock + size, .max / 4), min(sinceWhole + size, .max / 4), file)
     }
 
-    mutating func next(of copies: OutsideCopies, lendable: ByteCount, at now: Instant) -> OutsideHolder.Step? {
+    /// - Parameter length: that of `latest`.
+    mutating func next(new: FileID? = nil, length: ByteCount?, lendable: ByteCount, at now: Instant) -> OutsideHolder
+        .Step?
+    {
         let isDue = sinceBlock >= Self.blockSpacing && now - blockAt >= .seconds(2)
-        if let file = copies.new.last ?? (isDue ? latest : nil) {
+        if let file = new ?? (isDue ? latest : nil) {
             (sinceBlock, blockAt) = (.zero, now)
             return .auditBlock(of: file)
         }
-        let downloads = wholePause.pause == .zero ? Self.downloads.first : Self.downloads.further
-        guard !isDownloading, wholePause.isOver(at: now), let latest, let length = copies.lengths[latest],
-            length <= min(sinceWhole / downloads, lendable / 20)
+        let downloads = hasHadFirst ? Self.downloads.further : Self.downloads.first
+        // A small holder is spared, but not one that only says so.
+        guard !isDownloading, wholePause.isOver(at: now), let latest, let length,
+            length <= min(sinceWhole / downloads, max(lendable, sinceWhole) / 20)
         else { return nil }
-        (sinceWhole, isDownloading) = (.zero, true)
+        (sinceWhole, isDownloading, hasHadFirst) = (.zero, true, true)
         return .auditWhole(latest)
     }
 

@@ -3,7 +3,7 @@ public import Primitives
 public import Routing
 
 /// A publisher's dealings with one holder outside its network: when it is asked, given files, audited and measured, and what the
-/// router knows of it. See Sources/Decisions/0065-Supporters.md.
+/// router knows of it. It is a supporter, or a `Mirror`. See Sources/Decisions/0065-Supporters.md.
 ///
 /// The caller asks for the `next` step, carries it out, and gives the result to `handle`, until there is none. It does so every second,
 /// and when the holder is `wanted`.
@@ -43,6 +43,8 @@ public struct OutsideHolder: Sendable {
         case auditWhole(FileID)
         case checkHTTPS(at: String)
         case sample(SampleRequest)
+        /// The only step of a mirror. Several run at once, and each ends with `answered`.
+        case request(MirrorRequest)
     }
 
     public enum Event: Sendable {
@@ -57,38 +59,42 @@ public struct OutsideHolder: Sendable {
         case auditedBlock(AuditOutcome), auditedWhole(AuditOutcome)
         case checkedHTTPS(isAnswered: Bool)
         case sampled(LineSpeed?)
+        case answered(MirrorRequest, MirrorAnswer)
     }
 
     /// Readers go there without another check for so long after its last answer.
     private static let trust = Duration.seconds(5)
     /// A check costs about 2 kB. It is due when readers were sent there for so much.
     private static let checkSpacing = ByteCount.kibibytes(256)
-    private static let idlePause = Duration.seconds(1800)
+    static let idlePause = Duration.seconds(1800)
     private static let samplePause = Duration.seconds(7 * 86_400)
     /// Longer than a restart takes.
     private static let patience = Duration.seconds(60)
 
-    private let id: NodeID
+    public let id: NodeID
+    /// Nil for a supporter.
+    public var mirror: Mirror?
     /// Nil while it does not answer.
-    public private(set) var report: Report?
-    public private(set) var heardAt = Instant.zero
+    public internal(set) var report: Report?
+    public internal(set) var heardAt = Instant.zero
     public private(set) var copies = OutsideCopies()
     /// If so, there are no further steps.
     public private(set) var hasSentWrongBytes = false
-    private var audits = OutsideAudits()
+    var audits = OutsideAudits()
     private var secure: (url: String, isAnswered: Bool, at: Instant)?
-    private var sample: (speed: LineSpeed?, at: Instant, pause: Duration)?
-    private var isWanted = false
+    private(set) var sample: (speed: LineSpeed?, at: Instant, pause: Duration)?
+    var isWanted = false
     /// Checks follow an answer, so that a holder without readers costs nothing more.
     private var hasJustAnswered = false
     private var uncheckedBytes = ByteCount.zero
     /// When it was last given files, or fell silent. The pauses between questions grow from then.
-    private var changedAt: Instant
-    private var contactDue = Instant.zero
+    var changedAt: Instant
+    var contactDue = Instant.zero
 
     public init(_ id: NodeID, at now: Instant) { (self.id, changedAt) = (id, now) }
 
     public mutating func next(at now: Instant) -> Step? {
+        guard mirror == nil else { return nextRequest(at: now).map(Step.request) }
         guard !hasSentWrongBytes else { return nil }
         if hasJustAnswered, let report, let check = nextCheck(after: report, at: now) { return check }
         // Readers may be waiting, so an order that they have caused waits for nothing else.
@@ -118,6 +124,7 @@ public struct OutsideHolder: Sendable {
             audits.endWhole(at: now)
             if outcome == .wrongBytes { hasSentWrongBytes = true }
         case .checkedHTTPS(let isAnswered): secure = report?.secureURL.map { ($0, isAnswered, now) }
+        case .answered(let request, let answer): end(request, with: answer, at: now)
         case .sampled(let speed):
             // One sample can meet a busy line, so a slow result is soon checked again.
             let pause =
@@ -141,22 +148,29 @@ public struct OutsideHolder: Sendable {
     public func routingNode(at url: String) -> RoutingNode {
         // Its own word on its speed could draw all readers to a slow line.
         let sampled = sample?.speed.flatMap { $0.isMeasured ? $0.expected : nil }
-        let said = report ?? Report()
+        var said = mirror?.report ?? report ?? Report()
+        if mirror != nil, let sampled { said.line = LineReport(speed: .measured(sampled)) }
         return RoutingNode(
             id: id, url: url, place: said.place, remaining: said.lendable, share: said.share, load: 0,
-            line: KnownLine(said.line, at: heardAt, sampled: sampled), isAlive: report != nil,
-            trustedUntil: heardAt + Self.trust,
+            line: KnownLine(said.line, at: mirror == nil ? heardAt : .zero, sampled: sampled), isAlive: report != nil,
+            trustedUntil: mirror == nil ? heardAt + Self.trust : nil,
             families: said.families, statusVersion: UInt64(clamping: heardAt.nanoseconds))
     }
 
     // MARK: -
 
+    mutating func noteSilence(at now: Instant) {
+        if report.take() != nil { changedAt = now }
+        contactDue = now + retryPause(at: now)
+    }
+
+    func retryPause(at now: Instant) -> Duration { min(max((now - changedAt) / 2, .seconds(2)), Self.idlePause) }
+
+    func isSampleDue(at now: Instant) -> Bool { sample.map { now - $0.at >= $0.pause } ?? true }
+
     private mutating func take(_ new: Report?, at now: Instant) {
         copies.endOrder(with: new, after: report, at: now)
-        guard let new else {
-            if report.take() != nil { changedAt = now }
-            return contactDue = now + min(max((now - changedAt) / 2, .seconds(2)), Self.idlePause)
-        }
+        guard let new else { return noteSilence(at: now) }
         (report, heardAt, hasJustAnswered) = (new, now, true)
         if new.secureURL == nil { secure = nil }
         let busyPause = min(max((now - changedAt) / 4, .milliseconds(500)), Self.idlePause)
@@ -164,12 +178,15 @@ public struct OutsideHolder: Sendable {
     }
 
     private mutating func nextCheck(after report: Report, at now: Instant) -> Step? {
-        if let audit = audits.next(of: copies, lendable: report.lendable, at: now) { return audit }
+        let latestLength = audits.latest.flatMap { copies.lengths[$0] }
+        if let audit = audits.next(new: copies.new.last, length: latestLength, lendable: report.lendable, at: now) {
+            return audit
+        }
         if let url = report.secureURL, secure.map({ now - $0.at >= .seconds(secureURL == url ? 6 * 3600 : 60) }) ?? true
         {
             return .checkHTTPS(at: url)
         }
-        guard sample.map({ now - $0.at >= $0.pause }) ?? true, let size = SampleRequest.size(forShare: report.share),
+        guard isSampleDue(at: now), let size = SampleRequest.size(forShare: report.share),
             let (length, file) = copies.largest, length >= SampleRequest.sizes.lowerBound
         else { return nil }
         return .sample(SampleRequest(holder: id, file: file, length: length, size: min(size, length)))

@@ -64,6 +64,8 @@ extension Router {
 
     /// For this node, and for the others that have answered at their URLs.
     public var gaps: [NodeID: [ReaderGap]] {
-        nodes.compactMapValues { $0.node.id == own || $0.isReachable ? $0.entrances.gaps : nil }
+        nodes.compactMapValues {
+            $0.node.id == own || $0.isReachable && !supporters.mirrors.contains($0.node.id) ? $0.entrances.gaps : nil
+        }
     }
 }

@@ -14,6 +14,7 @@ struct RouteExplainer: RouteOperations {
     let secureAddress: OwnURLs
     let allowance: LockedAllowance
     let clock: SystemClock
+    let mirrors: MirrorDesk
 
     func why(_ file: FileID, from address: IPAddress) async throws -> Decision {
         if routing.file(file) == nil { _ = await peers.resolve(file) }
@@ -25,6 +26,9 @@ struct RouteExplainer: RouteOperations {
         query.port = NodeURL(secureAddress.url ?? "")?.authority.port == 443 ? .standard : .ofOwnURL
         if let known = routing.file(file), known.length <= query.ownRemaining, server.hasHadItsPart(known) {
             query.ownRemaining = .zero
+        }
+        if let known = routing.file(file), let read = await mirrors.read(for: MirrorWish(for: known)) {
+            query.mirrors = mirrors.links(for: read).map(\.forRouter)
         }
         return routing.explain(query, at: clock.now)
     }

@@ -41,6 +41,7 @@ struct StatusReader: StatusOperations {
     let applicant: Applicant
     let moves: MoveDesk
     let support: SupportDesk
+    let mirrors: MirrorCommands
     let readers: ReaderService
     let parked: ParkedOverlay
     let routing: Edge.RoutingTable
@@ -90,6 +91,7 @@ struct StatusReader: StatusOperations {
         (facts.applications, facts.ownApplication) = (applications.view, applicant.view)
         facts.unusualReaders = readers.unusual.withLock { $0 }
         (facts.move, facts.support) = (moves.view(of: overlay.membership), support.view)
+        if case let views = mirrors.views(), !views.isEmpty { facts.support.mirrors = views }
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
     }
 

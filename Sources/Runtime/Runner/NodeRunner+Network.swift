@@ -30,10 +30,14 @@ extension NodeRunner {
         let joiner: Joiner
         let applicant: Applicant
         let follower: Follower
+        let mirrors: MirrorCommands
         let support: SupportService
 
         var services: [any Service] {
-            [reach, readers, buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support]
+            [
+                reach, readers, buckets, vault.catchUp, vault, applicant, MoveService(follower: follower), support,
+                mirrors.service,
+            ]
                 + (names.map { [$0] } ?? [])
         }
     }
@@ -75,13 +79,14 @@ extension NodeRunner {
             NameService(
                 indexes, name: $0, catchUp: catchUp, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
-        let support = SupportDesk(of: self)
+        let (support, mirrors) = (SupportDesk(of: self), try MirrorDesk(of: self))
         let checker = LinkChecker(
             MemberURLs(client: client, routing: routing, inbox: inbox, isPrivate: settings.isPrivate), client: client,
             verifier: statementVerifier)
         let readers = try ReaderLimits(of: identity, in: database, settings)
         let server = try await server(
-            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, checker, readers)
+            peerRequests, client, buckets, IndexReceiver(catchUp, moves: peerRequests.moves), support, mirrors, checker,
+            readers)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
                 to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
@@ -124,6 +129,11 @@ extension NodeRunner {
             applicant: try Applicant(joiner, database, logger: logger),
             follower: Follower(
                 change: NetworkChange(desk: peerRequests.moves, joiner: joiner, settings: liveSettings, logger: logger)),
+            mirrors: MirrorCommands(
+                service: MirrorService(
+                    desk: mirrors, client: client, allowance: allowance, auditor: auditor(client, buckets),
+                    locator: locator),
+                library: library, routing: routing, isPrivate: settings.isPrivate),
             support: SupportService(
                 desk: support, offers: SupportOffers(desk: support, sender: ApplicationSender(joiner: joiner)),
                 context: SupporterLink.Context(

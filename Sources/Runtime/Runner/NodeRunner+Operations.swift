@@ -18,7 +18,7 @@ extension NodeRunner {
             recovery: network.recovery,
             applications: Applications(inbox: network.peerRequests.applications, applicant: network.applicant),
             moves: MoveCommands(follower: network.follower), support: network.support.offers, reach: network.reach,
-            readers: network.readers)
+            readers: network.readers, mirrors: network.mirrors)
     }
 
     /// The website, notifications and the metrics. The console starts earlier, and stops later.
@@ -52,7 +52,8 @@ extension NodeRunner {
             bill: network.bill, savings: { [website] in website.savings },
             buckets: network.buckets, recovery: network.recovery, names: network.names,
             applications: network.peerRequests.applications, applicant: network.applicant,
-            moves: network.peerRequests.moves, support: network.support.desk, readers: network.readers, parked: overlay,
+            moves: network.peerRequests.moves, support: network.support.desk, mirrors: network.mirrors,
+            readers: network.readers, parked: overlay,
             routing: routing)
     }
 
@@ -81,7 +82,7 @@ extension NodeRunner {
     private func routes(_ network: Network) -> RouteExplainer {
         RouteExplainer(
             routing: routing, peers: network.peerRequests, server: network.server, locator: locator,
-            secureAddress: secureAddress, allowance: allowance, clock: clock)
+            secureAddress: secureAddress, allowance: allowance, clock: clock, mirrors: network.mirrors.service.desk)
     }
 
     private func lifecycle(_ network: Network) -> NodeRestarter {

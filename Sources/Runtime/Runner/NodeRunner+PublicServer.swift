@@ -16,7 +16,7 @@ import Website
 extension NodeRunner {
     func server(
         _ peerRequests: PeerRequestService, _ client: PeerClient, _ buckets: BucketService, _ indexes: IndexReceiver,
-        _ support: SupportDesk, _ checker: LinkChecker, _ readers: ReaderLimits
+        _ support: SupportDesk, _ mirrors: MirrorDesk, _ checker: LinkChecker, _ readers: ReaderLimits
     ) async throws
         -> PublicServer
     {
@@ -88,6 +88,7 @@ extension NodeRunner {
         services.indexes = indexes
         services.applications = peerRequests.applications
         services.support = support
+        services.mirrors = mirrors
         services.moves = peerRequests.moves
         services.torrents = TorrentService(
             isOn: settings.torrents,

@@ -202,6 +202,7 @@ struct NodeRunner {
             in: folder, of: supportedPublishers.all.filter(\.isPartner).map(\.node.id))
         var site = Website.Settings(settings, node: identity.nodeID, locator, live: limits)
         library.readAppeal { [roster, secureAddress, card] in roster.appeal(at: secureAddress.url ?? card.url) }
+        site.mirrorHosts = library.mirrorHosts
         site.reportExposure = { [alerts] in alerts.update(.exposedPassword, $0) }
         website = Website(site, library: library)
     }

@@ -47,7 +47,20 @@ struct Auditor: Sendable {
 
     func audit(wholeOf posting: Posting, at url: String) async -> AuditOutcome {
         let via = currentNetwork.via.token(for: posting.file, tried: [own.short], at: SystemClock.wallTime)
-        return await client.audit(wholeOf: posting, at: url, via: via)
+        let link = url + PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via
+        return await audit(WholeAudit(of: posting.file, posting.length, at: link, followsRedirects: false))
+    }
+
+    func audit(_ audit: WholeAudit) async -> AuditOutcome { await client.perform(audit, asOpenRange: false) }
+
+    /// Empty unless this node has the file.
+    func proofs(of blocks: [Int], in file: FileID) async -> [BlockProof] {
+        let proofs = try? await queue.perform {
+            try fileStore.manifest(of: file).map { manifest in
+                try blocks.compactMap { try proof(ofBlock: $0, of: manifest) }
+            }
+        }
+        return proofs.flatMap { $0.count == blocks.count ? $0 : nil } ?? []
     }
 
     private func proof(ofBlock block: Int, of manifest: Manifest) throws -> BlockProof? {

@@ -30,6 +30,8 @@ struct SupportOffers: SupportOperations {
         return view
     }
 
+    func copies(of file: FileID) -> [OutsideCopyView] { desk.roster.copies(of: file) }
+
     func offer(_ offer: SupportOffer) async throws -> SupportedView {
         let (message, invite) = try (ApplicationSender.checked(offer.message), Self.invite(in: offer.link))
         guard publishers.all.count(where: \.isPartner) < SupportedPublishers.limit else {

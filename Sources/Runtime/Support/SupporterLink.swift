@@ -121,6 +121,7 @@ struct SupporterLink {
         case .checkHTTPS(let url):
             let result = await context.client.send(order(for: supporter), to: id, at: url, claiming: supporter.url)
             return .checkedHTTPS(isAnswered: (try? result.get()) != nil)
+        case .request: preconditionFailure("Only a mirror gets plain requests.")
         case .sample(let request):
             return .sampled(await context.client.sample(request, at: supporter.url).speed(roundTrip: nil))
         }
@@ -177,6 +178,7 @@ struct SupporterLink {
         let sizes = Dictionary(holder.copies.offered.map { ($0.file, $0.length) }) { $1 }
         roster.update(id) {
             ($0.view, $0.held, $0.offered) = (view, holder.copies.held, sizes)
+            $0.report = holder.report
             $0.heardAt = holder.report == nil ? nil : .now - (now - holder.heardAt)
         }
     }

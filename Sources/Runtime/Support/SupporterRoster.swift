@@ -36,6 +36,7 @@ final class SupporterRoster: Sendable {
     struct Contact {
         let worker = Worker(spacing: .milliseconds(200))
         var view: SupporterView?
+        var report: OutsideHolder.Report?
         /// The files that the supporter may fetch now.
         var offered: [FileID: ByteCount] = [:]
         var held: Set<FileID> = []
@@ -87,6 +88,19 @@ final class SupporterRoster: Sendable {
     func appeal(at url: String) -> Appeal? {
         let named = views.filter { $0.terms.isNamed && $0.state != .excluded && $0.files > 0 }
         return Appeal(url: wantsHelp ? url : nil, thanking: named.map { ($0.node.shown, $0.terms.account) })
+    }
+
+    func copies(of file: FileID) -> [OutsideCopyView] {
+        all.compactMap { supporter in
+            guard let contact = contact(with: supporter.node.id),
+                contact.held.contains(file) || contact.offered[file] != nil
+            else { return nil }
+            var view = OutsideCopyView(
+                at: supporter.node, .supporter, contact.held.contains(file) ? .complete : .filling,
+                isAlive: contact.report != nil)
+            (view.place, view.remaining) = (contact.report?.place, contact.report?.lendable)
+            return view
+        }
     }
 
     // MARK: Changes

@@ -168,7 +168,7 @@ extension WireWriter {
 
     private mutating func write(_ change: RoutingChange) {
         switch change {
-        case .node(let node): write(node)
+        case .node(let node), .mirror(let node): write(node)
         case .nodeGone(let id): tag(2, id.short.word)
         case .supporter: preconditionFailure("simulated nodes have no supporters")
         case .secureURL(let id, let url): tag(6, id.short.word) { $0.write(url ?? "") }

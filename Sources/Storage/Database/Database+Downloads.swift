@@ -37,6 +37,8 @@ public struct DownloadCount: Hashable, Sendable {
     public var totals: DownloadTotals
     /// The speeds of those downloads that were timed. Sums over several servers leave them out.
     public var speeds: ReaderSpeeds
+    /// For a new count: the mirror to which this node has sent these readers.
+    public var mirror: NodeID?
 
     public init(file: FileID, day: Int, country: String, totals: DownloadTotals, speeds: ReaderSpeeds = .init()) {
         self.file = file
@@ -54,11 +56,13 @@ extension Database {
             for (count, publisher) in downloads {
                 try database.run(
                     """
-                    INSERT INTO downloads VALUES (?, ?, ?, x'', ?, ?, ?, ?, ?, NULL) ON CONFLICT DO UPDATE SET
+                    INSERT INTO downloads VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, NULL) ON CONFLICT DO UPDATE SET
                         complete = complete + excluded.complete, partial = max(0, partial + excluded.partial),
                         bytes = bytes + excluded.bytes, publisher = excluded.publisher,
                         is_unreported = excluded.is_unreported
-                    """, count.key + [publisher?.bytes.data ?? Data()] + count.numbers + [publisher != nil])
+                    """,
+                    count.key + [count.mirror?.bytes.data ?? Data(), publisher?.bytes.data ?? Data()] + count.numbers
+                        + [publisher != nil])
                 guard !count.speeds.isEmpty else { continue }
                 var speeds = try database.readerSpeeds(DownloadCount.servedHere, count.key)
                 speeds.merge(count.speeds)

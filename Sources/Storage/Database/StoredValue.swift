@@ -19,8 +19,10 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case readerCounts = "readers.counts"
     /// Those of other publishers.
     case heldBlocks = "readers.heldBlocks"
+    case mirrorChecks = "mirrors.checks"
 
     case store
+    case mirrors = "owner.mirrors"
     /// Its value is the node for which the key was shown.
     case shownRecoveryKey = "owner.recoveryKey"
     case nameSeniority = "owner.names"
@@ -30,6 +32,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case takesRequests = "owner.takesRequests"
 
     case bill, storeLosses
+    case mirrorAmounts = "mirrors.amounts"
     case budgets = "files.budgets"
     case speeds = "lines.speeds"
     case ownDemand = "allowance.ownDemand"
@@ -68,12 +71,13 @@ public enum StoredValue: String, CaseIterable, Sendable {
     public var scope: Scope {
         switch self {
         case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census,
-            .runningBoot, .readerCounts, .heldBlocks:
+            .runningBoot, .readerCounts, .heldBlocks, .mirrorChecks:
             .disk
-        case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks:
+        case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
+            .mirrors:
             .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
-            .withdrawnNames,
+            .withdrawnNames, .mirrorAmounts,
             .postedNames, .leftNetworks, .earlierNetworks, .earlierCircle:
             .node
         case .signedOpen, .joinedOpenNetwork, .seenAs, .certificateTerms, .reports, .ownRequest, .requests,

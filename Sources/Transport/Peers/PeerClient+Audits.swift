@@ -1,5 +1,5 @@
+internal import Allowance
 public import Catalogue
-internal import Crypto
 public import Membership
 public import Overlay
 internal import Primitives
@@ -10,7 +10,7 @@ extension PeerClient {
     private static let auditLimit = Duration.seconds(15)
     /// The header fields that a browser sends when it requests a range. Without them, a holder could recognise an audit
     /// at a glance.
-    private static let browserFields = [
+    public static let browserFields = [
         HeaderField(
             name: "User-Agent", value: "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"),
         HeaderField(name: "Accept", value: "*/*"),
@@ -30,22 +30,36 @@ extension PeerClient {
         await self.audit(audit.proof, of: audit.posting, at: card.url, via: via)
     }
 
-    /// Downloads a whole file as a browser would, unless that takes more than a fiftieth of this node's remaining allowance.
-    public func audit(wholeOf posting: Posting, at url: String, via: String) async -> AuditOutcome {
-        guard allowance.cost(ofFetching: posting.length.bytes) <= allowance.remaining.bytes / 50 else {
-            return .inconclusive
+    /// Downloads a whole file as a browser or a player would, if that takes only a small part of what this node has left.
+    public func perform(_ audit: WholeAudit, asOpenRange: Bool) async -> AuditOutcome {
+        let most = max(
+            allowance.remaining / 50,
+            min(allowance.usage.limits.share / 500, allowance.usage.remaining(for: .replication) / 8))
+        guard allowance.cost(ofFetching: audit.length.bytes) <= most.bytes else { return .inconclusive }
+        let range = asOpenRange ? [HeaderField(name: "Range", value: "bytes=0-")] : []
+        var request = HTTPClientRequest("GET", audit.url, fields: Self.browserFields + range)
+        (request.redirects, request.slowest, request.answerLimit) = (
+            audit.followsRedirects ? 5 : 0, Self.slowestFetch, .kibibytes(16)
+        )
+        // A page is shown, and so does not pass for the file. A server may end an open range early.
+        let isFile = { @Sendable (head: AnswerHead) in
+            let isWhole = head.fields.value(of: "content-length") == "\(audit.length.bytes)"
+            return head.status == 200
+                ? isWhole || head.fields.value(of: "content-type")?.hasPrefix("text/html") != true
+                : head.status == 206 && isWhole
         }
-        let hash = Mutex(SHA256())
-        let (result, _) = await download(
-            PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via,
-            RangeExpectation(bytes: 0..<posting.length.bytes, length: posting.length, isRange: false), at: url,
-            fields: Self.browserFields
-        ) { bytes in
-            hash.withLock { $0.update(bufferPointer: bytes) }
-            return true
+        let received = Mutex((count: ByteCount.zero, hasher: FileHasher()))
+        let answer = try? await download(fromStranger: request, paying: .replication, accepting: isFile) { bytes in
+            received.withLock { received in
+                received.count += ByteCount(bytes.count)
+                received.hasher.update(bytes)
+                return received.count <= audit.length
+            }
         }
-        guard case .success = result else { return .inconclusive }
-        return hash.withLock { Array($0.finalize()) } == posting.sha256.array ? .passed : .wrongBytes
+        return received.withLock { received in
+            guard received.count > audit.length || answer.map({ isFile($0.head) }) == true else { return .inconclusive }
+            return received.hasher.finish().fileID == audit.file ? .passed : .wrongBytes
+        }
     }
 
     /// Audits a holder that is no member for one block.

@@ -7,7 +7,7 @@ internal import Synchronization
 // Downloads ranges of files from members.
 extension PeerClient {
     /// The lowest speed of a download from a holder. A slower one is ended, since other holders have the same pieces.
-    private static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
+    static let slowestFetch = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
     /// The same if a reader waits for the bytes.
     private static let slowestForReaders = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(16), over: .seconds(3))
 
@@ -95,7 +95,7 @@ extension PeerClient {
         var request = HTTPClientRequest("GET", url + path, fields: fields)
         if let limit { request.timeLimit = limit }
         request.metering = metering
-        if expectation.isRange { request.range = expectation.bytes }
+        request.range = expectation.bytes
         request.slowest = slowest
         request.authority = authority
         request.refusesPrivate = refusesPrivate
@@ -125,8 +125,6 @@ extension PeerClient {
 struct RangeExpectation: Sendable {
     let bytes: Range<Int64>
     let length: ByteCount
-    /// Whether the request names the range. If not, that has to be the whole file.
-    var isRange = true
 
     func isMet(by head: AnswerHead) -> Bool {
         guard head.fields.value(of: "content-length") == String(bytes.count) else { return false }

@@ -270,7 +270,8 @@
                 // The ordinary link then explains that the file is gone.
                 if (/^status (410|451)/.test(error.message)) throw error;
             });
-            for (const { url, low } of bytes ? JSON.parse(new TextDecoder().decode(bytes)) : []) {
+            for (const { url, low, plain } of bytes ? JSON.parse(new TextDecoder().decode(bytes)) : []) {
+                if (plain) continue;
                 const origin = new URL(url).origin;
                 this.holders.set(origin, Object.assign(this.holders.get(origin) ?? new Holder(url), { url, isLow: low === true }));
             }

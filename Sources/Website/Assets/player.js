@@ -62,8 +62,9 @@
         try {
             const response = await fetch(url.href, { signal: limitedRequest().signal, credentials: "omit" });
             file.isGone = GONE_STATUSES.includes(response.status);
-            /** @type {{url: string, length: number}[]} */
-            const mirrors = await response.json();
+            /** @type {{url: string, length: number, plain?: boolean}[]} */
+            const listed = await response.json();
+            const mirrors = listed.filter(({ plain }) => !plain);
             if (mirrors.length === 0) return;
             file.length = mirrors[0].length;
             // The name in the link decides the media type, and which publication is meant.

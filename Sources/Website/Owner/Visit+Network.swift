@@ -11,7 +11,7 @@ extension Visit {
     static let networkPath = "/-/network"
 
     /// - Parameter invite: an invite that was just made. It is shown only once.
-    func networkPage(invite: String? = nil) async throws -> WebResponse {
+    func networkPage(invite: String? = nil, result: Markup? = nil) async throws -> WebResponse {
         let snapshot = try await site.node.recent()
         let url = URL(web: snapshot.facts.url)
         let reach =
@@ -29,8 +29,9 @@ extension Visit {
             Page(
                 title: "Network",
                 content: """
-                    \(markup: notice)\(markup: invite == nil ? nil : .warning(reach))\(markup: try await membersSection(snapshot))
+                    \(markup: notice ?? result)\(markup: invite == nil ? nil : .warning(reach))\(markup: try await membersSection(snapshot))
                     \(markup: requests(snapshot.facts.applications))\(markup: supporters(snapshot.facts.support))
+                    \(markup: mirrors(snapshot.facts.support.mirrors ?? []))
                     \(markup: invites(try await site.node.operations.members.invites()))\(markup: inviteForm(snapshot))
                     \(markup: files(snapshot))\(markup: denials(snapshot.denials()))
                     """, hasScript: true))
@@ -124,6 +125,8 @@ extension Visit {
         case "help": _ = try await node.support.change(SupportChange(wantsHelp: what == "on"))
         case "remove-supporter": _ = try await node.support.change(SupportChange(remove: what))
         case "stop-support": _ = try await node.support.change(SupportChange(stop: what))
+        case "add-mirror": return try await networkPage(result: addMirror(at: what))
+        case "remove-mirror": _ = try await node.mirrors.remove(MirrorRemoval(what))
         case "join":
             try await join(with: what)
             return .redirect(to: Self.networkPath, .joined)

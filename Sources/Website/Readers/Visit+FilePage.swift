@@ -60,6 +60,11 @@ extension Visit {
             (permit.access.expires ?? posting?.expires).map { "\(text.word(.expires)) \(text.date($0))" },
             file.id.isPrivate ? text.word(.privateLink) : nil,
         ].compactMap(\.self)
+        // Most mirrors let no script read their files, so it would take all from this node.
+        var isVerified = file.length >= Self.leastVerified
+        if isVerified, !site.library.mirrors.isEmpty {
+            isVerified = try await site.library.mirroredPaths(of: file.id).isEmpty
+        }
         let oEmbed = "\(link.node)/-/oembed?url=\(PercentEncoding.encode(link.page))"
         let page = Page(
             title: preview.title, lead: "\(markup: origin)\(each: lines.map { "<br>\($0)" })",
@@ -67,7 +72,7 @@ extension Visit {
                 \(if: isPicture, #"<img class="cover" src="\#(path)" alt="">"#)\(markup: player?.markup(playing: path, poster: cover))
                 <p class="actions"><a class="button" href="\(path)" download>\(text.word(.download))</a>\
                 \(markup: publication?.isListed == true ? subscription : nil)</p>
-                \(if: file.length >= Self.leastVerified, verifiedDownload(of: file, at: path))
+                \(if: isVerified, verifiedDownload(of: file, at: path))
                 \(markup: .notes(preview.summary))
                 <div class="folds">\(markup: details(of: file, called: link.name, publication, snapshot))\(markup: otherWays(to: "\(link)", snapshot))
                 \(markup: (file.sha256 ?? posting?.sha256).map { checking($0, of: link.name, at: "\(link)") })\(markup: appeal(for: file))</div>

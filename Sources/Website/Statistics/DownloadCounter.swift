@@ -34,6 +34,7 @@ struct DownloadCounter {
         let publisher: NodeID
         let day: Int
         let country: String
+        let mirror: NodeID?
     }
 
     private var day = 0
@@ -52,7 +53,8 @@ struct DownloadCounter {
         var id = download.file.id.statisticsID(for: download.account)
         if download.account != nil, accountLinks.count < Self.accountLinkLimit { accountLinks.insert(id) }
         if !accountLinks.contains(id) { id = download.file.id }
-        let row = Row(file: id, publisher: download.file.publisher, day: today, country: country)
+        let row = Row(
+            file: id, publisher: download.file.publisher, day: today, country: country, mirror: download.mirror)
         guard sent > 0, !download.isLikeAudit, pending.count < Self.pendingLimit || pending[row] != nil else { return }
 
         var totals = DownloadTotals(complete: 0, partial: 0, bytes: ByteCount(sent))
@@ -71,6 +73,7 @@ struct DownloadCounter {
         defer { (pending, speeds) = ([:], [:]) }
         return pending.map { row, totals in
             var count = DownloadCount(file: row.file, day: row.day, country: row.country, totals: totals)
+            count.mirror = row.mirror
             if let timed = speeds[row] { count.speeds = timed }
             return (count, row.publisher)
         }

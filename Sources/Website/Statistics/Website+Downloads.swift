@@ -37,6 +37,16 @@ extension Website: DownloadObserver {
         }
     }
 
+    public func count(_ download: ReaderDownload, sent: Int64, byMirror mirror: NodeID) {
+        var download = download
+        download.mirror = mirror
+        if download.path == nil {
+            download.account =
+                library.permit(for: download.file, linkedAs: download.name, by: download.account).ownerInLinks
+        }
+        count(download, sent: sent, speed: nil)
+    }
+
     private func count(_ download: ReaderDownload, sent: Int64, speed: BitRate?) {
         if let whenPosted = download.path?.whenPosted {
             var later = download

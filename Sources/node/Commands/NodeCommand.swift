@@ -39,7 +39,7 @@ struct NodeCommand: AsyncParsableCommand {
                 name: "RUNNING A NODE",
                 subcommands: [
                     InitCommand.self, RunCommand.self, JoinCommand.self, InviteCommand.self, RequestsCommand.self,
-                    SupportersCommand.self,
+                    SupportersCommand.self, MirrorCommand.self,
                     NetworkCommand.self,
                     BanCommand.self, LeaveCommand.self, RestartCommand.self, BackupCommand.self, RestoreCommand.self,
                     RecoveryKeyCommand.self, TakeOverCommand.self, RenewIdentityCommand.self, WebServerCommand.self,

@@ -22,7 +22,7 @@ struct ShowCommand: AsyncParsableCommand {
                 Terminal.print(Self.table(claims: claims))
                 Terminal.print("")
             }
-            Terminal.print(Self.table(detail.holders))
+            Terminal.print(Self.table(detail.holders, outside: detail.outsideCopies ?? []))
             for line in ReportCommand.received(detail, option: option) { Terminal.print(line) }
         }
     }
@@ -86,7 +86,7 @@ struct ShowCommand: AsyncParsableCommand {
         return Table([.flexible("PUBLISHED AS"), "KIND", "EXPIRES", "COPIES AT", .right("BUDGET")], rows: rows)
     }
 
-    static func table(_ holders: [HolderView]) -> Table {
+    static func table(_ holders: [HolderView], outside: [OutsideCopyView] = []) -> Table {
         let rows = holders.map { holder in
             [
                 holder.node.shown + (holder.isPublisher ? " (publisher)" : "")
@@ -95,7 +95,13 @@ struct ShowCommand: AsyncParsableCommand {
                 holder.place?.description ?? "–", holder.remaining.shown(isExact: holder.isThisNode),
             ]
         }
-        return Table([.flexible("HOLDER"), "COPY", "STATE", "PLACE", .right("TO SPARE")], rows: rows)
+        let further = outside.map {
+            [
+                "\($0.node.shown) (\($0.kind.rawValue))", $0.state.rawValue, $0.isAlive ? "alive" : "not answering",
+                $0.place?.description ?? "–", $0.remaining?.description ?? "–",
+            ]
+        }
+        return Table([.flexible("HOLDER"), "COPY", "STATE", "PLACE", .right("TO SPARE")], rows: rows + further)
     }
 }
 

@@ -56,6 +56,7 @@ struct UnpostCommand: AsyncParsableCommand {
                 guard !commonOptions.json else { continue }
                 Terminal.print(Self.sentence(view, option: daemon.option))
                 for line in Self.endedLines(view) { Terminal.print(line) }
+                if let remark = view.mirrorRemark { Terminal.print(remark) }
                 if let remark = Self.remark(on: view, among: known) { Terminal.remark(remark) }
             }
         } catch {
@@ -136,6 +137,9 @@ struct UnpostCommand: AsyncParsableCommand {
                     + "unless the same content has another name here."
             )
         }
+        // An older node has no mirrors.
+        let mirrors: [MirrorView]? = try? await daemon.ask(AdminAPI.Path.mirrors)
+        if !commonOptions.json, let remark = mirrors?.remark(onWithdrawing: ["\(folder)"]) { Terminal.print(remark) }
         if view.isHeld == true { Terminal.remark(Self.heldRemark) }
         return true
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Operations
+import Overlay
 import Primitives
 
 struct WhyCommand: AsyncParsableCommand {
@@ -124,7 +125,8 @@ struct WhyCommand: AsyncParsableCommand {
                 candidate.node.shown + (candidate.isThisNode ? " (this node)" : ""), time, speed, downloads,
                 HumanReadable.milliseconds(candidate.roundTripMilliseconds),
                 candidate.distanceKilometres.map { "\(Int($0.rounded())) km" } ?? "–",
-                candidate.remaining.shown(isExact: false), "\(Int((candidate.spent * 100).rounded())) %",
+                candidate.remaining == MirrorAmount.plenty ? "–" : candidate.remaining.shown(isExact: false),
+                "\(Int((candidate.spent * 100).rounded())) %",
             ]
         }
         return Table(

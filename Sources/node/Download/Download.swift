@@ -192,7 +192,7 @@ final class Download: Sendable {
         let whole = 0..<manifest.posting.length.bytes
         // Without `direct`, all holders would send this reader to the one that they expect to be fastest.
         let query = state.withLock { $0.detours[url] } ?? "direct" + (link.account.map { "&by=\($0)" } ?? "")
-        var asked = "\(url)?\(query)"
+        var asked = FileLink(url) == nil ? url : "\(url)?\(query)"
         var answer: HTTPClientResponse
         var hops = 0
         repeat {

@@ -10,7 +10,7 @@ from pathlib import Path
 # With --json, these commands print the value that the API has at these paths.
 PATHS = {
     ("status",): "status", ("list",): "files", ("allowance",): "allowance", ("peers",): "peers",
-    ("network",): "charter", ("supporters",): "supporters", ("source", "list"): "sources",
+    ("network",): "charter", ("supporters",): "supporters", ("source", "list"): "sources", ("mirror", "list"): "mirrors",
 }  # fmt: skip
 
 

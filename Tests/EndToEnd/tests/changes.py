@@ -72,6 +72,7 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         anna.succeed("account", "add", f"old-{phase}")
         tokens[phase] = anna.succeed("account", "token", f"old-{phase}")
         anna.succeed("deny", link(phase, "u"))
+        anna.succeed("mirror", "add", f"{origin.url}old-{phase}/", "--for", "old-before")
 
     return {
         "post": Operation("posts", lambda p: ["post", file(f"{p}.bin")], lambda p: offers(f"{p}.bin")),
@@ -99,6 +100,8 @@ def operations(scene: Scene, anna, origin: Origin) -> dict[str, Operation]:
         "requests": Operation("requests", lambda p: ["requests", switch(p)], lambda _: not value("requests")["isOn"], is_one_value=True),
         "supporters": Operation("supporters", lambda p: ["supporters", switch(p)], lambda _: not value("supporters")["wantsHelp"], is_one_value=True),
         "removed supporter": Operation("supporters", lambda p: ["supporters", "--remove", f"fan-{p}"], lambda p: f"fan-{p}" not in str(value("supporters")["supporters"])),
+        "mirror": Operation("mirrors", lambda p: ["mirror", "add", f"{origin.url}new-{p}/", "--for", "old-before"], lambda p: f"/new-{p}/" in str(value("mirrors"))),
+        "removed mirror": Operation("mirror-removals", lambda p: ["mirror", "remove", f"{origin.url}old-{p}/"], lambda p: f"/old-{p}/" not in str(value("mirrors"))),
         "support": Operation(
             "own-support", lambda p: ["join", "--support", fans[p].succeed("invite", "--supporter")], lambda p: f"fan-{p}" in str(value("supporters")["supported"])),
         "provider's figure": Operation(

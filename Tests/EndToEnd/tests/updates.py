@@ -13,10 +13,11 @@ from pathlib import Path
 from harness.claim_scene import Site, target
 from harness.fast_clock import FastClock
 from harness.figures import Broken, Figures
+from harness.mirrors import Mirror
 from harness.network import ROOT, Folder, Node, Plan, until
 from harness.releases import Release
 from harness.scenes import named, separate
-from harness.source_scene import Reading
+from harness.source_scene import Reading, write
 from harness.tools import output
 from harness.visitors import PASSWORD, Visitor, account
 from harness.wire import own_loopback
@@ -129,6 +130,25 @@ def directories(scene: Scene) -> None:
     scene.expect_cooperation("later.bin")
 
 
+def mirror_while_away(scene: Scene) -> None:
+    """No member has the file, so that only the mirror can send it."""
+    anna, ben, _ = scene.nodes
+    for node in ben, anna:
+        start(node)
+    files = {name: write(scene.root / "mirrored" / name) for name in ("right.zip", "stale.zip")}
+    anna.succeed("source", "add", "mirrored", str(scene.root / "mirrored"))
+    with Mirror(scene.root / "mirror", scene.root / "mirrored") as mirror:
+        anna.succeed("mirror", "add", mirror.url, "--for", "mirrored")
+        for name in files:
+            download(f"{anna.url}/mirrored/{name}")
+        anna.succeed("post", "--wait", "--as", "show/notes/last.log", str(mirror.folder / "conf"))
+        until(TIMEOUT, lambda: by_network_name(ben, "/show/notes/last.log").status == 200, "the member has the names")
+        anna.stop()
+        write(mirror.files / "stale.zip")
+        until(TIMEOUT, lambda: by_network_name(ben, "/mirrored/right.zip").url == mirror.url + "right.zip", "the member uses the mirror")
+        scene.expect("the files", [by_network_name(ben, f"/mirrored/{name}").outcome(data) for name, data in files.items()], ["right", 503])
+
+
 def vault(scene: Scene) -> None:
     anna, ben, _ = scene.nodes
     erase(anna)
@@ -171,6 +191,7 @@ def publisher_last(scene: Scene) -> None:
 
 SCENES = [
     *separate(setup, named(directories, vault, backup), "gcc", "iproute2"),
+    *separate(setup, named(mirror_while_away), "gcc", "iproute2", "nginx"),
     *separate(setup, named(publisher_first, publisher_last), "gcc", "iproute2", Release.V0_4.program),
 ]
 

@@ -10,6 +10,7 @@ import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from harness.mirrors import Mirror
 from harness.network import until
 from harness.source_scene import LARGE, SMALL, TIMEOUT, write
 from harness.tree_scene import Proxy, TreeScene, recipe
@@ -67,8 +68,19 @@ def apt(scene: TreeScene) -> None:
         with Proxy(scene) as proxy, scene.served_by_others(LARGE):
             urls = {"direct": scene.node.url, "neighbour": scene.node.url, "proxied": proxy.url}
             republish(scene, place, [Apt(scene, place / name, url) for name, url in urls.items()])
+        with Mirror(place / "mirror", place / "repo") as mirror:
+            beside_mirror(scene, place, mirror)
     finally:
         scene.run("gpgconf --kill gpg-agent", place)
+
+
+def beside_mirror(scene: TreeScene, place: Path, mirror: Mirror) -> None:
+    """The mirror is not updated, and has other bytes of the same length for the last version."""
+    scene.figures.title("With a mirror")
+    scene.node.succeed("mirror", "add", mirror.url, "--for", "project/apt/")
+    republish(scene, place, [Apt(scene, place / name, scene.node.url) for name in ("first", "second")])
+    scene.figures.expect("  what apt has asked of it", {path for path, _, agent in mirror.requests() if "APT" in agent and "changing" not in path}, {"/steady_0_all.deb"})
+    scene.node.succeed("mirror", "remove", mirror.url)
 
 
 def republish(scene: TreeScene, place: Path, readers: list[Apt]) -> None:

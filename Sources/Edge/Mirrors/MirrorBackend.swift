@@ -1,0 +1,43 @@
+public import Overlay
+public import Primitives
+public import Routing
+
+/// Knows the plain web servers that have copies of files. See Sources/Decisions/0071-Mirrors.md.
+public protocol MirrorBackend: Sendable {
+    /// Whether `links` may find any. Called on the event loop.
+    /// - Parameter path: nil if the reader has not asked for one.
+    func mayHave(_ file: RoutingFile, at path: () -> [UInt8]?) -> Bool
+    /// Has the file checked at its mirrors, and may wait a moment for that.
+    func links(for wish: MirrorWish) async -> [MirrorLink]
+    /// Finds out whether the mirror still has the file, and counts the reader if so.
+    func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool
+}
+
+/// A request that a mirror could serve.
+public struct MirrorWish: Sendable {
+    public let file: RoutingFile
+    /// Decoded, with the time from which it leads to this file. Nil for the file's own link.
+    public var path: (text: String, since: Int64)?
+    /// The name in the link.
+    public var name = ""
+    /// See `Mirrors.Read`.
+    public var size = ByteCount.zero
+    public var remaining = ByteCount.zero
+    public var reader: UInt64?
+    public var isForList = false
+
+    public init(for file: RoutingFile) { self.file = file }
+}
+
+/// A file at a mirror.
+public struct MirrorLink: Sendable {
+    public let offer: Mirrors.Offer
+    public let url: String
+    public internal(set) var forRouter: RoutingMirror
+
+    /// Nil unless the mirror has the file, or is being checked.
+    public init?(_ offer: Mirrors.Offer, at url: String) {
+        guard let forRouter = offer.forRouter else { return nil }
+        (self.offer, self.url, self.forRouter) = (offer, url, forRouter)
+    }
+}

@@ -1,0 +1,199 @@
+public import Catalogue
+import Crypto
+import Edge
+public import Operations
+public import Overlay
+public import Primitives
+import Storage
+import Synchronization
+public import Transport
+
+/// Reads files from a plain web server, and says whether they are the right ones.
+public struct MirrorClient: Sendable {
+    /// Like `HTTPClient.download`.
+    public typealias Download =
+        @Sendable (
+            HTTPClientRequest, @escaping @Sendable (AnswerHead) -> Bool,
+            @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
+        )
+        async throws(HTTPClientError) -> HTTPClientResponse
+
+    private struct Received {
+        var count: Int64 = 0
+        var tail: [UInt8] = []
+        var hasher = FileHasher()
+        var timing = SampleTiming()
+    }
+
+    /// Archives end with a checksum, so their last bytes tell versions apart that have one date.
+    private static let tailLength = 128
+    private static let timeout = Duration.seconds(4)
+
+    private let mirror: MirrorSettings
+    private let web: WebClient
+
+    /// - Parameter isDisguised: whether its requests look like those of a browser.
+    public init(
+        of mirror: MirrorSettings, isDisguised: Bool = false, now: @escaping @Sendable () -> WallTime,
+        download: @escaping Download
+    ) {
+        var source = Source()
+        (source.url, source.follow) = (mirror.url, mirror.follow)
+        self.mirror = mirror
+        web = WebClient(source: source, clock: .real(wallTime: now)) {
+            request, accepting, sink throws(HTTPClientError) in
+            var request = request
+            // A site that hands its readers to this node must do the same with these requests.
+            request.fields =
+                isDisguised
+                ? PeerClient.browserFields : request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
+            request.slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
+            return try await download(request, accepting, sink)
+        }
+    }
+
+    /// Uses `GET` where it can, since signed URLs and many servers answer `HEAD` differently.
+    public func probe(_ copy: MirrorCopy, after seen: MirrorVersion? = nil) async -> MirrorAnswer {
+        await judging {
+            if seen?.hasRanges == false || copy == .root {
+                let answer = try await web.send("HEAD", mirror.url(of: copy.path), within: Self.timeout)
+                if copy == .root { return .fault(.missing) }
+                if fault(in: answer, for: copy) == nil, answer["accept-ranges"] != "bytes" {
+                    return .found(answer.version(tail: nil))
+                }
+            }
+            let range = max(0, copy.length.bytes - Int64(Self.tailLength))..<copy.length.bytes
+            let (answer, bytes) = try await read(range, of: copy)
+            return fault(in: answer, for: copy).map(MirrorAnswer.fault) ?? .found(answer.version(tail: bytes))
+        }
+    }
+
+    /// Downloads the whole file.
+    public func check(_ copy: MirrorCopy, hasRanges: Bool) async -> MirrorAnswer {
+        await judging {
+            let received = Mutex(Received())
+            let began = ContinuousClock.now
+            let answer = try await web.send("GET", mirror.url(of: copy.path)) {
+                fault(in: $0, for: copy) == nil
+            } into: { bytes in
+                received.withLock { received in
+                    if received.count < SampleRequest.sizes.upperBound.bytes {
+                        received.timing.note(ByteCount(bytes.count), after: .now - began)
+                    }
+                    received.count += Int64(bytes.count)
+                    received.tail = (received.tail + bytes.suffix(Self.tailLength)).suffix(Self.tailLength)
+                    received.hasher.update(bytes)
+                    return received.count <= copy.length.bytes
+                }
+            }
+            if let fault = fault(in: answer, for: copy) { return .fault(fault) }
+            return try received.withLock { received in
+                if let failure = answer.failure, received.count <= copy.length.bytes { throw failure }
+                let version = answer.version(tail: hasRanges ? received.tail : nil)
+                guard received.hasher.finish().fileID == copy.file else {
+                    return .fault(.different(mark: version.mark))
+                }
+                return .found(version, speed: received.timing.speed(roundTrip: nil))
+            }
+        }
+    }
+
+    /// Verifies some blocks of the version that a probe has shown.
+    public func check(_ proofs: [BlockProof], of copy: MirrorCopy, as version: MirrorVersion) async -> MirrorAnswer {
+        await judging {
+            for proof in proofs {
+                let (answer, bytes) = try await read(
+                    PieceGeometry(length: copy.length).bytes(ofBlock: proof.block), of: copy)
+                if let fault = fault(in: answer, for: copy) { return .fault(fault) }
+                guard let bytes else { return .inconclusive }
+                guard proof.matches(bytes) else { return .fault(.different(mark: version.mark)) }
+            }
+            return proofs.isEmpty ? .inconclusive : .found(version)
+        }
+    }
+
+    public func sample(_ copy: MirrorCopy) async -> LineSpeed? {
+        let received = Mutex(Received())
+        let began = ContinuousClock.now
+        let size = min(copy.length, SampleRequest.sizes.upperBound).bytes
+        _ = try? await web.send("GET", mirror.url(of: copy.path), range: 0..<size, within: SampleRequest.stallLimit) {
+            fault(in: $0, for: copy) == nil
+        } into: { bytes in
+            received.withLock { received in
+                received.timing.note(ByteCount(bytes.count), after: .now - began)
+                received.count += Int64(bytes.count)
+                return received.count <= size && .now - began < SampleRequest.timeLimit
+            }
+        }
+        return received.withLock { $0.timing.speed(roundTrip: nil) }
+    }
+
+    // MARK: -
+
+    /// The bytes are nil unless the server has sent just this range.
+    private func read(_ range: Range<Int64>, of copy: MirrorCopy) async throws -> (WebClient.Answer, [UInt8]?) {
+        let received = Mutex<[UInt8]>([])
+        let expected = "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(copy.length.bytes)"
+        let isRange = { @Sendable (answer: WebClient.Answer) in
+            answer.status == 206 && answer["content-range"] == expected
+        }
+        let answer = try await web.send(
+            "GET", mirror.url(of: copy.path), range: range, within: Self.timeout, accepting: isRange
+        ) { bytes in
+            received.withLock { received in
+                received += bytes
+                return received.count <= range.count
+            }
+        }
+        guard isRange(answer) else { return (answer, nil) }
+        let bytes = received.withLock(\.self)
+        if let failure = answer.failure, bytes.count < range.count { throw failure }
+        return (answer, bytes)
+    }
+
+    /// What the head alone shows.
+    private func fault(in answer: WebClient.Answer, for copy: MirrorCopy) -> MirrorFault? {
+        switch answer.status {
+        case 200, 206: break
+        // A bucket that may not be listed answers 403 for what it lacks.
+        case 403, 404, 410: return .missing
+        case 416: return .different(mark: nil)
+        default: return .refused("answers with the status \(answer.status)")
+        }
+        if answer["etag"].flatMap({ FileID($0.filter { $0 != "\"" }) }) != nil {
+            return .refused("hands its requests to a Potluck node")
+        }
+        let length = answer.fields.extent?.length
+        if length != copy.length.bytes, answer.fields.isPage { return .page }
+        if let coding = answer["content-encoding"], coding != "identity" {
+            return .refused("sends “Content-Encoding: \(coding.excerpt)”, so that browsers would save other bytes")
+        }
+        return length ?? copy.length.bytes == copy.length.bytes ? nil : .different(mark: nil)
+    }
+
+    private func judging(_ body: () async throws -> MirrorAnswer) async -> MirrorAnswer {
+        do { return try await body() } catch {
+            let failure = OriginFailure(error)
+            if Task.isCancelled { return .inconclusive }
+            if failure.cause == .allowance { return .fault(.unaffordable) }
+            guard failure.cause == .redirect else { return .silent(failure.reason) }
+            return .fault(.refused(failure.reason.trimmingPrefix("it ") + (failure.advice.map { " (\($0))" } ?? "")))
+        }
+    }
+}
+
+extension WebClient.Answer {
+    fileprivate subscript(name: String) -> String? { fields.head.fields.value(of: name) }
+
+    /// - Parameter tail: the file's last bytes; nil if the server sends no ranges.
+    fileprivate func version(tail: [UInt8]?) -> MirrorVersion {
+        // Some programs give each response its own date.
+        let validator = self["etag"] ?? self["last-modified"].flatMap { $0 == self["date"] ? nil : $0 }
+        let hash = SHA256.hash(data: Array((validator ?? "").trimmingPrefix("W/").utf8) + (tail ?? []))
+        var version = MirrorVersion(mark: hash.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
+        (version.hasRanges, version.hasValidator) = (tail != nil, self["etag"] ?? self["last-modified"] != nil)
+        version.isShared = self["access-control-allow-origin"] == "*" && !wasRedirected
+        version.modified = self["last-modified"].flatMap(HTTPDate.second)
+        return version
+    }
+}

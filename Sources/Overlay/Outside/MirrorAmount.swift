@@ -1,0 +1,37 @@
+public import Primitives
+
+/// What a mirror may send in a period, and what it has been asked for. It reports nothing, so each reader counts in full.
+public struct MirrorAmount: Sendable {
+    /// Stands for the share of a mirror without a limit.
+    public static let plenty = ByteCount(1 << 50)
+    /// Beyond this, those who have taken little are forgotten.
+    private static let readerLimit = 4_096
+
+    public var limit: ByteCount?
+    public private(set) var used: ByteCount
+    private var byReader: [UInt64: ByteCount] = [:]
+
+    public init(limit: ByteCount?, used: ByteCount = .zero) { (self.limit, self.used) = (limit, used) }
+
+    var share: ByteCount { limit ?? Self.plenty }
+    public var remaining: ByteCount { limit.map { max(.zero, $0 - used) } ?? Self.plenty }
+
+    /// A redirect costs its reader nothing, so a script in a loop would use up the amount within seconds.
+    func hasHadItsPart(_ reader: UInt64?, ofFileWith length: ByteCount) -> Bool {
+        reader.flatMap { byReader[$0] }.map { $0 >= max(share / 10, length * 3) } == true
+    }
+
+    /// Returns false, and counts nothing, if less is left.
+    mutating func take(_ size: ByteCount, for reader: UInt64? = nil) -> Bool {
+        guard size <= remaining else { return false }
+        used = min(used + size, .max / 2)
+        guard limit != nil, let reader else { return true }
+        if byReader.count >= Self.readerLimit {
+            byReader = byReader.filter { [used] in $1 > used / Int64(Self.readerLimit / 2) }
+        }
+        byReader[reader, default: .zero] += size
+        return true
+    }
+
+    mutating func giveBack(_ size: ByteCount) { used = max(.zero, used - size) }
+}

@@ -1,0 +1,143 @@
+public import Primitives
+public import Routing
+
+// A mirror cannot be told anything, and reports nothing. Readers cause its checks, and its report is what those have shown.
+// See Sources/Decisions/0071-Mirrors.md.
+extension OutsideHolder {
+    public struct Mirror: Sendable {
+        public var amount: MirrorAmount
+        public var place: Place?
+        public var families = AddressFamilies.v4
+        public internal(set) var copies = MirrorCopies()
+        /// Why it does not answer.
+        public internal(set) var silence: String?
+        /// The files of the latest reader who was sent there, and of the latest who could have been.
+        var (sent, read): (MirrorCopy?, MirrorCopy?)
+        var extraProbes = TokenBucket()
+
+        /// - Parameter checked: from `MirrorCopies.checked` before a restart.
+        public init(_ amount: MirrorAmount, checked: [(copy: MirrorCopy, marks: [UInt64])] = []) {
+            self.amount = amount
+            for (copy, marks) in checked { copies.restore(marks, of: copy) }
+        }
+
+        var report: Report {
+            var report = Report()
+            (report.place, report.families, report.share, report.lendable) = (
+                place, families, amount.share, amount.remaining
+            )
+            return report
+        }
+    }
+
+    /// A reader waits so long for a probe. While one is later, the mirror gets no readers.
+    public static let probeTimeout = URLProofs.answerPatience
+    /// Up to this rate, each reader has a probe of its own. Beyond it, a probe counts for a second.
+    private static let probeRate = TokenRate(burst: 1_000, every: .milliseconds(50))
+
+    public init(_ id: NodeID, _ mirror: Mirror, at now: Instant) {
+        self.init(id, at: now)
+        (self.mirror, report, audits) = (mirror, mirror.report, OutsideAudits(hasHadFirst: true))
+    }
+
+    func answersInTime(at now: Instant) -> Bool {
+        report != nil
+            && mirror?.copies.running.contains {
+                $0.kind == .probe && now - max($0.began, heardAt) >= Self.probeTimeout
+            } == false
+    }
+
+    // MARK: Sending a reader
+
+    /// Call this when the router has chosen the mirror. The reader then waits until `isConfirmed` knows.
+    /// - Returns: the time from which a probe counts for this reader.
+    public mutating func confirm(_ copy: MirrorCopy, at now: Instant) -> Instant {
+        let since = mirror?.extraProbes.spend(Self.probeRate, at: now) == true ? now : now - .seconds(1)
+        if isConfirmed(copy, since: since) == nil { mirror?.copies.probe(copy, isWanted: true) }
+        return since
+    }
+
+    /// Whether the mirror still has the version that was checked; nil until a probe has shown that.
+    public func isConfirmed(_ copy: MirrorCopy, since: Instant) -> Bool? {
+        guard report != nil, case .right = mirror?.copies.state(of: copy) else { return false }
+        return mirror?.copies.probeTime(of: copy).map { $0 >= since } == true ? true : nil
+    }
+
+    /// Counts a reader who is about to be sent there. Returns false if the amount does not allow that.
+    public mutating func admit(_ reader: UInt64?, for size: ByteCount, of copy: MirrorCopy) -> Bool {
+        guard mirror?.amount.take(size, for: reader) == true else { return false }
+        mirror?.sent = copy
+        audits.noteRedirects(of: size, latest: copy.file)
+        return true
+    }
+
+    // MARK: Requests
+
+    mutating func nextRequest(at now: Instant) -> MirrorRequest? {
+        if exchange(&isWanted, with: false) || contactDue <= now {
+            let isSilent = report == nil
+            let isWell = !isSilent && mirror?.copies.trouble(at: now) == nil
+            contactDue = now + (isWell ? Self.idlePause : retryPause(at: now))
+            mirror?.copies.lookAround(isSilent: isSilent, at: now)
+        }
+        while let request = mirror?.copies.next(at: now) ?? nextAudit(at: now) ?? nextSample(at: now) {
+            if mirror?.amount.take(request.size) == true { return request }
+            end(request, with: .inconclusive, at: now)
+        }
+        return nil
+    }
+
+    private mutating func nextAudit(at now: Instant) -> MirrorRequest? {
+        guard let copy = mirror?.sent.take(), case .right(let version) = mirror?.copies.state(of: copy),
+            let audit = audits.next(length: copy.length, lendable: mirror?.amount.remaining ?? .zero, at: now)
+        else { return nil }
+        if case .auditWhole = audit { return mirror?.copies.begin(.wholeAudit, of: copy, at: now) }
+        return version.hasRanges ? mirror?.copies.begin(.blockAudit, of: copy, at: now) : nil
+    }
+
+    private mutating func nextSample(at now: Instant) -> MirrorRequest? {
+        guard let copy = mirror?.read.take(), isSampleDue(at: now), copy.length >= SampleRequest.sizes.lowerBound,
+            mirror?.copies.running.allSatisfy({ $0.kind == .probe }) == true,
+            case .right = mirror?.copies.state(of: copy),
+            SampleRequest.size(forShare: mirror?.amount.share ?? .zero) != nil
+        else { return nil }
+        return mirror?.copies.begin(.sample, of: copy, at: now)
+    }
+
+    mutating func end(_ request: MirrorRequest, with answer: MirrorAnswer, at now: Instant) {
+        if mirror?.copies.end(request, with: answer, at: now) == true {
+            (changedAt, contactDue) = (now, min(contactDue, now + .seconds(2)))
+        }
+        if request.kind == .wholeAudit { audits.endWhole(at: now) }
+        var speed: LineSpeed?
+        if case .found(_, let found) = answer { speed = found }
+        // Checks run side by side, so they can show that a line is fast, but hardly that it has become slow.
+        if request.kind == .sample || speed.map({ $0.expected > sample?.speed?.expected ?? .zero }) == true {
+            handle(.sampled(speed), at: now)
+        }
+        switch answer {
+        case .inconclusive: break
+        case .fault(.unaffordable): mirror?.amount.giveBack(request.size)
+        case .found, .fault:
+            (report, heardAt) = (mirror?.report, now)
+            mirror?.silence = nil
+        case .silent(let reason):
+            guard request.kind == .probe else { return }
+            mirror?.silence = reason
+            mirror?.copies.dropWaiting()
+            noteSilence(at: now)
+        }
+    }
+}
+
+extension MirrorRequest {
+    /// The most of the file that the mirror sends for it. The few bytes of a probe count as little as the heads of responses do.
+    public var size: ByteCount {
+        switch kind {
+        case .probe: .zero
+        case .check, .wholeCheck, .wholeAudit: copy.length
+        case .blockAudit: min(copy.length, .kibibytes(24))
+        case .sample: seen?.hasRanges == true ? min(copy.length, SampleRequest.sizes.upperBound) : copy.length
+        }
+    }
+}

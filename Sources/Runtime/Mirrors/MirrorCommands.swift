@@ -1,0 +1,139 @@
+import Edge
+import Library
+import Membership
+import Operations
+import Overlay
+import Primitives
+import Routing
+
+/// Adds, removes and describes this node's mirrors.
+struct MirrorCommands: MirrorOperations {
+    let service: MirrorService
+    let library: Library
+    let routing: Edge.RoutingTable
+    /// Whether mirrors may have private addresses.
+    let isPrivate: Bool
+
+    private var roster: MirrorRoster { service.desk.roster }
+
+    func views() -> [MirrorView] { library.mirrors.map(view) }
+
+    func add(_ given: MirrorSettings) async throws -> MirrorView {
+        let mirror = try given.checked()
+        let files = try await library.examples(in: mirror.folder, count: MirrorTrial.fileCount)
+        let addresses = await service.addresses(of: mirror)
+        guard isPrivate || !addresses.contains(where: \.isPrivate) else {
+            throw AdminError(
+                .unusable,
+                "\(mirror.name) has a private address, which readers cannot reach; for a trial, set “private: true” in node.yaml."
+            )
+        }
+        let trial = try await MirrorTrial(of: mirror, with: files, by: service.client(of: mirror, isProbe: true))
+        let earlier = library.mirrors.first { $0.url == mirror.url }
+        try await roster.save { mirrors in
+            mirrors = mirrors.filter { $0.url != mirror.url } + [mirror]
+            guard mirrors.count <= MirrorSettings.limit else {
+                throw AdminError(
+                    .conflict,
+                    "A node has at most \(MirrorSettings.limit) mirrors; `\(program) mirror remove` makes room.")
+            }
+        }
+        roster.change(roster.id(of: mirror, by: roster.own)) { $0.handle(.wanted, at: roster.now) }
+        service.desk.forgetPaths()
+        var view = view(of: mirror)
+        view.place = service.place(among: addresses)
+        view.remarks = trial.remarks + remarks(on: view, after: earlier)
+        return view
+    }
+
+    func remove(_ removal: MirrorRemoval) async throws -> MirrorView {
+        let (given, all) = (MirrorSettings(try MirrorSettings.checked(url: removal.mirror), for: ""), library.mirrors)
+        let rest = { (mirror: MirrorSettings) in mirror.url.drop { $0 != ":" } }
+        let meant =
+            all.first { $0.url == given.url }.map { [$0] }
+            ?? all.filter { [rest($0), "://\($0.name)/", "://\($0.host)/"].contains(rest(given)) }
+        guard meant.count == 1, case let view = view(of: meant[0]) else {
+            let found = meant.isEmpty ? "no mirror" : "several mirrors"
+            throw AdminError(
+                .unusable,
+                "This node has \(found) at “\(removal.mirror.excerpt)”; give a URL from `\(program) mirror list`.")
+        }
+        try await roster.save { $0.removeAll { $0.url == view.mirror.url } }
+        return view
+    }
+
+    func copies(of id: FileID) async -> [OutsideCopyView] {
+        guard let file = routing.file(id), let read = await service.desk.read(for: MirrorWish(for: file)) else {
+            return []
+        }
+        let state = roster.state.value
+        return state.machines.states(for: read).compactMap { id, copy, found in
+            guard let mirror = state.settings[id], let holder = state.machines[id] else { return nil }
+            var view = OutsideCopyView(
+                at: NodeReference(id: id, name: mirror.name), .mirror, found.shown, isAlive: holder.report != nil)
+            (view.place, view.url) = (holder.mirror?.place, mirror.url(of: copy.path))
+            view.remaining = mirror.amount == nil ? nil : holder.mirror?.amount.remaining
+            return view
+        }
+    }
+
+    private func remarks(on view: MirrorView, after earlier: MirrorSettings?) -> [String] {
+        let mirror = view.mirror
+        let port = NodeURL(String(mirror.url.prefix { $0 != "/" }) + "//" + mirror.name)?.authority.port ?? 443
+        return [
+            [80, 443].contains(port)
+                ? nil : "Some firewalls block its port, so readers who come by port 80 or 443 go there last.",
+            view.place.map { "It is at \($0)." } ?? "Its place is unknown, so nearer mirrors may be preferred.",
+            mirror.amount.map { "It is asked for at most \($0) in a period." }
+                ?? earlier?.amount.map { "Its limit of \($0) is lifted." },
+            mirror.isReserve == true ? "It gets readers only when three quarters of this node's share are spent." : nil,
+            earlier.flatMap { $0.folder == mirror.folder ? nil : "It is no longer a mirror for \($0.folder)." },
+        ].compactMap(\.self)
+    }
+
+    private func view(of mirror: MirrorSettings) -> MirrorView {
+        var view = MirrorView(mirror, id: roster.id(of: mirror, by: roster.own))
+        guard let known = roster.state.withLock({ [view] in $0.machines[view.id]?.mirror }) else { return view }
+        let checked = known.copies.checked
+        (view.place, view.files, view.sent) = (known.place, checked.count, known.amount.used)
+        if known.amount.remaining < checked.map(\.copy.length).min() ?? PathFile.smallLimit { view.state = .exhausted }
+        if let reason = known.silence {
+            (view.state, view.problem) = (
+                .silent, "does not answer (\(reason)), and gets no readers until it does. \(Self.advice)"
+            )
+        } else if let (fault, paths) = known.copies.trouble(at: roster.now) {
+            view.state = if case .different = fault { .stale } else { .failing }
+            view.problem = Self.sentence(on: fault, at: paths)
+        }
+        view.problem = view.problem.map { "The mirror \(mirror.url) \($0)" }
+        return view
+    }
+
+    private static let advice = "Ask its operator, or end its use with `\(program) mirror remove`."
+
+    /// Follows the mirror's name.
+    private static func sentence(on fault: MirrorFault, at paths: [String]) -> String {
+        let files = HumanReadable.list(paths.prefix(3).map { "“\($0.printable)”" }, of: paths.count)
+        return switch fault {
+        case .different: "is stale: it has other bytes for \(files). Their readers go elsewhere until it is updated."
+        case .missing: "lacks or forbids all files that were tried lately: \(files). Fill it, or check its URL."
+        case .page: "sends a web page in place of \(files), as a parked domain does. \(advice)"
+        case .refused(let reason): "\(reason), and so gets no readers for \(files). \(advice)"
+        case .unaffordable:
+            "gets no readers for \(files), since this node has too little of its share left for the check."
+        }
+    }
+}
+
+extension MirrorCopies.State {
+    fileprivate var shown: OutsideCopyView.State {
+        switch self {
+        case .unchecked: .unchecked
+        case .checking: .checking
+        case .right: .complete
+        case .faulty(.missing), .faulty(.page): .missing
+        case .faulty(.different): .different
+        case .faulty(.refused), .faulty(.unaffordable): .refused
+        }
+    }
+}

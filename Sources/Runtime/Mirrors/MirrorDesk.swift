@@ -1,0 +1,123 @@
+import Allowance
+import Catalogue
+import Edge
+import Library
+import Operations
+import Overlay
+import Primitives
+import Routing
+import Synchronization
+import Transport
+
+/// Answers the public server's questions about mirrors, and lets readers wait for probes and checks.
+final class MirrorDesk: MirrorBackend {
+    /// Beyond so many files, the paths of all are forgotten.
+    private static let pathLimit = 4_096
+    private static let pathLifetime = Duration.seconds(5)
+
+    let roster: MirrorRoster
+    private let library: Library
+    private let budgets: FileBudgets
+    private let allowance: LockedAllowance
+    /// For the files that were asked for by their own links.
+    private let paths = Mutex<[FileID: (found: [String], until: Instant)]>([:])
+
+    init(of runner: NodeRunner) throws {
+        (roster, library, budgets, allowance) = (
+            try MirrorRoster(of: runner), runner.library, runner.budgets, runner.allowance
+        )
+    }
+
+    func mayHave(_ file: RoutingFile, at path: () -> [UInt8]?) -> Bool {
+        guard file.publisher == roster.own else { return path() != nil }
+        return roster.hasOwn && (path() != nil || knownPaths(of: file.id)?.isEmpty != true)
+    }
+
+    func links(for wish: MirrorWish) async -> [MirrorLink] {
+        guard var read = await read(for: wish), read.length > PathFile.smallLimit || read.isScarce else { return [] }
+        let end = roster.now + (wish.size > .zero ? Mirrors.timeout(for: read) : .zero)
+        while true {
+            let isWaiting = roster.state.withLock { state in
+                state.machines.note(read, at: roster.now)
+                return state.machines.isWorthWaiting(read, at: roster.now)
+            }
+            roster.worker.wake()
+            guard isWaiting, roster.now < end else { break }
+            read.size = .zero
+            await roster.state.wait(atMost: min(end - roster.now, .seconds(1))) { [read, roster] in
+                !$0.machines.isWorthWaiting(read, at: roster.now)
+            }
+        }
+        guard wish.isForList else { return links(for: read) }
+        return await withTaskGroup(of: MirrorLink?.self) { [links = links(for: read)] group in
+            for link in links { group.addTask { await self.confirm(link.offer) ? link : nil } }
+            return await group.reduce(into: []) { if let link = $1 { $0.append(link) } }
+        }
+    }
+
+    func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool {
+        let offer = link.offer
+        guard await confirm(offer),
+            roster.change(offer.id, { $0.admit(wish.reader, for: wish.size, of: offer.copy) }) == true
+        else { return false }
+        return await roster.secureAmount(of: offer.id)
+    }
+
+    /// Without any request to a mirror.
+    func links(for read: Mirrors.Read) -> [MirrorLink] {
+        roster.state.withLock { state in
+            state.machines.offers(for: read, at: roster.now).compactMap { offer in
+                state.settings[offer.id].flatMap { MirrorLink(offer, at: $0.url(of: offer.copy.path)) }
+            }
+        }
+    }
+
+    /// Nil if the file has no mirror, or must not come from one.
+    func read(for wish: MirrorWish) async -> Mirrors.Read? {
+        let file = wish.file
+        guard !file.id.isPrivate, file.permittedServers == .network, !budgets.isLimited(file.id),
+            let path = await path(for: wish),
+            Library.suitsMirrors(path, length: file.length), Library.suitsMirrors(file.name, length: file.length)
+        else { return nil }
+        if file.publisher == roster.own {
+            guard library.isMirrored(path), library.mayMirror(file.id, of: file.length, at: path) else { return nil }
+        } else {
+            let name = String(path.prefix { $0 != "/" })
+            roster.adopt(await library.mirrors(of: name, whileAway: file.publisher), of: name, by: file.publisher)
+        }
+        var read = Mirrors.Read(of: file, at: path)
+        (read.size, read.reader, read.isForList) = (wish.size, wish.reader, wish.isForList)
+        read.since = wish.path?.since ?? (file.postedAt?.milliseconds ?? 0) / 1000
+        (read.share, read.remaining) = (allowance.usage.limits.share, file.own == .complete ? wish.remaining : .zero)
+        return read
+    }
+
+    func forgetPaths() { paths.withLock { $0 = [:] } }
+
+    private func confirm(_ offer: Mirrors.Offer) async -> Bool {
+        guard let since = roster.change(offer.id, { $0.confirm(offer.copy, at: roster.now) }) else { return false }
+        let result = { @Sendable (state: MirrorRoster.State) in
+            state.machines[offer.id]?.isConfirmed(offer.copy, since: since)
+        }
+        await roster.state.wait(atMost: OutsideHolder.probeTimeout) { result($0) != nil }
+        return roster.state.withLock { result($0) } == true
+    }
+
+    private func path(for wish: MirrorWish) async -> String? {
+        if let path = wish.path { return TreePath.composed(TreePath.segments(of: path.text)) }
+        guard wish.file.publisher == roster.own, roster.hasOwn else { return nil }
+        var found = knownPaths(of: wish.file.id)
+        if found == nil {
+            found = try? await library.mirroredPaths(of: wish.file.id)
+            paths.withLock { [found] paths in
+                if paths.count >= Self.pathLimit { paths = [:] }
+                paths[wish.file.id] = (Array(found?.prefix(8) ?? []), roster.now + Self.pathLifetime)
+            }
+        }
+        return found?.first { $0.hasSuffix("/" + wish.name) } ?? found?.first
+    }
+
+    private func knownPaths(of file: FileID) -> [String]? {
+        paths.withLock { $0[file] }.flatMap { roster.now < $0.until ? $0.found : nil }
+    }
+}

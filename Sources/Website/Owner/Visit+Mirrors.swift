@@ -1,0 +1,40 @@
+import Drawing
+import Library
+import Operations
+import Primitives
+
+// The part of the owner's page *Network* for mirrors.
+extension Visit {
+    func mirrors(_ views: [MirrorView]) -> Markup {
+        let items: [Markup] = views.map {
+            let remove = action(
+                "Remove", "remove-mirror", on: $0.mirror.url, asking: "Send \($0.mirror.name) no more readers?")
+            return
+                "<li>\($0.mirror.url)\(markup: remove)<p>For <bdi>\($0.mirror.folder)</bdi> · \($0.summary)</p>\(markup: .warning($0.problem))</li>"
+        }
+        let fields: Markup = """
+            \(markup: .hidden("action", "add-mirror"))
+            \(markup: .field("The address of the folder at the mirror", "what", hint: "For example https://ftp.example.edu/pub/project/", "required"))
+            \(markup: .field("Your folder or source that it has", "for", hint: "For example project/releases/", "required"))
+            \(markup: .field("Monthly amount", "amount", hint: "For example 50GB; empty for no limit."))
+            \(markup: .field("Hosts to which it may redirect", "follow", hint: "Usually none."))
+            \(markup: .checkbox("Use it only when this node’s share runs low", "reserve", isOn: false))
+            """
+        let form = Markup.folded(
+            "Add a mirror", isOpen: false, postForm(to: Self.networkPath, fields, button: "Try and add"))
+        return .section(
+            "Mirrors", "A mirror is any web server that has copies of your public files. Nothing is installed there.",
+            "\(markup: .list(items))\(markup: form)")
+    }
+
+    /// Returns what the trial has shown.
+    func addMirror(at url: String) async throws -> Markup {
+        var mirror = MirrorSettings(url, for: try form.line("for", limit: TreePath.limit))
+        let amount = try form.line("amount", limit: 100)
+        mirror.amount = amount.isEmpty ? nil : try MirrorSettings.amount(in: amount)
+        (mirror.follow, mirror.isReserve) = ([try form.line("follow", limit: 2000)], !form["reserve"].isEmpty)
+        let view = try await site.node.operations.mirrors.add(mirror)
+        site.node.forgetSnapshot()
+        return .section("Your new mirror", view.mirror.url, .list((view.remarks ?? []).map { "<li>\($0)</li>" }))
+    }
+}

@@ -1,0 +1,205 @@
+"""A node without members sends its readers to plain web servers."""
+
+import json
+import os
+import shutil
+import signal
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from urllib.parse import quote, urlsplit
+
+from harness.mirrors import PARKED, Mirror
+from harness.network import Node, free_ports, until
+from harness.scenes import Tier, named, separate
+from harness.source_scene import Reading, write
+from harness.visitors import account
+from tests.networks import TIMEOUT, Scene, setup
+from tests.recovery import start
+from tests.supporters import READERS, download
+
+LENGTH = 1_000_000
+
+
+class Project:
+    def __init__(self, scene: Scene, *names: str, is_source: bool = False) -> None:
+        self.scene, [self.node], self.root = scene, scene.network("anna"), scene.folder / "downloads"
+        self.owner, self.here = account(self.node, "anna"), urlsplit(self.node.url).netloc
+        self.files = {name: write(self.root / name, LENGTH) for name in ("app.zip", *names)}
+        self.node.succeed(*(("source", "add", "project") if is_source else ("post", "--as", "project/")), str(self.root))
+
+    def server(self, rules: str = "") -> Mirror:
+        return self.scene.stack.enter_context(Mirror(self.scene.folder / f"mirror-{next(READERS)}", self.root, rules))
+
+    def add(self, mirror: Mirror, *options: str) -> str:
+        return self.node.succeed("mirror", "add", mirror.url, "--for", "project", *options)
+
+    def link(self, name: str = "app.zip") -> str:
+        return f"{self.node.url}/project/{quote(name)}"
+
+    def read(self, count: int, name: str = "app.zip", at_once: int = 8) -> Counter[str]:
+        """Counts right downloads by their server, and the others by their outcome."""
+
+        def one(_: int) -> str:
+            outcome = (reading := download(self.link(name))).outcome(self.files[name])
+            return urlsplit(reading.url).netloc if outcome == "right" else str(outcome)
+
+        with ThreadPoolExecutor(at_once) as threads:
+            return Counter(threads.map(one, range(count)))
+
+    def wait_for(self, *mirrors: Mirror, name: str = "app.zip") -> None:
+        seen: Counter[str] = Counter()
+        until(TIMEOUT, lambda: seen.update(self.read(1, name)) or all(seen[each.name] for each in mirrors), f"the mirrors send {name}")
+        self.scene.expect("  failed downloads meanwhile", [outcome for outcome in seen if ":" not in outcome], [])
+
+    def server_for(self, fields: dict[str, str]) -> str:
+        return urlsplit(Reading(self.link(), {"User-Agent": f"reader {next(READERS)}"} | fields).finish().url).netloc
+
+    def states(self) -> list[str]:
+        return [view["state"] for view in self.node.ask("mirror", "list")]
+
+
+def leave(node: Node, megabytes: int) -> None:
+    node.succeed("allowance", "--share", f"{megabytes}MB")
+
+
+def failing(scene: Scene) -> None:
+    """Three mirrors take a crowd. One becomes stale, one dies, and one is parked."""
+    project = Project(scene, is_source=True)
+    stale, dead, parked = mirrors = [project.server() for _ in range(3)]
+    scene.expect("what `add` finds", ["It has 1 of 1 file" in project.add(mirror) for mirror in mirrors], [True] * 3)
+    crowd = project.read(200)
+    scene.expect(f"mirrors send 95 % of a crowd: {dict(crowd)}", sum(crowd[mirror.name] for mirror in mirrors) >= 190, True)
+    write(stale.files / "app.zip", LENGTH)
+    dead.stop()
+    parked.stop()
+    parked.start(PARKED)
+    scene.expect("the next readers", project.read(40), {project.here: 40})
+    until(TIMEOUT, lambda: project.states() == ["stale", "silent", "failing"], "all three are found out")
+    scene.expect("`status` names them", [mirror.url in project.node.succeed("status") for mirror in mirrors], [True] * 3)
+    shutil.copy(project.root / "app.zip", stale.files)
+    parked.stop()
+    for mirror in dead, parked:
+        mirror.start()
+    until(TIMEOUT, lambda: project.states() == ["serving"] * 3, "their return is noticed without readers")
+
+    project.files["app.zip"] = bytes(1) + project.files["app.zip"][1:100] + bytes(9) + project.files["app.zip"][109:]
+    for folder in project.root, dead.files:
+        (folder / "app.zip").write_bytes(project.files["app.zip"])
+    project.wait_for(dead)
+    scene.expect("a version that differs in a few bytes comes from", set(project.read(30)) - {project.here}, {dead.name})
+    dead.process.send_signal(signal.SIGSTOP)
+    scene.expect("readers while that mirror hangs", project.read(16), {project.here: 16})
+
+
+def counting(scene: Scene) -> None:
+    """A mirror is added on the website, and appears wherever holders do."""
+    odd = "a b/Grüße & 100% #1+?.bin"
+    project = Project(scene, odd)
+    node, mirror = project.node, project.server()
+    page = project.owner.submit("/-/network", **{"action": "add-mirror", "what": f" {mirror.url[:-1]} ", "for": "/Project"})
+    scene.expect("the page says what it has", "It has 2 of 2 files" in page.text, True)
+    for name in project.files:
+        project.wait_for(mirror, name=name)
+    shown, there = node.ask("show", "project/app.zip"), mirror.url + "app.zip"
+    link = shown["file"]["link"]
+    scene.expect("`show`", [(copy["url"], copy["state"]) for copy in shown["outsideCopies"]], [(there, "complete")])
+    scene.expect("`why`, and the file's own link", (node.ask("why", link, "--from", "198.51.100.7")["location"], download(link).url), (there, there))
+    scene.expect("the mirror list", json.loads(download(link + ".mirrorlist").body)[0]["url"], there)
+    scene.expect("Metalink and torrent", [there.encode() in download(project.link() + end).body for end in (".meta4", ".torrent")], [True, True])
+    scene.expect("the index page thanks it", b"127.0.0.1</bdi>" in download(project.link("")).body, True)
+    until(TIMEOUT, lambda: node.ask("status").get("savings", {}).get("saved") == 3 * LENGTH, "the savings count its readers")
+    node.stop()
+    before = len(mirror.requests())
+    start(node)
+    project.wait_for(mirror)
+    checks = [path for path, size, agent in mirror.requests()[before:] if size == LENGTH and agent.startswith("Potluck")]
+    scene.expect("downloads by the node after a restart", checks, [])
+    scene.expect("`unpost` names it", [mirror.url in node.succeed("unpost", what) for what in ("project/app.zip", "project/a b/")], [True, True])
+    scene.expect("  the link", download(link).status, 410)
+    project.owner.submit("/-/network", action="remove-mirror", what=mirror.url)
+    scene.expect("mirrors after its removal", project.states(), [])
+
+
+def staying_here(scene: Scene) -> None:
+    """A mirror is not even asked for what is not public, or vouches for others."""
+    project = Project(scene, "install.sh", "Packages", "list.m3u8")
+    project.files["limited.zip"] = write(project.root / "limited.zip", LENGTH)
+    project.node.succeed("post", "--budget", "1GB", "--as", "project/limited.zip", str(project.root / "limited.zip"))
+    private = project.node.succeed("post", "--private", str(project.root / "app.zip")).split()[-1]
+    project.add(mirror := project.server())
+    project.wait_for(mirror)
+    servers = {server for name in project.files if name != "app.zip" for server in project.read(3, name)}
+    scene.expect("their servers", servers | {urlsplit(download(private).url).netloc}, {project.here})
+    scene.expect("paths at the mirror", {path for path, _, _ in mirror.requests() if "no-such" not in path} - {"/"}, {"/app.zip"})
+    os.utime(mirror.files / "app.zip", (1e9, 1e9))
+    project.wait_for(mirror)
+    requests = {"Origin": "https://app.example"}, {"If-Modified-Since": "Sat, 01 Jan 2005 00:00:00 GMT"}
+    scene.expect("a script, and a reader whom the mirror's date would mislead", {project.server_for(each) for each in requests}, {project.here})
+
+
+def odd_servers(scene: Scene) -> None:
+    """Mirrors without ranges, with pages for missing files, and with redirects."""
+    project = Project(scene, "other.zip")
+    node, simple = project.node, project.server(f"max_ranges 0; error_page 404 = /page; location = /page {{ {PARKED} }}")
+    (simple.files / "other.zip").unlink()
+    told = project.add(simple)
+    scene.expect("`add` leaves out", [words for words in ("1 of 2", "no ranges", "a web page") if words not in told], [])
+    project.wait_for(simple)
+    scene.expect("a missing file; a range", (project.read(3, "other.zip"), project.server_for({"Range": "bytes=9-"})), ({project.here: 3}, project.here))
+    scene.expect("a partial mirror is in order", project.states(), ["serving"])
+    node.succeed("mirror", "remove", simple.name)
+
+    store = project.server("if ($request_method = HEAD) { return 403; }")
+    front = project.server(f"return 302 http://{store.name}$request_uri;")
+    refusals = {
+        (front.url, "project"): "--follow 127.0.0.1", (project.link(""), "project"): "a Potluck node", (store.url, "projekt"): "“projekt”",
+        (f"http://127.0.0.1:{free_ports(1)[0]}/", "project"): "nothing listens", ("ftp://a.example/", "project"): "not the URL",
+        (project.server("add_header Content-Encoding gzip;").url, "project"): "Content-Encoding",
+    }  # fmt: skip
+    for (url, folder), cause in refusals.items():
+        outcome = node.command("mirror", "add", url, "--for", folder)
+        scene.expect(f"refused with {cause}", (outcome.returncode, cause in outcome.stderr or outcome.stderr), (1, True))
+    project.add(front, "--follow", "127.0.0.1")
+    project.wait_for(store)
+
+
+def amounts(scene: Scene) -> None:
+    """A mirror's amount holds across a crash, and one in reserve takes over from a spent node."""
+    project = Project(scene)
+    node, small, reserve = project.node, project.server(), project.server()
+    project.add(small, "--amount", "10MB/month")
+    project.add(reserve, "--reserve")
+    project.wait_for(small)
+    node.kill()
+    start(node)
+    project.add(small, "--amount", "11MB")
+    project.wait_for(small)
+    project.read(20)
+    sent = [sum(size == LENGTH for _, size, _ in mirror.requests()) for mirror in (small, reserve)]
+    scene.expect("files sent by each; their states", (sent[0] in (10, 11), sent[1], project.states()), (True, 0, ["serving", "exhausted"]))
+    leave(node, 50)
+    scene.expect("twice as many readers as the share allows", set(project.read(100, at_once=2)), {project.here, reserve.name})
+
+
+def many_files(scene: Scene) -> None:
+    """Adding a mirror costs the same for any number of files."""
+    project = Project(scene, is_source=True)
+    for number in range(100_000):
+        write(project.root / Path(f"pool/{number % 300}/package-{number}.deb"), 40)
+    mirror = project.server()
+    project.node.succeed("post", "--as", "posted/", str(project.root))
+    for folder in "project", "posted":
+        before, began = len(mirror.requests()), time.monotonic()
+        told = project.node.succeed("mirror", "add", mirror.url, "--for", folder)
+        taken = time.monotonic() - began
+        project.node.succeed("status")
+        count = len(mirror.requests()) - before
+        scene.expect(f"{folder}: {count} requests in {taken:.2f} s", ("6 of 6" in told, count < 100), (True, True))
+
+
+SCENES = [
+    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts), "nginx"),
+    *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
+]
