@@ -5,6 +5,7 @@ import Operations
 import Overlay
 import Primitives
 import Routing
+import Transport
 
 /// Adds, removes and describes this node's mirrors.
 struct MirrorCommands: MirrorOperations {

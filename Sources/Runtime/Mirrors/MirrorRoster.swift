@@ -8,6 +8,7 @@ import Primitives
 import Routing
 import Storage
 import Synchronization
+import Transport
 
 /// This node's mirrors, and those of absent members whose readers it has. It keeps their state machines, and what of them is stored.
 final class MirrorRoster: Sendable {
