@@ -1,7 +1,7 @@
-internal import Primitives
+public import Primitives
 
 /// A sum of bytes that decays exponentially, by half in each `halfLife`.
-struct RecentBytes: Sendable {
+public struct RecentBytes: Sendable {
     private(set) var amount: Double
     private(set) var at: Instant
 
@@ -9,14 +9,14 @@ struct RecentBytes: Sendable {
     static let halfLife = Duration.seconds(6 * 3600)
     private static let rate = 0.693_147_180_559_945_3 / Double(halfLife.wholeNanoseconds)
 
-    init(_ amount: Double = 0, at now: Instant) {
+    public init(_ amount: Double = 0, at now: Instant) {
         self.amount = amount
         at = now
     }
 
-    func amount(at now: Instant) -> Double { amount * Self.fading(from: at, to: now) }
+    public func amount(at now: Instant) -> Double { amount * Self.fading(from: at, to: now) }
 
-    mutating func add(_ bytes: Double, at now: Instant) {
+    public mutating func add(_ bytes: Double, at now: Instant) {
         amount = amount(at: now) + bytes
         at = max(at, now)
     }

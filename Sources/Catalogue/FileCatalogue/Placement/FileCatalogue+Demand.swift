@@ -27,7 +27,6 @@ extension FileCatalogue {
     ) -> [NodeID] {
         let length = Double(max(posting.length.bytes, 1))
         let demand = placement.demand
-        let taken = demand.taken(at: now)
         let areReadersWaiting = demand.areReadersWaiting(at: now)
         // If the posting asks for no copies, the publisher may not want any, so none are made for readers.
         guard posting.replicas > 0, areReadersWaiting || isWanted(posting, placement) else { return [] }
@@ -36,45 +35,25 @@ extension FileCatalogue {
         let coming =
             usable.filter { $0.state == .filling }.map(\.holder)
             + placement.offers.all.filter(\.mayBecomeHolder).map(\.member)
-        guard !whole.isEmpty, coming.count <= max(2, whole.count) else { return [] }
-        var allLent = 0.0
+        var need = CopyNeed(of: posting)
+        (need.taken, need.copied) = (demand.taken(at: now), demand.copied.amount(at: now))
+        (need.whole, need.coming, need.areReadersWaiting) = (whole.count, coming.count, areReadersWaiting)
         let supplies = (whole + coming).map { holder in
             let known = members[holder]
             let lent = demand.remaining(of: holder, known: known?.remaining ?? .zero, length: length, at: now)
-            allLent += lent
+            need.lent += lent
             let mayKeep = holder == posting.publisher && (known?.remaining ?? .zero) > .zero && !areReadersWaiting
             return ReaderDistances.Holder(
                 place: known?.place, remaining: mayKeep ? max(lent, demand.kept(by: holder, length: length)) : lent)
         }
-        let supply = supplies.reduce(0) { $0 + $1.remaining }
-        let expected = max(taken, length * Constants.leastDownloads)
-        let (downloads, copied) = (taken / length, demand.copied.amount(at: now) / length)
-        let missing = expected - supply
-        // While a member has plenty, it gets a copy before the publisher has to spend what it keeps.
-        let isEarly = missing <= 0 && coming.isEmpty && allLent < length * Constants.fewDownloads
-        let leastRemaining =
-            length * (isEarly ? 2 * Constants.fewDownloads : areReadersWaiting ? 1 : Constants.worthwhileDownloads)
-        var count = 1
-        if missing > 0 {
-            // If no holder can serve the next reader, one more copy is worth its cost. If readers are already waiting,
-            // the copy is made even if many copies were made lately.
-            var affordable = downloads * Constants.copyPart + (supply < length ? 1 : 0) - copied
-            if areReadersWaiting, supply < length { affordable = max(1, affordable) }
-            // Holders can claim any number of bytes. The value is limited first, because a number too large for an
-            // integer would stop the program.
-            count = Int(min(affordable, Double(max(1, whole.count + 1 - coming.count))))
-        } else if isEarly {
-            guard downloads * Constants.copyPart >= copied else { return [] }
-        } else {
-            guard downloads * Constants.nearnessPart - copied >= 1, coming.isEmpty else { return [] }
-        }
-        guard count > 0 else { return [] }
-        let distances = ReaderDistances(demand.regions(expected: expected, at: now), from: supplies)
+        need.supply = supplies.reduce(0) { $0 + $1.remaining }
+        guard let (count, reason, leastRemaining) = need.forReaders else { return [] }
+        let distances = ReaderDistances(demand.regions(expected: need.expected, at: now), from: supplies)
         let excluded = Set(holders.map(\.holder) + placement.offers.all.map(\.member))
         let open = candidates(
-            for: posting, beside: excluded, distances, leastSaving: missing > 0 || isEarly ? 0 : Constants.leastSaving
-        ).filter { Double($0.remaining.bytes) >= leastRemaining && ($0.hasPlenty || !isEarly) }
-        var (left, chosen) = (missing, [NodeID]())
+            for: posting, beside: excluded, distances, leastSaving: reason == .nearness ? Constants.leastSaving : 0
+        ).filter { Double($0.remaining.bytes) >= leastRemaining && ($0.hasPlenty || reason != .early) }
+        var (left, chosen) = (need.expected - need.supply, [NodeID]())
         for member in open.prefix(count) where chosen.isEmpty || left > 0 {
             chosen.append(member.id)
             left -= Double(member.remaining.bytes)

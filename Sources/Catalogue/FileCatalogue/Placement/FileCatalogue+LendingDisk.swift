@@ -38,21 +38,13 @@ extension FileCatalogue {
             spaces[branch]?.size -= length(of: file)
         }
         let copies = replaceableCopies(among: candidates) { !sharesQuota($0.publisher, with: posting.publisher) }
-        let borrowed = copies.sorted { ($0.reads, $1.posting.postedAt) < ($1.reads, $0.posting.postedAt) }.filter {
-            copy in
-            let branch = members.quotaGroup(of: copy.posting.publisher)
-            // Borrowers only even out, so that two of them do not take the same space from each other in turn.
-            guard let space = spaces[branch], space.files > 1, space.size > publisherShare,
-                isEntitled || space.size - copy.posting.length >= needed
-            else { return false }
-            spaces[branch] = KnownFiles.DiskUse(files: space.files - 1, size: space.size - copy.posting.length)
-            return true
+        let borrowed = copies.borrowed(of: spaces, beyond: publisherShare, needed: isEntitled ? nil : needed) {
+            members.quotaGroup(of: $0.publisher)
         }
-        for copy in Self.first(of: borrowed, freeing: missing) { release(copy.posting.file) }
+        for copy in borrowed.prefix(freeing: missing) { release(copy.posting.file) }
     }
 
-    /// Makes room for the first copy of a file, by giving up copies of the same publisher that others have too, or that
-    /// are read clearly less. A copy costs its publisher a download, so a small difference is not worth it.
+    /// Makes room for the first copy of a file, by giving up copies of the same publisher.
     mutating func replaceCopies(by posting: Posting, reads: Int) {
         var missing = missingSpace(for: posting)
         if !mayTakeSpace(posting) {
@@ -61,29 +53,16 @@ extension FileCatalogue {
         }
         guard missing > .zero else { return }
         let copies = replaceableCopies(among: sampleOfCopies(freeing: missing)) { $0.publisher == posting.publisher }
-            .sorted { ($0.isDuplicate ? 0 : 1, $0.reads) < ($1.isDuplicate ? 0 : 1, $1.reads) }
-        let replaced = Self.first(of: copies, freeing: missing)
-        guard replaced.allSatisfy({ $0.isDuplicate || Double(reads) >= 1.5 * $0.reads + 2 }) else { return }
-        for copy in replaced { release(copy.posting.file) }
+        for copy in copies.replaced(byFileWith: Double(reads), freeing: missing) { release(copy.posting.file) }
     }
 
     // MARK: -
 
-    private struct Copy {
-        let posting: Posting
-        let reads: Double
-        /// Whether a holder with ample allowance, other than the publisher, will keep the file if this node does not.
-        let isDuplicate: Bool
-    }
-
-    /// A holder's allowance is ample if it covers this many downloads. The number is a guess.
-    private static let ampleDownloads: Int64 = 16
-
-    private var spaceByBranch: [NodeID?: KnownFiles.DiskUse] {
+    private var spaceByBranch: [NodeID?: DiskUse] {
         files.occupied.reduce(into: [:]) { spaces, publisher in
             let branch = members.quotaGroup(of: publisher.key)
-            spaces[branch, default: KnownFiles.DiskUse()].files += publisher.value.files
-            spaces[branch, default: KnownFiles.DiskUse()].size += publisher.value.size
+            spaces[branch, default: DiskUse()].files += publisher.value.files
+            spaces[branch, default: DiskUse()].size += publisher.value.size
         }
     }
 
@@ -92,7 +71,8 @@ extension FileCatalogue {
     }
 
     /// The copies that can go without the file being lost: its publisher has it, or a holder that ranks higher.
-    private func replaceableCopies(among candidates: [FileID], where isIncluded: (Posting) -> Bool) -> [Copy] {
+    private func replaceableCopies(among candidates: [FileID], where isIncluded: (Posting) -> Bool) -> [ReplaceableCopy]
+    {
         candidates.compactMap { file in
             guard let entry = files[file], let holding = entry.holding, holding.isComplete, !holding.isOwn,
                 entry.revalidation == nil, downloads[file] == nil, isIncluded(holding.posting.value)
@@ -101,21 +81,11 @@ extension FileCatalogue {
             let isAtPublisher =
                 entry.heard(from: posting.publisher)?.state == .complete && members.isAlive(posting.publisher)
             guard isAtPublisher || !staying.isEmpty else { return nil }
-            return Copy(
+            return ReplaceableCopy(
                 posting: posting, reads: entry.readership?.reads.count(at: now) ?? 0,
                 isDuplicate: staying.contains {
-                    (members[$0]?.remaining ?? .zero) / Self.ampleDownloads >= posting.length
+                    (members[$0]?.remaining ?? .zero) / ReplaceableCopy.ampleDownloads >= posting.length
                 })
         }
-    }
-
-    /// As many copies as it takes; none if all together are too small.
-    private static func first(of copies: [Copy], freeing size: ByteCount) -> ArraySlice<Copy> {
-        var freed = ByteCount.zero
-        for (index, copy) in copies.enumerated() {
-            freed += copy.posting.length
-            if freed >= size { return copies[...index] }
-        }
-        return []
     }
 }

@@ -369,7 +369,7 @@ extension FileCatalogue {
         let places = holders.compactMap { members[$0]?.place }
         var open = members.filter { member in
             isOpen(member, to: posting) && !holders.contains(member.id) && !asked.contains(member.id)
-        }.map { ReplicaCandidate($0, for: posting, beside: places, within: Constants.regionKilometres) }
+        }.map { ReplicaCandidate($0.id, at: $0.place, lending: $0.remaining, for: posting, beside: places) }
         var chosen: [NodeID] = []
         while chosen.count < min(count, FileOffer.groupLimit), !open.isEmpty {
             guard let best = open.indices.max(by: { open[$0].preference < open[$1].preference }) else { break }

@@ -4,13 +4,6 @@ public import Primitives
 extension FileCatalogue {
     /// The time in which members can say how fast they are, before copies are offered.
     private static let speedWait = Duration.milliseconds(400)
-    /// How long a report of full lines counts.
-    private static let fullLinesMemory = Duration.seconds(5)
-    /// The most copies that are made at once.
-    private static let copiesAtOnce = 3
-    /// A member gets such a copy only if it lends this many downloads. Where allowance is scarce, it is better spent on
-    /// readers.
-    private static let downloadsForSpeed: Int64 = 32
     private static let candidateLimit = 12
 
     public func speed(of member: NodeID) -> LineSpeed { members[member]?.speed ?? .unknown }
@@ -26,7 +19,7 @@ extension FileCatalogue {
         // A line that adds less than a tenth to the fastest holder's is not worth a copy.
         let least = entry.holders.reduce(BitRate.zero) { max($0, speed(of: $1.holder).rate * 0.1) }
         var open: [(slowness: Int64, kilometres: Double, id: NodeID)] = []
-        for member in members where member.remaining / Self.downloadsForSpeed >= posting.length {
+        for member in members where member.remaining / CopyNeed.downloadsForSpeed >= posting.length {
             guard member.speed.expected >= least, isOpen(member, to: posting), !excluded.contains(member.id) else {
                 continue
             }
@@ -47,16 +40,12 @@ extension FileCatalogue {
         of posting: Posting, _ entry: FileEntry, _ holders: [FileEntry.ReceivedAnnouncement],
         _ placement: PlacementState
     ) -> [NodeID] {
-        guard let fullAt = placement.demand.linesFullAt, now - fullAt < Self.fullLinesMemory,
+        guard let fullAt = placement.demand.linesFullAt, now - fullAt < CopyNeed.fullLinesMemory,
             holders.contains(where: { $0.isWhole && isUsable($0.holder, of: entry) })
         else { return [] }
-        let length = Double(max(posting.length.bytes, 1))
-        let coming = holders.count { $0.state == .filling } + placement.offers.all.count(where: \.mayBecomeHolder)
-        // Anybody can make lines look full with requests alone, so copies follow the bytes that were really sent. Full
-        // lines send few, and the first copies cannot wait for many.
-        let downloads = placement.demand.taken(at: now) / length
-        let earned = min(downloads * 4, Double(Self.copiesAtOnce * 2)) + downloads * Constants.copyPart
-        let count = min(Double(Self.copiesAtOnce - coming), earned - placement.demand.copied.amount(at: now) / length)
-        return count >= 1 ? Array(candidatesForSpeed(of: posting.file).prefix(Int(count))) : []
+        var need = CopyNeed(of: posting)
+        need.coming = holders.count { $0.state == .filling } + placement.offers.all.count(where: \.mayBecomeHolder)
+        (need.taken, need.copied) = (placement.demand.taken(at: now), placement.demand.copied.amount(at: now))
+        return need.forSpeed > 0 ? Array(candidatesForSpeed(of: posting.file).prefix(need.forSpeed)) : []
     }
 }

@@ -23,11 +23,6 @@ public struct KnownFiles: Sendable {
     /// Only while the table is full.
     var evictionRanking: EvictionRanking?
 
-    struct DiskUse: Sendable {
-        var files = 0
-        var size = ByteCount.zero
-    }
-
     public init(own: NodeID, limits: FileCatalogue.Limits = FileCatalogue.Limits()) {
         entries = FileEntries(own: own)
         self.limits = limits
