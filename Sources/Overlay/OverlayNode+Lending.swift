@@ -89,6 +89,7 @@ extension OverlayNode {
     mutating func count(sent traffic: [ReaderTraffic], at now: Instant) {
         for part in traffic {
             guard let posting = catalogue.route(of: part.file)?.posting else { continue }
+            if posting.publisher == catalogue.own { busyFiles.note(part.file, at: now) }
             if posting.publisher != catalogue.own {
                 let branch = branch(of: posting.publisher)
                 if part.size > .zero {

@@ -33,6 +33,8 @@ public struct OverlayNode: Sendable {
     var audits: Audits?
     var proofs = URLProofs()
     var lending: Lending
+    /// For `SupportNeeds`: this node's files that have readers, and the files whose readers find all lines full.
+    var (busyFiles, crowdedFiles) = (RecentFiles(), RecentFiles())
     var lines: Lines
     var areSpeedsUnsaved = false
     /// The tree of invites, as the catalogue and the router know it.

@@ -1,7 +1,8 @@
 import Catalogue
-import Overlay
 import Primitives
 import Testing
+
+@testable import Overlay
 
 @Suite("A holder outside the network") struct OutsideHolderTests {
     private static func posting(_ name: String = "app.zip", _ length: ByteCount = .megabytes(2)) throws -> Posting {
@@ -45,8 +46,10 @@ import Testing
                 return .reviewed(
                     permitted: isPosted && !files.isEmpty ? [posting] : [], stranded: isStranded ? Set(files) : [],
                     postedCount: 1)
-            case .plan(let held, let resting, _):
-                return .planned(take: isPosted && held.isEmpty && resting.isEmpty ? [posting] : [], drop: [])
+            case .plan:
+                let copies = holder.copies
+                let isOpen = copies.held.isEmpty && copies.offered.isEmpty && !copies.isResting(posting.file, at: now)
+                return .planned(take: isPosted && isOpen ? [posting] : [], drop: [])
             case .order(let take, let drop):
                 (counts.orders, counts.offers) = (counts.orders + 1, counts.offers + take.count)
                 guard isReachable else { return .ordered(nil) }

@@ -135,6 +135,7 @@ extension OverlayNode {
     }
 
     private mutating func reportCrowd(for file: FileID, at now: Instant) {
+        crowdedFiles.note(file, at: now)
         guard let tracker = catalogue.responsibleTracker(of: file) else { return }
         if tracker == catalogue.own {
             noteCrowd(for: file, at: now)

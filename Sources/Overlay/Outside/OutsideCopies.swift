@@ -3,6 +3,10 @@ public import Primitives
 
 /// The files that an `OutsideHolder` has, is offered, and has to give up.
 public struct OutsideCopies: Sendable {
+    /// The files that a plan looks at.
+    public enum Scope: Sendable { case allFiles, busyFiles }
+
+    private static let busyPlanPause = Duration.milliseconds(900)
     private static let reviewPause = Duration.seconds(2)
     private static let planPause = Duration.seconds(30)
     /// With more postings than this, a further one does not cause a plan at once.
@@ -17,25 +21,36 @@ public struct OutsideCopies: Sendable {
     private(set) var lengths: [FileID: ByteCount] = [:]
     /// What it has yet to be told.
     private(set) var order: (take: [Posting], drop: [FileID]) = ([], [])
+    private(set) var demand = OutsideDemand()
     /// The sequence numbers of the postings that it has.
     private var told: [FileID: UInt64] = [:]
     private var resting: [FileID: (until: Instant, backoff: Backoff)] = [:]
     private var (reviewDue, planDue, planBegan) = (Instant.zero, Instant.zero, Instant.zero)
     private var needsPlan = false
+    private var (scope, busyPlanDue) = (Scope.allFiles, Instant.zero)
     private var postedCount = 0
 
     var hasOrder: Bool { !order.take.isEmpty || !order.drop.isEmpty }
     var audited: Set<FileID> { new.isEmpty ? held : held.subtracting(new) }
     var largest: (ByteCount, FileID)? { held.compactMap { file in lengths[file].map { ($0, file) } }.max(by: <) }
 
-    mutating func next(after report: OutsideHolder.Report, at now: Instant) -> OutsideHolder.Step? {
-        if exchange(&needsPlan, with: false) {
-            (planBegan, resting) = (now, resting.filter { now < $0.value.until + $0.value.backoff.pause })
-            return .plan(holding: held, resting: Set(resting.filter { now < $0.value.until }.keys), report)
+    func isResting(_ file: FileID, at now: Instant) -> Bool { resting[file].map { now < $0.until } ?? false }
+
+    mutating func next(at now: Instant) -> OutsideHolder.Step? {
+        guard !hasOrder else { return nil }
+        if reviewDue <= now, !needsPlan {
+            reviewDue = now + Self.reviewPause
+            return .review(all, copies: told.filter { held.contains($0.key) })
         }
-        guard reviewDue <= now, !hasOrder else { return nil }
-        reviewDue = now + Self.reviewPause
-        return .review(all, copies: told.filter { held.contains($0.key) })
+        guard needsPlan || busyPlanDue <= now else { return nil }
+        scope = exchange(&needsPlan, with: false) ? .allFiles : .busyFiles
+        (planBegan, busyPlanDue) = (now, now + Self.busyPlanPause)
+        resting = resting.filter { now < $0.value.until + $0.value.backoff.pause }
+        return .plan(scope)
+    }
+
+    mutating func noteRedirects(of size: ByteCount, latest file: FileID, at now: Instant) {
+        if let length = lengths[file] { demand.noteRedirects(of: size, of: file, length: length, at: now) }
     }
 
     mutating func review(_ permitted: [Posting], stranded: Set<FileID>, postedCount count: Int, at now: Instant) {
@@ -46,13 +61,16 @@ public struct OutsideCopies: Sendable {
             permitted.filter { held.contains($0.file) && told[$0.file] != $0.sequence }.prefix(OutsideHolder.offerLimit)
         )
         needsPlan =
-            offered.isEmpty && !hasOrder && (planDue <= now || count != postedCount && postedCount < Self.fewPostings)
+            !hasOrder && (offered.isEmpty && planDue <= now || count != postedCount && postedCount < Self.fewPostings)
         if needsPlan { postedCount = count }
     }
 
     mutating func follow(take: [Posting], drop: [FileID], at now: Instant) {
-        // Plans take at most a hundredth of the time.
-        planDue = now + max(Self.planPause, (now - planBegan) * 100)
+        // Plans take at most a hundredth of the time, or a twentieth for busy files.
+        switch scope {
+        case .allFiles: planDue = now + max(Self.planPause, (now - planBegan) * 100)
+        case .busyFiles: busyPlanDue = now + max(Self.busyPlanPause, (now - planBegan) * 20)
+        }
         self.drop(drop)
         (order.take, offered) = (take, offered + take)
         for posting in take { lengths[posting.file] = posting.length }
@@ -69,6 +87,9 @@ public struct OutsideCopies: Sendable {
         held = (report.isContinued ? held : []).union(report.files)
         if held.count > OutsideHolder.fileLimit { held = Set(report.files) }
         new = report.files.filter { !before.contains($0) }
+        demand.keep(held)
+        demand.note(spent: (last ?? report).lendable - report.lendable, at: now)
+        for posting in offered where held.contains(posting.file) { demand.busy.note(posting.file, at: now) }
         let hasFinished = !offered.isEmpty && !report.isFetching
         if last.map({ report.lendable / 2 > $0.lendable }) ?? true || hasFinished || !before.isSubset(of: held) {
             planDue = now

@@ -35,8 +35,8 @@ public struct OutsideHolder: Sendable {
     public enum Step: Equatable, Sendable {
         /// Find out which of these files it may still hold. `copies` are the complete ones, with their sequence numbers.
         case review([FileID], copies: [FileID: UInt64])
-        /// Choose further files. Those that are `resting` have failed lately.
-        case plan(holding: Set<FileID>, resting: Set<FileID>, Report)
+        /// Choose further files, with `SupportNeeds`.
+        case plan(OutsideCopies.Scope)
         case order(take: [Posting], drop: [FileID])
         case auditBlock(of: FileID)
         /// This can take hours, so further steps go on meanwhile.
@@ -98,7 +98,7 @@ public struct OutsideHolder: Sendable {
         guard !hasSentWrongBytes else { return nil }
         if hasJustAnswered, let report, let check = nextCheck(after: report, at: now) { return check }
         // Readers may be waiting, so an order that they have caused waits for nothing else.
-        if !isWanted, !hasJustAnswered, let report, let step = copies.next(after: report, at: now) { return step }
+        if !isWanted, !hasJustAnswered, report != nil, let step = copies.next(at: now) { return step }
         let isUsed = report != nil && uncheckedBytes >= Self.checkSpacing
         guard !exchange(&hasJustAnswered, with: false), isWanted || isUsed || contactDue <= now || copies.hasOrder
         else { return nil }
@@ -113,6 +113,7 @@ public struct OutsideHolder: Sendable {
         case .redirected(let size, let file):
             uncheckedBytes = min(uncheckedBytes + size, Self.checkSpacing)
             audits.noteRedirects(of: size, latest: file)
+            copies.noteRedirects(of: size, latest: file, at: now)
         case .reviewed(let permitted, let stranded, let count):
             copies.review(permitted, stranded: stranded, postedCount: count, at: now)
         case .planned(let take, let drop): copies.follow(take: take, drop: drop, at: now)

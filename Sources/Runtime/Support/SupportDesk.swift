@@ -26,6 +26,7 @@ struct SupportDesk: Sendable {
     let website: Website
     let folder: PieceFolder
     let settings: Settings
+    let clock: SystemClock
     /// For the next copy.
     let fetching = Worker()
     /// For questions to the publishers.
@@ -35,7 +36,7 @@ struct SupportDesk: Sendable {
         (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)
         (card, secureAddress, inbox, routing) = (runner.card, runner.secureAddress, runner.inbox, runner.routing)
         (allowance, library, website) = (runner.allowance, runner.library, runner.website)
-        (folder, settings) = (runner.folder, runner.settings)
+        (folder, settings, clock) = (runner.folder, runner.settings, runner.clock)
     }
 
     var address: NodeAddress { NodeAddress(card.url, secureURL: secureAddress.url) }
@@ -96,7 +97,8 @@ extension SupportDesk: SupportBackend {
     func isSupporter(_ node: NodeID) -> Bool { roster[node]?.isExcluded == false }
 
     func mayCopy(_ file: FileID, to supporter: NodeID) -> Bool {
-        isSupporter(supporter) && roster.contact(with: supporter)?.offered[file] != nil
+        isSupporter(supporter)
+            && roster.contact(with: supporter)?.holder?.copies.offered.contains { $0.file == file } == true
     }
 
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
@@ -104,6 +106,7 @@ extension SupportDesk: SupportBackend {
         let posting = copies.posting(of: file).flatMap {
             publishers.contact(with: id).isLeased && mayHold($0) ? $0 : nil
         }
+        if posting != nil { copies.noteRequest(for: file, at: clock.now) }
         // It has to be deleted, and the publisher has to learn that.
         if copies.posting(of: file).map(mayHold) == false { fetching.wake() }
         return SupportedFile(
@@ -128,11 +131,18 @@ extension SupportDesk: SupportBackend {
             $0[publisher]?.reported = (report.lendable, report.line.speed.expected)
         }
         if !order.take.isEmpty { await copies.renew(order.take.filter { $0.publisher == publisher }) }
+        // The latest order is fetched first, since a crowd must not wait for an archive.
+        var position = 0
         for posting in order.take where posting.publisher == publisher && !order.isEnded && mayHold(posting) {
-            if posting.length <= min(room(beside: held), report.lendable) { copies.want(posting) }
+            guard posting.length <= report.lendable,
+                let yielding = space(of: publisher, beside: held).yielding(to: posting.length),
+                copies.want(posting, at: position)
+            else { continue }
+            position += 1
+            if !yielding.isEmpty { await copies.drop { [files = Set(yielding)] in files.contains($0.file) } }
         }
         if !order.take.isEmpty { fetching.wake() }
-        report.room = max(.zero, room(beside: held))
+        report.room = space(of: publisher, beside: held).room
         copies.list(for: publisher, after: order.known, in: &report)
         return card.identity.sign(report).value.wireBytes
     }
@@ -173,6 +183,12 @@ extension SupportDesk: SupportBackend {
             contacts[id]?.orderedAt = .now
             contacts[id]?.waitsSince = .now
         }
+    }
+
+    private func space(of publisher: NodeID, beside held: ByteCount) -> SupportedSpace {
+        // A silent publisher may have lost its files.
+        let others = publishers.all.map(\.node.id).filter { $0 != publisher && publishers.contact(with: $0).isLeased }
+        return copies.space(of: publisher, beside: others, free: room(beside: held), at: clock.now)
     }
 
     /// Copies for members and for supported publishers share the setting `disk`.

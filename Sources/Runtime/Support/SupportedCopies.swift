@@ -2,7 +2,6 @@ import Catalogue
 import Dispatch
 import Overlay
 import Primitives
-import Routing
 import Storage
 import Synchronization
 import Transport
@@ -13,13 +12,14 @@ final class SupportedCopies: Sendable {
         /// In the order of their arrival. A removal begins a new edition.
         var files: [FileID] = []
         var edition = UInt64.random(in: 1 ... .max)
-        /// Those that are yet to be fetched. The first may be under way.
+        /// Those that are yet to be fetched, or under way.
         var wanted: [Posting] = []
     }
 
     private struct State {
         var shelves: [NodeID: Shelf] = [:]
         var postings: [FileID: Posting] = [:]
+        var requests: [FileID: ReadCount] = [:]
         /// The publishers of files that were dropped. Readers who still come for these are sent back.
         var dropped: [FileID: NodeID] = [:]
     }
@@ -44,6 +44,21 @@ final class SupportedCopies: Sendable {
         state.withLock { ($0.postings.values + $0.shelves.values.flatMap(\.wanted)).reduce(.zero) { $0 + $1.length } }
     }
 
+    func noteRequest(for file: FileID, at now: Instant) {
+        state.withLock { if $0.postings[file] != nil { $0.requests[file, default: ReadCount()].add(1, at: now) } }
+    }
+
+    func space(of publisher: NodeID, beside others: [NodeID], free: ByteCount, at now: Instant) -> SupportedSpace {
+        let state = state.withLock(\.self)
+        func held(for id: NodeID) -> [Posting] { state.shelves[id]?.files.compactMap { state.postings[$0] } ?? [] }
+        let own = held(for: publisher) + (state.shelves[publisher]?.wanted ?? [])
+        return SupportedSpace(
+            free: free, own: DiskUse(files: own.count, size: own.reduce(.zero) { $0 + $1.length }),
+            others: others.flatMap(held).map {
+                ReplaceableCopy(posting: $0, reads: state.requests[$0.file]?.count(at: now) ?? 0)
+            })
+    }
+
     /// Fills in the files that the publisher does not know of yet.
     func list(for publisher: NodeID, after known: ListPosition, in report: inout SupportReport) {
         (report.start, report.files, report.isFetching) = state.withLock { state in
@@ -57,15 +72,17 @@ final class SupportedCopies: Sendable {
 
     // MARK: Fetching
 
-    /// Does nothing if the file is here or on its way, also for another publisher.
-    func want(_ posting: Posting) {
+    /// Returns false if there are too many files, or this one is here or on its way, also for another publisher.
+    func want(_ posting: Posting, at position: Int) -> Bool {
         state.withLock { state in
             let shelf = state.shelves[posting.publisher] ?? Shelf()
             guard state.postings[posting.file] == nil, shelf.wanted.count < SupportOrder.offerLimit,
                 shelf.files.count + shelf.wanted.count < SupportOrder.fileLimit,
                 !state.shelves.values.contains(where: { $0.wanted.contains { $0.file == posting.file } })
-            else { return }
-            state.shelves[posting.publisher, default: shelf].wanted.append(posting)
+            else { return false }
+            state.shelves[posting.publisher, default: shelf].wanted.insert(
+                posting, at: min(position, shelf.wanted.count))
+            return true
         }
     }
 
@@ -109,6 +126,7 @@ final class SupportedCopies: Sendable {
                 if state.dropped.count > SupportOrder.fileLimit { state.dropped = [:] }
                 for posting in gone {
                     (state.postings[posting.file], state.dropped[posting.file]) = (nil, posting.publisher)
+                    state.requests[posting.file] = nil
                 }
                 for (publisher, var shelf) in state.shelves {
                     shelf.wanted.removeAll(where: isDropped)
@@ -141,15 +159,5 @@ struct AllLocalFiles: LocalFileOpener {
 
     func open(_ file: FileID) throws -> Int32 {
         supported.posting(of: file) == nil ? try folder.open(file) : try supported.folder.open(file)
-    }
-}
-
-extension RoutingFile {
-    init(supporting posting: Posting) {
-        self.init(
-            id: posting.file, length: posting.length, name: posting.name, mediaType: posting.mediaType,
-            publisher: posting.publisher, permittedServers: .network, holders: [], own: .complete,
-            sha256: posting.sha256,
-            postedAt: posting.postedAt, expires: posting.expires)
     }
 }

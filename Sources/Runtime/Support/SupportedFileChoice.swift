@@ -17,11 +17,6 @@ struct SupportedFileChoice: Sendable {
     let budgets: FileBudgets
     let archive: WithdrawalArchive
 
-    /// Downloads count for so many days.
-    private static let days = 30
-    /// So many readers can come before their downloads are counted and a copy is made.
-    private static let fewDownloads: Int64 = 16
-
     /// Those of these files that a supporter of this account may hold now; nil if the node is stopping.
     func permitted(among files: [FileID], for account: String?) async -> [Posting]? {
         await inbox.ask { overlay in
@@ -52,43 +47,17 @@ struct SupportedFileChoice: Sendable {
         return unknown.subtracting(ended.map(\.file)).union(incomplete)
     }
 
-    /// - Parameters:
-    ///   - start: files from before this time have had their chance to find readers.
-    ///   - resting: files whose copies have failed lately.
-    func plan(
-        for supporter: Supporter, since start: WallTime, holding held: Set<FileID>, resting: Set<FileID>,
-        _ report: OutsideHolder.Report
-    )
-        async
-        -> SupportPlan?
+    /// See `SupportNeeds.plan`.
+    func plan(_ scope: OutsideCopies.Scope, for id: NodeID, since start: WallTime, at now: Instant) async
+        -> OutsideHolder.Event?
     {
-        let day = SystemClock.wallTime.day - Self.days
-        guard let totals = try? await library.database.perform({ try $0.exchangeByFile(since: day) }),
-            let (entries, own, kept) = await inbox.ask({ ($0.catalogue.entries, $0.catalogue.own, $0.kept) })
-        else { return nil }
-        let (usage, promised) = (allowance.usage, roster.offeredSize)
-        var read: [FileID: ByteCount] = [:]
-        for (id, total) in totals { read[library.file(countedAs: id), default: .zero] += total.own + total.received }
-        let files = entries.stored.compactMap { id -> SupportPlan.File? in
-            guard let posting = entries.posting(of: id), posting.publisher == own, !resting.contains(id),
-                mayHold(posting, for: supporter.terms.account)
-            else { return nil }
-            let isNew = posting.postedAt >= start && SystemClock.wallTime - posting.postedAt < .seconds(86_400)
-            return SupportPlan.File(
-                id: id, length: posting.length, read: read[id] ?? .zero, postedAt: posting.postedAt,
-                isHeld: held.contains(id),
-                supporters: read[id] == nil && !isNew ? 0 : roster.holderCount(of: id),
-                isUrgent: isNew && posting.length > usage.remaining / Self.fewDownloads)
+        guard let needs = await inbox.ask({ SupportNeeds(of: $0) }) else { return nil }
+        let plan = needs.plan(
+            scope, for: id, among: roster.holders, allowance.usage, since: start, at: SystemClock.wallTime, now
+        ) { posting, id in
+            roster[id].map { mayHold(posting, for: $0.terms.account) } ?? false
         }
-        // A tenth of the share in a period, with the copies for members, and nothing that this node's readers will need.
-        let spare = min(usage.limits.share / 10 - usage.spent[.replication], usage.remaining - kept)
-        // The allowance pays for packet headers too.
-        let forCopies = usage.remaining(for: .replication).percent(90)
-        return SupportPlan(
-            for: files,
-            with: .init(
-                room: report.room, lendable: report.lendable, forCopies: forCopies - promised,
-                forUnread: spare - promised, forUrgent: usage.limits.share / 3 - usage.spent[.replication] - promised))
+        return .planned(take: plan.take, drop: plan.drop)
     }
 
     private func mayHold(_ posting: Posting, for account: String?) -> Bool {
@@ -97,8 +66,4 @@ struct SupportedFileChoice: Sendable {
             && !posting.vouchesForOthers && library.maySupport(posting.file, for: account)
             && !library.vouchesForOthers(posting.file, length: posting.length)
     }
-}
-
-extension Posting {
-    var isForSupporters: Bool { audience == .network && !file.isPrivate && replicas > 0 && length > .zero }
 }

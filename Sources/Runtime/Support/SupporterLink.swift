@@ -91,10 +91,7 @@ struct SupporterLink {
         let readersURL = Bool.random() ? holder.secureURL ?? supporter.url : supporter.url
         switch step {
         case .review(let files, let copies): return await review(files, copies, for: account)
-        case .plan(let held, let resting, let report):
-            let plan = await choice.plan(for: supporter, since: startedAt, holding: held, resting: resting, report)
-            return .planned(
-                take: await choice.permitted(among: plan?.take ?? [], for: account) ?? [], drop: plan?.drop ?? [])
+        case .plan(let scope): return await choice.plan(scope, for: id, since: startedAt, at: now)
         case .order(let take, let drop):
             var order = order(for: supporter)
             (order.take, order.drop) = (take, drop)
@@ -175,10 +172,8 @@ struct SupporterLink {
         var view = SupporterView(supporter.node, at: supporter.url, supporter.terms)
         view.state = holder.report.map { $0.lendable > .mebibytes(1) ? .serving : .exhausted } ?? .silent
         (view.files, view.hasHTTPS) = (served.count, supporter.url.hasPrefix("https:") || holder.secureURL != nil)
-        let sizes = Dictionary(holder.copies.offered.map { ($0.file, $0.length) }) { $1 }
         roster.update(id) {
-            ($0.view, $0.held, $0.offered) = (view, holder.copies.held, sizes)
-            $0.report = holder.report
+            ($0.view, $0.holder) = (view, holder)
             $0.heardAt = holder.report == nil ? nil : .now - (now - holder.heardAt)
         }
     }

@@ -1,3 +1,4 @@
+import Catalogue
 import Library
 import Operations
 import Overlay
@@ -36,11 +37,8 @@ final class SupporterRoster: Sendable {
     struct Contact {
         let worker = Worker(spacing: .milliseconds(200))
         var view: SupporterView?
-        var report: OutsideHolder.Report?
-        /// The files that the supporter may fetch now.
-        var offered: [FileID: ByteCount] = [:]
-        var held: Set<FileID> = []
-        /// Those of them that this node lacks.
+        var holder: OutsideHolder?
+        /// Its files that this node lacks.
         var stranded: Set<FileID> = []
         var heardAt: ContinuousClock.Instant?
         /// Whether it has to be asked at once.
@@ -92,13 +90,13 @@ final class SupporterRoster: Sendable {
 
     func copies(of file: FileID) -> [OutsideCopyView] {
         all.compactMap { supporter in
-            guard let contact = contact(with: supporter.node.id),
-                contact.held.contains(file) || contact.offered[file] != nil
+            guard let holder = contact(with: supporter.node.id)?.holder,
+                holder.copies.held.contains(file) || holder.copies.offered.contains(where: { $0.file == file })
             else { return nil }
             var view = OutsideCopyView(
-                at: supporter.node, .supporter, contact.held.contains(file) ? .complete : .filling,
-                isAlive: contact.report != nil)
-            (view.place, view.remaining) = (contact.report?.place, contact.report?.lendable)
+                at: supporter.node, .supporter, holder.copies.held.contains(file) ? .complete : .filling,
+                isAlive: holder.report != nil)
+            (view.place, view.remaining) = (holder.report?.place, holder.report?.lendable)
             return view
         }
     }
@@ -170,8 +168,7 @@ final class SupporterRoster: Sendable {
         }
     }
 
-    /// The sizes of all copies that are on offer.
-    var offeredSize: ByteCount { contacts.withLock { $0.values.flatMap(\.offered.values).reduce(.zero, +) } }
+    var holders: [NodeID: OutsideHolder] { contacts.withLock { $0.compactMapValues(\.holder) } }
 
     /// Nil unless a supporter has files that this node lacks.
     var strandedSentence: String? {
@@ -193,11 +190,6 @@ final class SupporterRoster: Sendable {
         return
             "This node cannot reach its \(names.count == 1 ? "supporter" : "supporters") \(HumanReadable.names(names)), and sends no readers there. "
             + "Ask the operator to check the node and its firewall, or end the help with `\(program) supporters --remove`."
-    }
-
-    /// The supporters that have the file, or are fetching it.
-    func holderCount(of file: FileID) -> Int {
-        contacts.withLock { $0.values.count { $0.held.contains(file) || $0.offered[file] != nil } }
     }
 
     /// Whether a supporter that says where it is gets an order for that. It cannot make this node spend much in this way.

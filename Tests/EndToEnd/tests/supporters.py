@@ -277,6 +277,19 @@ def rescuing(scene: Scene) -> None:
     scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
 
 
+def sharing(scene: Scene) -> None:
+    """One publisher has filled a supporter's disk when a second one comes."""
+    [anna], [carl] = scene.network("anna"), scene.network("carl")
+    first, second = ({file_id(scene.post(node, f"{node.name}-{number}.mp3", seconds=60)[0]) for number in range(4)} for node in (anna, carl))
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: held(ben) == first, "it holds the files of the first")
+    ben.stop()
+    ben.start("run", "--disk", "4300kB")
+    until(TIMEOUT, lambda: ben.is_up() and supporter_of(anna)["state"] == "serving", "it serves with a small disk")
+    ben.succeed("join", "--support", carl.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: (len(held(ben) & first), len(held(ben) & second)) == (2, 2), "each has half of the disk")
+
+
 def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool], spares_ranges: bool = False) -> str:
     """Adds a supporter whose web server can change the bytes. Returns that server's host and port."""
     [ben], port = scene.network("ben"), free_ports(1)[0]
@@ -368,4 +381,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, sharing, lying, lying_later, lying_in_whole_files, trespassing))
