@@ -53,6 +53,7 @@ indirect enum SimulationEvent {
     case crowdMember(Int)
     case fault(Topology.Fault)
     case faultEnds(FaultID)
+    case outside(OutsideEvent, Run)
 }
 
 extension SimulationEvent {
@@ -62,7 +63,7 @@ extension SimulationEvent {
         case .event(_, let run), .wake(let run, _), .tick(let run), .written(let run), .writeAgain(let run),
             .answer(_, _, let run, _), .callFailed(_, _, let run), .fetchEnded(_, _, let run),
             .synchronised(_, _, _, let run), .tally(let run), .tellTraffic(let run), .readLine(let run),
-            .lookUpOverdue(_, let run):
+            .lookUpOverdue(_, let run), .outside(_, let run):
             run.node
         case .datagram(_, _, _, let index), .request(_, _, _, _, let index), .fetch(_, _, _, _, let index),
             .client(_, let index):

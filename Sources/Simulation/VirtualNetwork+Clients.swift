@@ -54,6 +54,9 @@ extension VirtualNetwork {
             let isKnown = nodes[index].process?.publicServer.knows(client.file)
         else { return conclude(id, .cutOff(by: nodes[index].id)) }
         let run = currentRun(of: index)
+        if case .supporter(let publisher) = nodes[index].machine.role {
+            return arrive(id, atSupporter: run, of: publisher)
+        }
         if let sender = client.sender, client.tried.count == 1 {
             clients[id]?.countedAt = run
             note(.arrived, with: sender, at: run)
@@ -126,6 +129,7 @@ extension VirtualNetwork {
         if !unchecked.isEmpty {
             let length = nodes[run.node].process?.publicServer.router[client.file]?.length ?? .zero
             deliver(.redirecting(to: unchecked, length), to: run)
+            checkSupporters(among: unchecked, at: run)
         }
         if decision.isShortageHidden, !hasHadItsPart {
             note(ReaderTraffic(file: query.file, region: nil, size: .zero), at: run)
@@ -145,6 +149,7 @@ extension VirtualNetwork {
         lookUpHolders(of: query.file, at: run)
         let decision = nodes[run.node].process?.publicServer.router.decide(query, at: now)
         scheduleTally(at: run)
+        stirLinks(at: run)
         return decision
     }
 
@@ -162,7 +167,8 @@ extension VirtualNetwork {
             deliver(.line(.demand(demand)), to: run)
         }
         guard !busy.isEmpty else { return }
-        measures.failureDetection.watches(run.node, busy.map { index(of: $0.node) }, at: now)
+        measures.failureDetection.watches(
+            run.node, busy.map { index(of: $0.node) }.filter { nodes[$0].isMember }, at: now)
         schedule(.tally(run), after: VirtualNetworkSettings.reportInterval)
         deliver(.redirected(busy), to: run)
     }
@@ -180,7 +186,7 @@ extension VirtualNetwork {
         }
     }
 
-    private mutating func serve(_ id: ClientID, at run: Run) -> Bool {
+    mutating func serve(_ id: ClientID, at run: Run) -> Bool {
         guard let file = clients[id]?.file, let route = nodes[run.node].process?.publicServer.router[file] else {
             return false
         }
@@ -238,7 +244,7 @@ extension VirtualNetwork {
     private static let longestStay = Duration.seconds(120)
 
     /// Sends a small response, if the node's allowance covers it.
-    private mutating func tell(_ then: SimulationEvent, _ id: ClientID, at run: Run, pausing pause: Duration = .zero) {
+    mutating func tell(_ then: SimulationEvent, _ id: ClientID, at run: Run, pausing pause: Duration = .zero) {
         let cost = Self.answerCost + (clients[id]?.handshake ?? .zero)
         guard reserve(cost, for: .answers, at: run) else {
             return conclude(id, .cutOff(by: nodes[run.node].id))

@@ -10,7 +10,7 @@ extension VirtualNetwork {
         note("\(index) crashes")
         (nodes[index].actionsToCrash, nodes[index].piecesToCrash) = (nil, nil)
         nodes[index].process = nil
-        measures.ended(index, byFarewell: process.hasLeft, at: now)
+        if nodes[index].isMember { measures.ended(index, byFarewell: process.hasLeft, at: now) }
         var chance = nodes[index].chance.split()
         let isWritten = Bool.random(using: &chance)
         nodes[index].disk.crash(

@@ -9,7 +9,7 @@ extension VirtualNetwork {
     @discardableResult
     mutating func post(
         _ length: ByteCount, pieces: [Bytes32]? = nil, on index: Int, replicas: UInt8 = 2,
-        audience: PermittedHolders = .network, expires: WallTime? = nil
+        audience: PermittedHolders = .network, expires: WallTime? = nil, keyHash: Bytes32? = nil
     ) -> FileID {
         let geometry = PieceGeometry(length: length)
         let pieces =
@@ -17,11 +17,14 @@ extension VirtualNetwork {
             ?? (0..<geometry.count).map { _ in
                 Bytes32(generator.next(), generator.next(), generator.next(), generator.next())
             }
+        let content = FileID(geometry: geometry, pieces: pieces)
         let posting = Posting(
-            file: FileID(geometry: geometry, pieces: pieces), publisher: nodes[index].id, length: length,
+            file: keyHash.map { FileID(of: content, withKey: $0) } ?? content, publisher: nodes[index].id,
+            length: length,
             name: "a file",
             mediaType: "video/webm", sha256: Bytes32(generator.next(), 0, 0, 0), audience: audience,
-            replicas: replicas, postedAt: wallTime, expires: expires, sequence: UInt64(wallTime.milliseconds))
+            keyHash: keyHash, replicas: replicas, postedAt: wallTime, expires: expires,
+            sequence: UInt64(wallTime.milliseconds))
         guard let posting else { preconditionFailure("the posting is outside the limits") }
         put(Manifest(posting: posting.signed, pieces: pieces), on: index)
         return posting.file
@@ -38,7 +41,7 @@ extension VirtualNetwork {
         let posting = Posting(
             file: known.file, publisher: nodes[index].id, length: known.length, name: "the same file",
             mediaType: known.mediaType, sha256: known.sha256, audience: audience,
-            replicas: replicas ?? known.replicas, postedAt: wallTime, expires: expires,
+            keyHash: known.keyHash, replicas: replicas ?? known.replicas, postedAt: wallTime, expires: expires,
             sequence: catalogue.nextSequence(for: known.file, at: wallTime))
         guard let posting else { preconditionFailure("the posting is outside the limits") }
         put(Manifest(posting: posting.signed, pieces: pieces), on: index)
@@ -50,11 +53,13 @@ extension VirtualNetwork {
         measures.copying.posted(manifest.file, manifest.posting.length, by: index)
         nodes[index].disk.storeAll(of: manifest)
         checkers.audiences.posted(manifest.posting)
+        stirLinks(at: currentRun(of: index))
         deliver(.file(.posted(Verified(checked: manifest), sha256: manifest.posting.sha256)), to: currentRun(of: index))
     }
 
     mutating func withdraw(_ file: FileID, on index: Int) {
         checkers.audiences.asked(toWithdraw: file, by: nodes[index].id)
+        stirLinks(at: currentRun(of: index))
         deliver(.file(.withdraw(file)), to: currentRun(of: index))
     }
 

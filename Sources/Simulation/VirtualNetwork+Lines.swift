@@ -28,10 +28,10 @@ extension VirtualNetwork {
         }
     }
 
-    mutating func sample(_ request: SampleRequest, by run: Run) {
+    mutating func sample(_ request: SampleRequest, by run: Run, then: (SampleTiming) -> SimulationEvent) {
         var (timing, time) = (SampleTiming(), Duration.zero)
         guard reserve(Self.headCost, for: .replication, at: run) else {
-            return schedule(.event(.line(.sampled(timing)), run))
+            return schedule(then(timing))
         }
         let source = currentRun(of: index(of: request.holder))
         let size = request.size + Self.headCost
@@ -52,7 +52,7 @@ extension VirtualNetwork {
         }
         guard isRunning(run) else { return }
         pay(
-            .init(size: Self.headCost, kind: .replication, then: .event(.line(.sampled(timing)), run), delay: time),
+            .init(size: Self.headCost, kind: .replication, then: then(timing), delay: time),
             at: run)
     }
 }

@@ -46,7 +46,7 @@ extension VirtualNetwork {
         case .audit(let request):
             checkHonest(request.holder, by: run.node)
             audit(request, by: run)
-        case .sample(let request): sample(request, by: run)
+        case .sample(let request): sample(request, by: run) { .event(.line(.sampled($0)), run) }
         case .extend(let durable):
             nodes[run.node].process?.publicServer.meter.extend(to: durable)
             payWaiting(run)
@@ -60,7 +60,8 @@ extension VirtualNetwork {
         case .route(.node): break
         case .route(.nodeGone(let id)): _ = nodes[run.node].process?.keys.remove(index(of: id))
         case .route(let change): nodes[run.node].process?.publicServer.router.apply(change)
-        case .resolved(let file, let outcome): resolved(file, outcome, at: run)
+        case .resolved(let file, let outcome):
+            if !awaitSupporters(file, outcome, at: run) { resolved(file, outcome, at: run) }
         case .left: nodes[run.node].process?.hasLeft = true
         case .commandEnded: break
         case .learn(let card): _ = nodes[run.node].process?.keys.insert(index(of: card.value.nodeID))

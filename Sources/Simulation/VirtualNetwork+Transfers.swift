@@ -93,7 +93,7 @@ extension VirtualNetwork {
         guard nodes[index].isUp, !isLost(from: sink.node, to: index), canReach(index, from: sink.node) else {
             return schedule(.fetchEnded(id, .failed, sink), after: back)
         }
-        guard knows(nodes[sink.node].id.short, at: index),
+        guard knows(nodes[sink.node].id.short, at: index) || isOffered(file, toSupporter: sink.node, by: index),
             nodes[index].process?.banned.contains(nodes[sink.node].id) != true,
             let route = nodes[index].process?.publicServer.router[file]
         else { return schedule(.fetchEnded(id, .unavailable, sink), after: back) }
@@ -290,6 +290,7 @@ extension VirtualNetwork {
         else { return }
         nodes[run.node].process?.publicServer.traffic = []
         deliver(.sent(traffic, remaining: remaining), to: run)
+        if !traffic.isEmpty { stirLinks(at: run) }
     }
 
     // MARK: Arriving
@@ -314,6 +315,11 @@ extension VirtualNetwork {
         if arrival.isBad, let piece = arrival.pieces.first {
             return failed(fetch, .corrupt(piece: piece), of: run)
         }
+        guard nodes[run.node].isMember else {
+            guard arrival.isLast else { return }
+            nodes[run.node].process?.publicServer.fetches.remove(fetch)
+            return endPart(received: arrival.pieces.upperBound, at: run)
+        }
         let written = write(arrival.pieces, of: arrival.file, at: run.node)
         schedule(.synchronised(fetch, arrival.file, arrival.pieces, run), at: written)
         if arrival.isLast { schedule(.fetchEnded(fetch, .finished, run), at: written) }
@@ -322,7 +328,11 @@ extension VirtualNetwork {
 
     mutating func failed(_ fetch: PieceFetchID, _ outcome: PieceFetchOutcome, of run: Run) {
         guard isRunning(run), nodes[run.node].process?.publicServer.fetches.remove(fetch) != nil else { return }
-        deliver(.fetchEnded(fetch, outcome), to: run)
+        if nodes[run.node].isMember {
+            deliver(.fetchEnded(fetch, outcome), to: run)
+        } else {
+            endPart(received: nil, at: run)
+        }
     }
 
     // MARK: Ending

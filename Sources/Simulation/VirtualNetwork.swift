@@ -74,7 +74,8 @@ struct VirtualNetwork {
     mutating func create(_ machine: Topology.Node) -> Int {
         let index = nodes.count
         let id = NodeID(Bytes32(generator.next(), generator.next(), generator.next(), generator.next()))
-        let founder = nodes.first?.id ?? id
+        let founder = machine.role == .member ? nodes.first?.id ?? id : id
+        if case .supporter(let publisher) = machine.role { nodes[publisher].supporters.append(index) }
         let card = ContactCard(
             nodeID: id, agreementKey: .zero, network: founder, version: UInt64(wallTime.milliseconds),
             name: machine.name.isEmpty ? "node \(index)" : machine.name,
@@ -97,12 +98,14 @@ struct VirtualNetwork {
         return index
     }
 
-    /// Puts every node's card on every node's disk.
+    /// Puts every member's card on every member's disk.
     mutating func introduceAll() {
         for index in nodes.indices { dateBack(index) }
         // Sorts the cards in the order of a member table, so that each node only has to append them.
-        let cards = nodes.map { $0.card.part(MemberNews.card) }.sorted { $0.value.subject < $1.value.subject }
-        for index in nodes.indices { nodes[index].disk.install(cards) }
+        let cards = nodes.filter(\.isMember).map { $0.card.part(MemberNews.card) }.sorted {
+            $0.value.subject < $1.value.subject
+        }
+        for index in nodes.indices where nodes[index].isMember { nodes[index].disk.install(cards) }
     }
 
     /// Moves the date of the node's card back by one day, to before the simulation begins.
@@ -142,8 +145,9 @@ struct VirtualNetwork {
                 own: nodes[index].id, limits: limits, state: overlay.ledger.state,
                 generator: nodes[index].chance.split()),
             clock: TrustedClock(wall: wallTime(of: index), at: now), reviewed: now)
-        measures.began(index, nodes[index].id, at: now)
+        if nodes[index].isMember { measures.began(index, nodes[index].id, at: now) } else { measures.add(index) }
         beginTicks(run)
+        beginLinks(at: run)
         admitIfAlone(index)
     }
 
@@ -258,6 +262,7 @@ struct VirtualNetwork {
         case .crowdMember(let index): crowdMember(index)
         case .fault(let fault): beginFault(fault)
         case .faultEnds(let id): end(id)
+        case .outside(let event, let run): handle(event, at: run)
         }
     }
 

@@ -33,6 +33,11 @@ final class VirtualNode {
         var hasLeft = false
         /// The value last reported to the overlay: whether the node had allowance left for answers.
         var couldAnswer = true
+        /// By the index of the supporter.
+        var links: [Int: VirtualLink] = [:]
+        /// The look-ups whose readers still wait for supporters to answer.
+        var awaitingSupporters: [(FileID, LookUpOutcome)] = []
+        var support = SupporterMemory()
 
         init(overlay: OverlayNode, publicServer: VirtualServer, clock: TrustedClock, reviewed: Instant) {
             self.overlay = overlay
@@ -99,6 +104,12 @@ final class VirtualNode {
     var absence = Duration.zero
     /// How many actions the node has performed, over all runs.
     var performed = 0
+    /// The indices of the nodes that support this one.
+    var supporters: [Int] = []
+    /// The complete files that it holds outside the network, the latest last.
+    var supported: [Posting] = []
+    /// Whether its publisher has found that it sends wrong bytes.
+    var isExcluded = false
 
     init(id: NodeID, machine: Topology.Node, access: Duration, card: Verified<ContactCard>, chance: SeededGenerator) {
         self.id = id
@@ -118,6 +129,7 @@ final class VirtualNode {
         return max(.zero, process.publicServer.meter.usage.promise - (publisher == id ? .zero : process.overlay.kept))
     }
 
+    var isMember: Bool { machine.role.publisher == nil }
     var isUp: Bool { process != nil }
     var place: Place? { machine.place }
     var share: ByteCount { machine.share }

@@ -51,7 +51,8 @@ enum CheckedPromise: String, CaseIterable {
     /// Only nodes that a publisher of the file accepts may serve a client that does not verify files. Such a client is
     /// never redirected to other nodes.
     case permittedServing = "audiences"
-    /// If a file is posted for a list of members, only these members and the file's publishers learn of the file.
+    /// If a file is posted for a list of members, only these members and the file's publishers learn of the file. Neither such a file nor a private
+    /// one leaves the network.
     case restrictedFiles = "discretion"
     /// A client is redirected at most twice, never to a node that it was redirected to before, and never to the node
     /// that sends the redirect.
@@ -60,6 +61,11 @@ enum CheckedPromise: String, CaseIterable {
     case withdrawals = "tombstones"
     /// A restarted node asks the trackers before it serves files of other publishers: see `AsksTrackersAfterRestart`.
     case asksTrackersAfterRestart = "returning"
+
+    // MARK: Outside the network
+
+    /// A supporter gets readers only after an audit, and none after it has failed one. A liar with readers is found out.
+    case auditedSupporters = "supporters"
 
     // MARK: Members
 
@@ -122,6 +128,7 @@ struct Checkers {
     var copies = NoDataLoss()
     var audiences = PermittedServing()
     var livelock = LivelockDetector()
+    var outside = OutsideAuditResults()
     /// Announcements that a node signed after it had withdrawn the file. They must not be sent. Usually there are none.
     var overtaken: [HolderAnnouncement] = []
 }

@@ -127,7 +127,12 @@ extension VirtualNetwork {
 
     /// Checks a redirect of a client from one node to another.
     mutating func checkRedirect(of client: VirtualClient, from index: Int, to target: NodeID) {
-        checkHonest(target, by: index)
+        let holder = self.index(of: target)
+        switch nodes[holder].machine.role {
+        case .member: checkHonest(target, by: index)
+        case .supporter: checkRedirect(of: client.file, toSupporter: holder)
+        }
+        if !nodes[holder].isMember { checkOffer(of: client.file, at: currentRun(of: index)) }
         if target == nodes[index].id {
             judge(.redirectChain, at: index, "sends a client to itself")
         } else if client.tried.contains(target.short) {
@@ -146,7 +151,8 @@ extension VirtualNetwork {
 
     /// Checks a node that begins to send bytes of a file.
     mutating func checkServing(_ file: FileID, _ pieces: Range<Int>, from run: Run, toClient isClient: Bool) {
-        if !nodes[run.node].disk.has(pieces, of: file) {
+        if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file })
+        {
             judge(.missingBytes, at: run.node, "serves bytes that it does not have")
         }
         checkOffer(of: file, at: run)

@@ -23,7 +23,9 @@ extension VirtualNetwork {
             // The nodes' clocks differ. So for a few minutes, the file has expired at some nodes and not at others.
             if isExpiring(file) { return (.removal, "\(file.brief) expires about now") }
             if let sentence = missingCopies(of: file, core: core) { return (.replication, sentence) }
-            if let sentence = remains(of: file, core: core) { return (.removal, sentence) }
+            if let sentence = remains(of: file, core: core) ?? remainsAtSupporter(of: file) {
+                return (.removal, sentence)
+            }
         }
         return nil
     }
@@ -32,7 +34,7 @@ extension VirtualNetwork {
     private func wrongEntry(core: [Int], isInUse: Bool) -> String? {
         for observer in core {
             guard let membership = nodes[observer].process?.overlay.membership else { return "\(observer) is down" }
-            for (index, other) in nodes.enumerated() where index != observer {
+            for (index, other) in nodes.enumerated() where index != observer && other.isMember {
                 let seen = membership[other.id]
                 if other.isGone {
                     if seen?.isPresent ?? false {
@@ -117,7 +119,7 @@ extension VirtualNetwork {
             let files = zip(workload.files, workload.posted).compactMap { file, id in
                 max(file.postedAt, file.withdrawnAt ?? .zero) <= quiet ? id : nil
             }
-            let running = nodes.indices.filter { nodes[$0].isUp }
+            let running = nodes.indices.filter { nodes[$0].isUp && nodes[$0].isMember }
             if let complaint = unsettled(core: running, files: files, isInUse: true) { complaints.append(complaint) }
         }
         return complaints.map { Violation(checker: $0.checker, at: now, node: nil, sentence: $0.sentence) }

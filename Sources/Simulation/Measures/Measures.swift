@@ -57,11 +57,16 @@ struct Measures: Sendable {
 
     // MARK: Nodes
 
-    mutating func began(_ node: Int, _ id: NodeID, at now: Instant) {
+    /// Of a node outside the network, only the sent bytes are measured.
+    mutating func add(_ node: Int) {
         while spent.count <= node {
             spent.append(.zero)
             wasExhausted.append(nil)
         }
+    }
+
+    mutating func began(_ node: Int, _ id: NodeID, at now: Instant) {
+        add(node)
         indices[id.short] = node
         traffic.began(node, at: now)
         spreading.began(node, at: now)

@@ -40,7 +40,9 @@ extension VirtualNetwork {
     /// the topology has a matrix of measured round trips.
     mutating func observeCoordinates() {
         let located = nodes.indices.compactMap { index -> NodeWithCoordinate? in
-            guard let coordinate = nodes[index].process?.overlay.membership.own.status?.value.coordinate else {
+            guard nodes[index].isMember,
+                let coordinate = nodes[index].process?.overlay.membership.own.status?.value.coordinate
+            else {
                 return nil
             }
             return NodeWithCoordinate(node: index, coordinate: coordinate)

@@ -85,6 +85,7 @@ extension EventHasher {
         case .writeAgain(let run): note(now, run.node, 23)
         case .tally(let run): note(now, run.node, 24)
         case .readLine(let run): note(now, run.node, 60)
+        case .outside(let event, let run): note(now, run.node, 61) { $0.write(event) }
         case .tellTraffic(let run): note(now, run.node, 36)
         case .demand(let number): note(now, 0, 25, UInt64(number))
         case .crowd(let number): note(now, 0, 26, UInt64(number))

@@ -25,7 +25,7 @@ public struct RandomScenario: Sendable {
     }
 
     /// Runs the random scenario of a seed, and then two small scenarios without faults, which check that copies follow
-    /// demand, and readers speed.
+    /// demand, and readers speed. A last one has holders outside the network.
     public static func run(seed: UInt64, isLogging: Bool = false) -> Outcome {
         var story = RandomScenarioRun(RandomScenarioPlan(seed: seed), isLogging: isLogging)
         story.tell()
@@ -35,11 +35,15 @@ public struct RandomScenario: Sendable {
         var speed = SpeedScenario(
             seed: seed, eventHasher: demand.network.eventHasher ?? EventHasher(), isLogging: isLogging)
         speed.run()
-        let violations = story.network.violations + demand.network.violations + speed.network.violations
-        let eventHasher = speed.network.eventHasher ?? EventHasher()
+        var outside = OutsideScenario(
+            seed: seed, eventHasher: speed.network.eventHasher ?? EventHasher(), isLogging: isLogging)
+        outside.run()
+        let violations =
+            story.network.violations + demand.network.violations + speed.network.violations + outside.network.violations
+        let eventHasher = outside.network.eventHasher ?? EventHasher()
         return Outcome(
             seed: seed, failures: violations.map(\.description), checker: violations.first?.checker.rawValue,
             digest: eventHasher.digest, lines: eventHasher.lines,
-            log: story.network.log + demand.network.log + speed.network.log)
+            log: story.network.log + demand.network.log + speed.network.log + outside.network.log)
     }
 }

@@ -27,6 +27,22 @@ extension Topology {
         /// The index of the earlier node that has signed this node's certificate. The first node is the founder.
         var invitedBy = 0
         var hasStandardPort = false
+        var role = Role.member
+    }
+
+    /// A machine outside the network helps an earlier member, which is given by its index.
+    enum Role: Equatable {
+        case member
+        case supporter(of: Int)
+
+        var isSupporter: Bool { if case .supporter = self { true } else { false } }
+
+        var publisher: Int? {
+            switch self {
+            case .member: nil
+            case .supporter(let publisher): publisher
+            }
+        }
     }
 
     /// Whether a member is honest, or how it deceives others.

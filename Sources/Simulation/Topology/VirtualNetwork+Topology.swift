@@ -1,3 +1,4 @@
+internal import Catalogue
 internal import Membership
 internal import Overlay
 internal import Primitives
@@ -37,7 +38,7 @@ extension VirtualNetwork {
     /// time. A group shares one list, which has the cards of all earlier groups. The nodes of the first group get each
     /// other's cards.
     private mutating func introduceEarlier(_ starts: [Duration]) {
-        let order = nodes.indices.sorted { (starts[$0], $0) < (starts[$1], $1) }
+        let order = nodes.indices.filter { nodes[$0].isMember }.sorted { (starts[$0], $0) < (starts[$1], $1) }
         for index in nodes.indices where starts[index] == .zero { dateBack(index) }
         let cards = nodes.map { $0.card.part(MemberNews.card) }
         var begin = 0
@@ -76,6 +77,7 @@ extension VirtualNetwork {
     func replicaHolders(ofFile number: Int) -> [Int] {
         guard let file = workload.posted[number] else { return [] }
         return holders(of: file).filter { $0 != workload.files[number].publisher }
+            + nodes.indices.filter { nodes[$0].isUp && nodes[$0].supported.contains { $0.file == file } }
     }
 
     // MARK: Demand
@@ -117,7 +119,9 @@ extension VirtualNetwork {
     private func entry(of clientRequest: Workload.ClientRequest) -> Int {
         guard let choice = clientRequest.choice, !nodes.isEmpty else { return clientRequest.publisher }
         let first = Int(choice % UInt64(nodes.count))
-        let running = (0..<nodes.count).first { nodes[(first + $0) % nodes.count].isUp }
+        let running = (0..<nodes.count).first {
+            nodes[(first + $0) % nodes.count].isUp && nodes[(first + $0) % nodes.count].isMember
+        }
         return running.map { (first + $0) % nodes.count } ?? clientRequest.publisher
     }
 }

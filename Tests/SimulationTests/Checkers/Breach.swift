@@ -55,7 +55,25 @@ extension VirtualNetwork {
 
 extension Breach {
     /// One or more for each checker that runs at every event. The file was posted by node 0 and has two more copies.
-    static let all: [Breach] = money + latency + files + people + members + disks
+    static let all: [Breach] = money + latency + files + people + members + disks + outside
+
+    private static let outside = [
+        Breach(.auditedSupporters, "a reader goes to a supporter without an audit") { network, file in
+            network.checkRedirect(of: file, toSupporter: 1)
+        },
+        Breach(.auditedSupporters, "a reader goes to a known liar") { network, file in
+            for outcome in [AuditOutcome.wrongBytes, .passed] {
+                network.checkers.outside.note(.auditedBlock(outcome), of: 1)
+            }
+            network.checkRedirect(of: file, toSupporter: 1)
+        },
+        Breach(.restrictedFiles, "a private file leaves the network") { network, _ in
+            let file = network.post(.mebibytes(1), on: 0, keyHash: .zero)
+            network.run(for: .seconds(1))
+            guard let posting = network.manifest(of: file, at: 0)?.posting else { return }
+            network.checkOffer(posting, outside: 1, at: network.currentRun(of: 0))
+        },
+    ]
 
     private static let money = [
         Breach(.overspending, "a node sends more than its share") { network, _ in

@@ -28,7 +28,9 @@ extension TopologyReader {
         guard length.upperBound <= PieceGeometry.lengthLimit else {
             throw size.complaint("“\(try size.text().excerpt)” is too large for a file; write at most 1TiB")
         }
-        let publishers = try members(try entries.required("publisher", example: topology.nodes.first?.name ?? "home"))
+        let named = try entries.required("publisher", example: topology.nodes.first?.name ?? "home")
+        let publishers = try members(named).filter { topology.nodes[$0].role == .member }
+        guard !publishers.isEmpty else { throw named.complaint("only members publish files; name one of them") }
         let posted = try entries.read("posted", moments)
         let withdrawn = try entries.read("withdrawn") { (written) throws(TopologyError) in
             let moments = try moments(written)

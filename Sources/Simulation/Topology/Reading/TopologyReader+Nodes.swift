@@ -4,7 +4,7 @@ extension TopologyReader {
     private static let nodeKeys = [
         "name", "count", "location", "spread", "allowance", "share", "disk", "uplink", "port", "skew", "honesty",
         "starts",
-        "host", "keep",
+        "host", "keep", "supports",
     ]
 
     mutating func readNodes(_ written: YAMLValue) throws(TopologyError) {
@@ -62,6 +62,7 @@ extension TopologyReader {
         var starts = Duration.zero ... .zero
         var host: Int?
         var keep: ByteCount?
+        var role = Topology.Role.member
 
         /// A smaller share is rejected, because its unit is probably missing.
         static let leastShare = ByteCount.megabytes(1)
@@ -99,6 +100,7 @@ extension TopologyReader {
             honesty = try entries.read("honesty", TopologyValueParsers.honesty) ?? honesty
             starts = try entries.read("starts", reader.moments) ?? starts
             host = try entries.read("host", reader.host)
+            if let publisher = try entries.read("supports", reader.helpedMember) { role = .supporter(of: publisher) }
         }
     }
 
@@ -118,7 +120,16 @@ extension TopologyReader {
             disk: draw(template.disk, using: &generator), uplink: draw(template.uplink, using: &generator),
             clockSkew: draw(template.skew, using: &generator), honesty: template.honesty,
             startsAt: draw(template.starts, using: &generator), host: host,
-            hasStandardPort: [80, 443].contains(template.port))
+            hasStandardPort: [80, 443].contains(template.port), role: template.role)
+    }
+
+    private func helpedMember(_ written: YAMLValue) throws(TopologyError) -> Int {
+        let name = try written.text()
+        guard let index = topology.nodes.firstIndex(where: { $0.name == name && $0.role == .member }) else {
+            throw written.complaint(
+                "“\(name.excerpt)” is not a member; write the name of one node that is listed earlier")
+        }
+        return index
     }
 
     private func host(_ written: YAMLValue) throws(TopologyError) -> Int {

@@ -1,0 +1,55 @@
+internal import Catalogue
+internal import Overlay
+internal import Primitives
+
+/// A publisher's side of one supporter during one run, as in `SupporterLink`.
+final class VirtualLink {
+    var holder: OutsideHolder
+    let startedAt: WallTime
+    /// The number of the step that is being carried out.
+    var step: Int?
+    var dueAt: Instant?
+    /// Until then, it advances every second.
+    var busyUntil = Instant.zero
+    var isWanted = false
+    /// Whether readers wait for the supporter's answer.
+    var isAwaited = false
+
+    init(_ holder: OutsideHolder, startedAt: WallTime) { (self.holder, self.startedAt) = (holder, startedAt) }
+}
+
+/// What a supporter loses in a crash.
+struct SupporterMemory {
+    struct Copying {
+        let posting: Posting
+        var received = 0
+        var backoff = Backoff(from: .seconds(2))
+    }
+
+    var wanted: [Posting] = []
+    var copying: Copying?
+    var orderedAt: Instant?
+    /// What it has last said that it lends.
+    var reported: ByteCount?
+}
+
+/// An event between a publisher and a holder outside its network. Numbers without a label are indices of such holders.
+enum OutsideEvent {
+    // At the publisher.
+    case advance(Int)
+    case result(Int, step: Int?, OutsideHolder.Event)
+    /// Readers stop waiting for supporters to answer.
+    case checksOverdue
+    // At a supporter.
+    case order(take: [Posting], drop: [FileID], step: Int, from: Run)
+    case fetchPart
+}
+
+extension WireWriter {
+    mutating func write(_ event: OutsideEvent) {
+        guard case .result(let holder, let step, .ordered(var report?)) = event else { return write(told: event) }
+        // A dictionary has another order in each process.
+        report.sequences = [:]
+        write(told: (holder, step, report))
+    }
+}
