@@ -6,7 +6,7 @@ struct Supporters: Sendable {
     private(set) var all: [(id: NodeID, files: Set<FileID>)] = []
     /// Those of them that are plain web servers.
     var mirrors: Set<NodeID> = []
-    fileprivate var uses: [NodeID: SupporterUse] = [:]
+    fileprivate var uses: [NodeID: (sizes: [FileID: ByteCount], latest: FileID)] = [:]
 
     func contains(_ node: NodeID) -> Bool { all.contains { $0.id == node } }
 
@@ -19,21 +19,25 @@ struct Supporters: Sendable {
 
     mutating func noteRedirect(of size: ByteCount, of file: FileID, to node: NodeID) {
         guard contains(node), !mirrors.contains(node) else { return }
-        uses[node] = SupporterUse(size: min((uses[node]?.size ?? .zero) + size, .max / 2), file: file)
+        let sum = min((uses[node]?.sizes[file] ?? .zero) + size, .max / 2)
+        uses[node, default: ([:], file)].sizes[file] = sum
+        uses[node]?.latest = file
     }
 }
 
 /// What readers have been sent to a supporter for.
 public struct SupporterUse: Equatable, Sendable {
     public let size: ByteCount
-    /// The file of the latest reader.
     public let file: FileID
 }
 
 extension Router {
-    /// Since the last call; nil if no reader was sent there.
-    public mutating func takeUse(ofSupporter node: NodeID) -> SupporterUse? {
-        supporters.uses.removeValue(forKey: node)
+    /// For each file since the last call. That of the latest reader comes last.
+    public mutating func takeUse(ofSupporter node: NodeID) -> [SupporterUse] {
+        guard let (sizes, latest) = supporters.uses.removeValue(forKey: node) else { return [] }
+        return sizes.map { SupporterUse(size: $1, file: $0) }.sorted {
+            ($0.file == latest ? 1 : 0, $0.file) < ($1.file == latest ? 1 : 0, $1.file)
+        }
     }
 
     /// This node's own line, as it would report it.

@@ -80,7 +80,9 @@ public final class RoutingTable: Sendable {
     }
 
     /// See `Router.takeUse`.
-    public func takeUse(ofSupporter node: NodeID) -> SupporterUse? { router.withLock { $0.takeUse(ofSupporter: node) } }
+    public func takeUse(ofSupporter node: NodeID) -> [SupporterUse] {
+        router.withLock { $0.takeUse(ofSupporter: node) }
+    }
 
     func note(_ event: ReaderNews.Event, with member: ShortID) { router.withLock { $0.note(event, with: member) } }
 

@@ -98,7 +98,7 @@ extension VirtualNetwork {
         guard let link = link(to: index, at: run) else { return }
         link.dueAt = nil
         guard link.step == nil else { return }
-        if let use = nodes[run.node].process?.publicServer.router.takeUse(ofSupporter: nodes[index].id) {
+        for use in nodes[run.node].process?.publicServer.router.takeUse(ofSupporter: nodes[index].id) ?? [] {
             link.holder.handle(.redirected(use.size, latest: use.file), at: now)
         }
         if exchange(&link.isWanted, with: false) { link.holder.handle(.wanted, at: now) }
