@@ -263,7 +263,7 @@ public struct Router: Sendable {
         return nodes.entries.contains { entry in
             let id = entry.node.id
             return entry.isReachable && entry.node.remaining >= least && file.isPermitted(id)
-                && !supporters.contains(id)
+                && (!supporters.contains(id) || file.publisher == own && supporters.mayGet(file.id, at: id))
                 && (id == own ? file.own == .none : !holders.contains(id))
                 && (!query.isSecure || id == own || entry.entrances.hasHTTPS)
         }

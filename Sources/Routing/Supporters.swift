@@ -10,6 +10,11 @@ struct Supporters: Sendable {
 
     func contains(_ node: NodeID) -> Bool { all.contains { $0.id == node } }
 
+    /// Whether the node lacks the file, and can be given copies.
+    func mayGet(_ file: FileID, at node: NodeID) -> Bool {
+        !mirrors.contains(node) && all.contains { $0.id == node && !$0.files.contains(file) }
+    }
+
     /// Nil removes the supporter.
     mutating func set(_ files: Set<FileID>?, of node: NodeID) {
         all.removeAll { $0.id == node }

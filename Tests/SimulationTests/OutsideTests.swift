@@ -39,6 +39,13 @@ import Testing
         #expect(served[0] >= served[1] - 6 && served[0] >= 194, "\(served)")
     }
 
+    @Test func `a crowd that comes before the first copy is told to come back`() throws {
+        let report = try report(
+            "supports: project", files: "[{name: release, length: 2MB, publisher: project, posted: 60s}]",
+            demand: "{crowds: [{file: release, at: 61s, for: 1s, requests: 150}]}")
+        #expect(report.service.served == 150 && report.service.returned > 0)
+    }
+
     @Test func `without readers, supporters cost a tenth of the share at most`() throws {
         let spent = try report("supports: project", files: "[\(archive)]", demand: "{}").spent
         #expect((.megabytes(10) ... .megabytes(20)).contains(spent[.replication]))
