@@ -41,6 +41,7 @@ struct VirtualClient {
     var waster: Waster?
     /// The parameter `full` of the client's URL.
     var isFullAtSender = false
+    var mirrorSearch: MirrorSearch?
     /// The latest transfer to the client.
     var transfer: TransferID?
     /// How many pieces the client has received, counted from the first piece of the file.

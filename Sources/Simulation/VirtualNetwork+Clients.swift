@@ -57,6 +57,8 @@ extension VirtualNetwork {
         if case .supporter(let publisher) = nodes[index].machine.role {
             return arrive(id, atSupporter: run, of: publisher)
         }
+        if nodes[index].machine.role.mirror != nil { return arrive(id, atMirror: run) }
+        clients[id]?.mirrorSearch = nil
         if let sender = client.sender, client.tried.count == 1 {
             clients[id]?.countedAt = run
             note(.arrived, with: sender, at: run)
@@ -104,14 +106,15 @@ extension VirtualNetwork {
         decide(id, at: run)
     }
 
-    private mutating func decide(_ id: ClientID, at run: Run) {
+    mutating func decide(_ id: ClientID, at run: Run) {
+        guard let mirrors = findMirrors(for: id, at: run) else { return }
         guard let client = clients[id], let usage = nodes[run.node].process?.publicServer.meter.usage else { return }
         var query = RoutingQuery(
             file: client.file, bytes: bytes(for: client, at: run), client: client.place, family: .v4,
             tried: client.tried, ownRemaining: usage.promise, hasWaited: client.hasWaited)
         if !client.tried.isEmpty, client.received == 0 { query.wayBack = client.wayBack }
         (query.port, query.needsSureHolder) = (.ofOwnURL, client.hasComeBack)
-        query.isCrawler = client.isCrawler
+        (query.isCrawler, query.mirrors) = (client.isCrawler, mirrors)
         let limit = limit(on: client, at: run)
         let hasHadItsPart = limit?.group.isCrowd == false
         if limit != nil { (query.ownRemaining, query.hasHadItsPart) = (.zero, hasHadItsPart) }
@@ -203,12 +206,7 @@ extension VirtualNetwork {
     ) {
         switch response {
         case .redirect(let node, _):
-            if let client = clients[id] { checkRedirect(of: client, from: run.node, to: node) }
-            clients[id]?.tried.append(node.short)
-            let next = index(of: node)
-            // The client has to open a new connection to the next node.
-            let connecting = clients[id].map { roundTrip(from: next, to: $0.location) * 3 / 2 } ?? .zero
-            tell(.client(id, at: next), id, at: run, pausing: connecting)
+            if !confirmMirror(node, for: id, at: run) { redirect(id, to: node, at: run) }
         case .wait: search(id, query.file, at: run)
         case .notFound:
             guard case .postponed(let pause)? = clients[id]?.lookUp else {
@@ -222,6 +220,15 @@ extension VirtualNetwork {
             sendAway(id, .unavailable(.exhausted), for: pause, at: run)
         case .retry(let pause, let reason): sendAway(id, .unavailable(reason), for: pause, at: run)
         }
+    }
+
+    mutating func redirect(_ id: ClientID, to node: NodeID, at run: Run) {
+        if let client = clients[id] { checkRedirect(of: client, from: run.node, to: node) }
+        clients[id]?.tried.append(node.short)
+        let next = index(of: node)
+        // The client has to open a new connection to the next node.
+        let connecting = clients[id].map { roundTrip(from: next, to: $0.location) * 3 / 2 } ?? .zero
+        tell(.client(id, at: next), id, at: run, pausing: connecting)
     }
 
     /// Tells the client to retry after a pause. If the client's total waiting time stays within `longestStay`, the

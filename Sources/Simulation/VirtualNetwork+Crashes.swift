@@ -26,6 +26,7 @@ extension VirtualNetwork {
             guard let (caller, call, _) = process.publicServer.asked[request] else { continue }
             schedule(.callFailed(call, .unreachable, caller), after: delay(from: index, to: caller.node))
         }
+        for client in exchange(&nodes[index].mirrors.waiting, with: []) { cutOff(client, at: index) }
         for unpaidMessage in process.publicServer.unpaid { lose(unpaidMessage.then, at: index) }
         for file in process.publicServer.searching.keys.sorted() {
             for client in process.publicServer.searching[file] ?? [] { cutOff(client, at: index) }

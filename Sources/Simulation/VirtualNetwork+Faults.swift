@@ -65,7 +65,8 @@ extension VirtualNetwork {
             nodes[index].isStopped = true
         case .clockJump(let step): nodes[index].clockError += step
         case .lie(let honesty): nodes[index].honesty = honesty
-        case .pause, .partition, .split, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites: break
+        case .pause, .partition, .split, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .stale, .parked:
+            break
         }
     }
 
@@ -86,7 +87,8 @@ extension VirtualNetwork {
         case .crash: if nodes[index].isStopped, !nodes[index].hasLeft, !faults.stops(index) { start(index) }
         case .clockJump(let step): nodes[index].clockError -= step
         case .lie: nodes[index].honesty = nodes[index].machine.honesty
-        case .pause, .partition, .split, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites: break
+        case .pause, .partition, .split, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .stale, .parked:
+            break
         }
     }
 

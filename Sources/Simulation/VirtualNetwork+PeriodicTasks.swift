@@ -35,6 +35,7 @@ extension VirtualNetwork {
         process.publicServer.meter.partOfPeriodLeft = process.publicServer.period.partLeft(at: reading.time)
         review(run)
         greetIfDue(run)
+        askMirrors(at: run)
         measure(run)
         let wall = wallTime(of: run.node)
         let pause = process.clock.pause(

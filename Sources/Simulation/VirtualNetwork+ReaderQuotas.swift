@@ -11,7 +11,9 @@ struct WasteResults: Sendable {
 /// Applies `ReaderQuotas` to the readers of a topology.
 extension VirtualNetwork {
     func ticket(for client: VirtualClient, at run: Run) -> ReaderQuotas.Ticket? {
-        guard client.isPassing, let file = nodes[run.node].process?.publicServer.router[client.file] else { return nil }
+        guard client.isPassing, nodes[run.node].machine.role.mirror == nil,
+            let file = nodes[run.node].process?.publicServer.router[client.file]
+        else { return nil }
         return ReaderQuotas.Ticket(
             for: client.groups(atPublisher: file.publisher == nodes[run.node].id), length: file.length)
     }

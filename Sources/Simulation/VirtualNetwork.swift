@@ -76,6 +76,7 @@ struct VirtualNetwork {
         let id = NodeID(Bytes32(generator.next(), generator.next(), generator.next(), generator.next()))
         let founder = machine.role == .member ? nodes.first?.id ?? id : id
         if case .supporter(let publisher) = machine.role { nodes[publisher].supporters.append(index) }
+        if case .mirror(let publisher, _) = machine.role { nodes[publisher].mirrors.indices.append(index) }
         let card = ContactCard(
             nodeID: id, agreementKey: .zero, network: founder, version: UInt64(wallTime.milliseconds),
             name: machine.name.isEmpty ? "node \(index)" : machine.name,
@@ -148,6 +149,7 @@ struct VirtualNetwork {
         if nodes[index].isMember { measures.began(index, nodes[index].id, at: now) } else { measures.add(index) }
         beginTicks(run)
         beginLinks(at: run)
+        beginMirrors(at: run)
         admitIfAlone(index)
     }
 

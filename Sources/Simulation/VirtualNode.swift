@@ -106,7 +106,8 @@ final class VirtualNode {
     var performed = 0
     /// The indices of the nodes that support this one.
     var supporters: [Int] = []
-    /// The complete files that it holds outside the network, the latest last.
+    var mirrors = VirtualMirrors()
+    /// The complete files that it holds as a supporter, the latest last.
     var supported: [Posting] = []
     /// Whether its publisher has found that it sends wrong bytes.
     var isExcluded = false

@@ -12,7 +12,7 @@ import Testing
         let yaml = """
             nodes:
               - {name: project, location: Zurich, share: 200MB}
-              - {name: volunteer, count: 5, location: world, share: 250MB..400MB, \(role)}
+              - {name: volunteer, count: 5, location: world, \(role.hasPrefix("mirrors") ? "" : "share: 250MB..400MB,") \(role)}
             clients: world
             files: \(files)
             demand: \(demand)
@@ -46,12 +46,24 @@ import Testing
         #expect(report.service.served == 150 && report.service.returned > 0)
     }
 
+    @Test(arguments: ["stale", "parked", "crash"]) func `readers go to the last mirror that works`(fault: String) throws
+    {
+        let report = try report(
+            "mirrors: project", files: "[\(archive)]",
+            demand:
+                "{crowds: [{file: older-1, at: 1min, for: 4min, requests: 50}, {file: older-1, at: 6min, for: 10min, requests: 150}]}",
+            faults: "[{kind: \(fault), who: {some: 4, of: volunteer}, at: 6min}]")
+        #expect(report.service.served == 200)
+    }
+
     @Test func `without readers, supporters cost a tenth of the share at most`() throws {
         let spent = try report("supports: project", files: "[\(archive)]", demand: "{}").spent
         #expect((.megabytes(10) ... .megabytes(20)).contains(spent[.replication]))
     }
 
-    @Test(arguments: ["supports: nobody", "supports: volunteer"]) func `only an earlier member can be helped`(
+    @Test(arguments: [
+        "supports: nobody", "supports: volunteer", "mirrors: nobody", "mirrors: project, disk: 1GB", "amount: 1GB",
+    ]) func `an unknown publisher, or a key of another kind of node, is refused`(
         role: String
     ) {
         #expect(throws: TopologyError.self) { try report(role, files: "[]", demand: "{}") }
@@ -66,12 +78,12 @@ import Testing
             #expect(network.violations == [], "seed \(seed)")
             for (index, node) in network.nodes.enumerated() where !node.isMember {
                 if network.clients.values.contains(where: { $0.outcome == .served(by: node.id) }) {
-                    seen.insert("serves")
+                    seen.insert(node.machine.role.isSupporter ? "supporter" : "mirror")
                 }
                 if node.isExcluded { seen.insert("excluded") }
                 if network.measures.spent[index].sum > node.share / 2 { seen.insert("low") }
             }
         }
-        #expect(seen == ["serves", "excluded", "low"])
+        #expect(seen == ["supporter", "mirror", "excluded", "low"])
     }
 }

@@ -9,7 +9,7 @@ enum Shipped {
         "neighbours", "bloggers", "festival", "podcast", "release", "returning-crowd", "thousand", "ten-thousand",
         "split", "liars", "lossy", "one-crowd", "two-crowds", "three-friends", "radio", "terabytes", "wasters",
         "home-servers",
-        "mixed-lines", "mixed-lines-busy", "five-lines", "supporters",
+        "mixed-lines", "mixed-lines-busy", "five-lines", "supporters", "mirrors",
     ]
 
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()

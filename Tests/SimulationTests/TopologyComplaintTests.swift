@@ -194,7 +194,7 @@ struct TopologyComplaintTests {
             2: faults: “kind” is missing; write for example “kind: crash”
         nodes: [{name: home}]|faults: [{kind: fire, at: 1h}]
             2: faults.kind: “fire” is not valid here; write crash, pause, partition, split, loss, delay, slow-disk,
-            full-disk, torn-writes, clock-jump, closed-http or lie
+            full-disk, torn-writes, clock-jump, closed-http, lie, stale or parked
         nodes: [{name: home}]|faults:|  - kind: crash|    at: 1d
             4: faults.at: “1d” is after the end of the run; write an earlier time or more “days”
         nodes: [{name: home}]|faults:|  - kind: crash|    at: 1h|    part: 2 %

@@ -9,6 +9,7 @@ enum CheckedPromise: String, CaseIterable {
     // MARK: Allowance
 
     /// A node never sends more than its share in an allowance period, whatever happens (Sources/README.md, *Promises*).
+    /// Nor is a mirror asked for more than its amount.
     case overspending
     /// A node sends bytes only after its disk has recorded them as spent (leased them).
     case unleasedBytes = "unleased-bytes"
@@ -66,6 +67,8 @@ enum CheckedPromise: String, CaseIterable {
 
     /// A supporter gets readers only after an audit, and none after it has failed one. A liar with readers is found out.
     case auditedSupporters = "supporters"
+    /// A mirror gets a reader only for a file that has passed a check there, and that it still had a second before the reader came.
+    case checkedMirrors = "mirrors"
 
     // MARK: Members
 
@@ -129,6 +132,8 @@ struct Checkers {
     var audiences = PermittedServing()
     var livelock = LivelockDetector()
     var outside = OutsideAuditResults()
+    /// By the index of the mirror.
+    var mirrors: [Int: MirrorRecord] = [:]
     /// Announcements that a node signed after it had withdrawn the file. They must not be sent. Usually there are none.
     var overtaken: [HolderAnnouncement] = []
 }

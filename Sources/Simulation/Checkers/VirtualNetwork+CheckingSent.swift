@@ -131,6 +131,7 @@ extension VirtualNetwork {
         switch nodes[holder].machine.role {
         case .member: checkHonest(target, by: index)
         case .supporter: checkRedirect(of: client.file, toSupporter: holder)
+        case .mirror: checkRedirect(of: client, toMirror: holder, from: index)
         }
         if !nodes[holder].isMember { checkOffer(of: client.file, at: currentRun(of: index)) }
         if target == nodes[index].id {
@@ -151,6 +152,8 @@ extension VirtualNetwork {
 
     /// Checks a node that begins to send bytes of a file.
     mutating func checkServing(_ file: FileID, _ pieces: Range<Int>, from run: Run, toClient isClient: Bool) {
+        // A mirror promises nothing. Its publisher is judged by the redirect.
+        guard nodes[run.node].machine.role.mirror == nil else { return }
         if !nodes[run.node].disk.has(pieces, of: file), !nodes[run.node].supported.contains(where: { $0.file == file })
         {
             judge(.missingBytes, at: run.node, "serves bytes that it does not have")

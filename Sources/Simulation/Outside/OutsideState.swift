@@ -1,3 +1,4 @@
+internal import Allowance
 internal import Catalogue
 internal import Overlay
 internal import Primitives
@@ -33,6 +34,32 @@ struct SupporterMemory {
     var reported: ByteCount?
 }
 
+/// A publisher's side of its mirrors, as in `MirrorRoster`. The amounts and the passed checks survive a crash.
+struct VirtualMirrors {
+    var indices: [Int] = []
+    var machines = Mirrors()
+    /// In which the amounts are counted.
+    var period: Period?
+    /// The readers who wait for a probe or a check.
+    var waiting: [ClientID] = []
+}
+
+/// How far one request has got with the mirrors.
+struct MirrorSearch {
+    enum Phase {
+        case finding(until: Instant)
+        case found
+        case confirming(Mirrors.Offer, since: Instant, until: Instant)
+    }
+
+    let began: Instant
+    let read: Mirrors.Read
+    var phase: Phase
+    var offers: [Mirrors.Offer] = []
+    /// Those that have not admitted the reader.
+    var failed: Set<NodeID> = []
+}
+
 /// An event between a publisher and a holder outside its network. Numbers without a label are indices of such holders.
 enum OutsideEvent {
     // At the publisher.
@@ -40,6 +67,8 @@ enum OutsideEvent {
     case result(Int, step: Int?, OutsideHolder.Event)
     /// Readers stop waiting for supporters to answer.
     case checksOverdue
+    case askMirrors
+    case answered(Int, MirrorRequest, MirrorAnswer)
     // At a supporter.
     case order(take: [Posting], drop: [FileID], step: Int, from: Run)
     case fetchPart

@@ -23,6 +23,10 @@ extension VirtualNetwork {
             if step != nil { link.step = nil }
             take(event, from: index, at: run)
             if step != nil { continueSteps(index, at: run) }
+        case .askMirrors: askMirrors(at: run)
+        case .answered(let index, let request, let answer):
+            changeMirror(index, at: run) { [now] in $0.handle(.answered(request, answer), at: now) }
+            askMirrors(at: run)
         case .checksOverdue: releaseReaders(at: run)
         case .order(let take, let drop, let step, let publisher):
             answerOrder(take, drop, step: step, from: publisher, at: run)

@@ -45,7 +45,9 @@ struct ActiveFaults {
         switch kind {
         case .partition(let isOneWay): cuts.append(Cut(id, around: nodes, isOneWay: isOneWay))
         case .split(let sides): for side in sides { cuts.append(Cut(id, around: side)) }
-        case .crash, .pause, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .clockJump, .lie: break
+        case .crash, .pause, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .stale, .parked, .clockJump,
+            .lie:
+            break
         }
         return id
     }
@@ -74,7 +76,9 @@ extension Topology.Kind {
     var parts: Bool {
         switch self {
         case .partition, .split: true
-        case .crash, .pause, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .clockJump, .lie: false
+        case .crash, .pause, .closedHTTP, .loss, .delay, .slowDisk, .fullDisk, .tornWrites, .stale, .parked, .clockJump,
+            .lie:
+            false
         }
     }
 }
@@ -93,6 +97,7 @@ struct MachineFaults: Equatable {
     var isDiskFull = false
     /// A crash can destroy pieces that are being written.
     var tearsWrites = false
+    var (isStale, isParked) = (false, false)
     var isHTTPClosed = false
 
     mutating func add(_ kind: Topology.Kind) {
@@ -103,6 +108,8 @@ struct MachineFaults: Equatable {
         case .slowDisk(let factor): slowness = max(slowness, factor)
         case .fullDisk: isDiskFull = true
         case .tornWrites: tearsWrites = true
+        case .stale: isStale = true
+        case .parked: isParked = true
         case .closedHTTP: isHTTPClosed = true
         case .crash, .partition, .split, .clockJump, .lie: break
         }

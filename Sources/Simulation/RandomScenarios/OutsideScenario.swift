@@ -3,7 +3,7 @@ internal import Catalogue
 internal import Overlay
 internal import Primitives
 
-/// A publisher with a few members, and with holders outside its network that die, lie and run out. It has a network of its own, so
+/// A publisher with a few members, and with supporters and mirrors that die, lie and run out. It has a network of its own, so
 /// that it changes nothing in the other scenarios of a seed.
 struct OutsideScenario {
     private(set) var network: VirtualNetwork
@@ -25,6 +25,12 @@ struct OutsideScenario {
         members = Array(0...Int.random(in: 0...2, using: &chance))
         for _ in members { add(.member, shares: [100, 400, 2000]) }
         for _ in 0..<some(1...4) { add(.supporter(of: 0), shares: [20, 100, 8000]) }
+        for _ in 0..<some(0...3) {
+            let mirror = Topology.Mirror(
+                amount: one(of: [nil, .megabytes(12), .megabytes(60)]), isReserve: some(0...3) == 0,
+                part: one(of: [0.5, 1]), lag: .seconds(one(of: [0, 0, 200])))
+            add(.mirror(of: 0, mirror), shares: [1_000_000])
+        }
         network.introduceAll()
         for index in network.nodes.indices { network.start(index) }
         network.run(for: .seconds(5))
@@ -90,6 +96,9 @@ struct OutsideScenario {
         if network.nodes[index].machine.role.isSupporter {
             kinds += [.fullDisk, .lie(.sendsBadPieces), .lie(.understatesSpend)]
         }
+        if network.nodes[index].machine.role.mirror != nil {
+            kinds += [.stale, .stale, .parked, .lie(.sendsBadPieces)]
+        }
         let (kind, seconds) = (one(of: kinds), one(of: index == 0 ? [2, 30] : [2, 30, 600, nil]))
         network.beginFault(
             Topology.Fault(kind, who: .nodes([index]), at: network.now - .zero, for: seconds.map { .seconds($0) }))
@@ -104,15 +113,18 @@ struct OutsideScenario {
         }
     }
 
-    /// All supporters turn into liars. Each reader of a file of this length pays for an audit, so only the first are deceived.
+    /// All supporters and mirrors turn into liars. Each reader of a file of this length pays for an audit, so only the first are deceived.
     private mutating func exposeLiars() {
         let file = network.post(.mebibytes(2), on: 0, replicas: 3)
         read(file, times: 4, pause: .seconds(10))
-        network.begin(.lie(.sendsBadPieces), on: network.nodes[0].supporters)
+        let liars = Array(network.nodes.indices.dropFirst(members.count))
+        network.begin(.lie(.sendsBadPieces), on: liars)
         let outcomes = read(file, times: 16, pause: .seconds(10)).map { network.clients[$0]?.outcome }
-        for index in network.nodes[0].supporters
+        for index in liars
         where outcomes.count(where: { $0 == .spoilt(by: network.nodes[index].id) }) > 2 {
-            network.judge(.auditedSupporters, at: index, "goes on sending wrong bytes to readers")
+            network.judge(
+                network.nodes[index].machine.role.isSupporter ? .auditedSupporters : .checkedMirrors, at: index,
+                "goes on sending wrong bytes to readers")
         }
     }
 }

@@ -10,11 +10,12 @@ extension VirtualNetwork {
     mutating func report(name: String, summary: String = "", seed: UInt64) -> WorldReport {
         look()
         // The shares of 10,000 nodes can add up to more than a `ByteCount` can hold.
-        let shares = nodes.reduce(0 as Int128) { $0 + Int128($1.share.bytes) }
+        let limited = nodes.filter { $0.machine.role.mirror == nil }
+        let shares = limited.reduce(0 as Int128) { $0 + Int128($1.share.bytes) }
         let world = WorldReport.World(
             name: name, summary: summary, seed: seed, length: now - .zero, nodes: nodes.count,
             running: nodes.count(where: \.isUp), files: measures.copying.files.count,
-            share: ByteCount(Int64(shares / Int128(max(1, nodes.count)))),
+            share: ByteCount(Int64(shares / Int128(max(1, limited.count)))),
             loss: conditions.links.loss)
         var report = WorldReport(world: world)
         report.violations = violations.map(\.description)
@@ -47,7 +48,7 @@ extension VirtualNetwork {
         let bounds = nodes.map { node in
             AllowanceLimits(share: node.share.monthly(every: node.machine.period)).guaranteed(.overlay)
         }
-        gossip.bound = Quantiles(of: bounds)?.p50 ?? .zero
+        gossip.bound = Quantiles(of: zip(nodes, bounds).filter(\.0.isMember).map(\.1))?.p50 ?? .zero
         gossip.beyondBound = nodes.indices.count { node in
             (measures.traffic.monthly(of: node, at: now)?.sent.sum ?? .zero) > bounds[node]
         }
@@ -114,7 +115,8 @@ extension VirtualNetwork {
     /// now.
     private func allowances(of node: Int) -> [Optimum.Allowance] {
         let end = max(1, measures.serving.hours.count)
-        let size = AllowanceLimits(share: nodes[node].share).ceiling(.serving)
+        let size =
+            nodes[node].machine.role.mirror?.amount ?? AllowanceLimits(share: nodes[node].share).ceiling(.serving)
         var allowances: [Optimum.Allowance] = []
         var hour = 0
         while hour < end {

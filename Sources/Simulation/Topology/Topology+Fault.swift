@@ -53,6 +53,10 @@ extension Topology {
         case clockJump(Duration)
         /// The nodes deceive others in the given way until the fault ends.
         case lie(Honesty)
+        /// Mirrors have other bytes of the same length.
+        case stale
+        /// Mirrors answer every path with a page.
+        case parked
     }
 
     /// A choice of nodes.

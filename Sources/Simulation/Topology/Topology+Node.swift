@@ -34,15 +34,32 @@ extension Topology {
     enum Role: Equatable {
         case member
         case supporter(of: Int)
+        case mirror(of: Int, Mirror)
 
         var isSupporter: Bool { if case .supporter = self { true } else { false } }
+
+        var mirror: Mirror? { if case .mirror(_, let mirror) = self { mirror } else { nil } }
 
         var publisher: Int? {
             switch self {
             case .member: nil
-            case .supporter(let publisher): publisher
+            case .supporter(let publisher), .mirror(let publisher, _): publisher
             }
         }
+    }
+
+    /// A plain web server.
+    struct Mirror: Equatable {
+        /// Its machine's share, since it does not limit itself.
+        static let share = ByteCount.gigabytes(1_000_000)
+
+        /// What the publisher may have it send in each of the publisher's periods; nil without a limit.
+        var amount: ByteCount?
+        var isReserve = false
+        /// The part of the files that it has, from 0 to 1.
+        var part = 1.0
+        /// For so long after a file is posted, it has other bytes of the same length.
+        var lag = Duration.zero
     }
 
     /// Whether a member is honest, or how it deceives others.

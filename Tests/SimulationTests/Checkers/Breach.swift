@@ -58,6 +58,24 @@ extension Breach {
     static let all: [Breach] = money + latency + files + people + members + disks + outside
 
     private static let outside = [
+        Breach(.checkedMirrors, "a reader goes to a mirror without a check") { network, file in
+            network.checkers.mirrors[1, default: .init()].rightAt[file] = network.now
+            network.checkRedirect(
+                of: VirtualClient(file: file, location: network.nodes[0].location, asked: network.now), toMirror: 1,
+                from: 0)
+        },
+        Breach(.checkedMirrors, "a reader goes to a mirror without a probe") { network, file in
+            network.checkers.mirrors[1, default: .init()].checked = [file]
+            network.checkRedirect(
+                of: VirtualClient(file: file, location: network.nodes[0].location, asked: network.now), toMirror: 1,
+                from: 0)
+        },
+        Breach(.overspending, "a mirror is asked for too much") { network, file in
+            let mirror = network.create(Topology.Node(role: .mirror(of: 0, Topology.Mirror(amount: .megabytes(1)))))
+            network.checkRequest(
+                MirrorRequest(.check, of: MirrorCopy(file, of: .mebibytes(1), at: "a"), at: network.now),
+                toMirror: mirror, from: 0)
+        },
         Breach(.auditedSupporters, "a reader goes to a supporter without an audit") { network, file in
             network.checkRedirect(of: file, toSupporter: 1)
         },

@@ -5,7 +5,7 @@ extension TopologyReader {
     private static let kinds: [(name: String, keys: [String])] = [
         ("crash", []), ("pause", []), ("partition", ["oneWay"]), ("split", ["sides"]), ("loss", ["part"]),
         ("delay", ["by"]), ("slow-disk", ["factor"]), ("full-disk", []), ("torn-writes", []), ("clock-jump", ["by"]),
-        ("closed-http", []), ("lie", ["as"]),
+        ("closed-http", []), ("lie", ["as"]), ("stale", []), ("parked", []),
     ]
 
     mutating func readFaults(_ written: YAMLValue) throws(TopologyError) {
@@ -61,6 +61,8 @@ extension TopologyReader {
             .slowDisk(factor: try entries.required("factor", example: "10").read(TopologyValueParsers.count(2...1000)))
         case "full-disk": .fullDisk
         case "torn-writes": .tornWrites
+        case "stale": .stale
+        case "parked": .parked
         case "closed-http": .closedHTTP
         case "clock-jump": .clockJump(try entries.required("by", example: "2h").read(TopologyValueParsers.shift))
         default: .lie(try entries.required("as", example: "sends-bad-pieces").read(TopologyValueParsers.honesty))

@@ -4,7 +4,12 @@ extension TopologyReader {
     private static let nodeKeys = [
         "name", "count", "location", "spread", "allowance", "share", "disk", "uplink", "port", "skew", "honesty",
         "starts",
-        "host", "keep", "supports",
+        "host", "keep", "supports", "mirrors",
+    ]
+
+    private static let mirrorKeys = [
+        "name", "count", "location", "spread", "uplink", "port", "starts", "host", "mirrors", "amount", "reserve",
+        "has", "behind",
     ]
 
     mutating func readNodes(_ written: YAMLValue) throws(TopologyError) {
@@ -16,7 +21,8 @@ extension TopologyReader {
 
     /// Reads one node, or a group of `count` nodes.
     private mutating func readGroup(_ written: YAMLValue) throws(TopologyError) {
-        let entries = try written.entries(among: Self.nodeKeys)
+        let isMirror = (try? written.pairs())?.contains { (try? $0.0.text()) == "mirrors" } == true
+        let entries = try written.entries(among: isMirror ? Self.mirrorKeys : Self.nodeKeys)
         let name = try newName(try entries.required("name", example: "home"), besides: nodes)
         let count = try readCount(entries)
         let total = topology.nodes.count + (count ?? 1)
@@ -101,6 +107,13 @@ extension TopologyReader {
             starts = try entries.read("starts", reader.moments) ?? starts
             host = try entries.read("host", reader.host)
             if let publisher = try entries.read("supports", reader.helpedMember) { role = .supporter(of: publisher) }
+            guard let publisher = try entries.read("mirrors", reader.helpedMember) else { return }
+            let mirror = try Topology.Mirror(
+                amount: entries.read("amount", TopologyValueParsers.size),
+                isReserve: entries.read("reserve", TopologyValueParsers.flag) ?? false,
+                part: entries.read("has", TopologyValueParsers.part) ?? 1,
+                lag: entries.read("behind", TopologyValueParsers.duration) ?? .zero)
+            (role, share) = (.mirror(of: publisher, mirror), Topology.Mirror.share...Topology.Mirror.share)
         }
     }
 
