@@ -98,6 +98,7 @@ extension Connection {
         }
         let untilPeriodEnds = max(.seconds(1), services.untilPeriodEnds())
         let untilServed = services.routing.untilServed(query, at: services.now())
+        if let untilServed, waitForSupporter(request, for: untilServed) { return }
         if isPromised {
             // Another copy of the file may be complete before the downloads in progress end.
             askToRetry(

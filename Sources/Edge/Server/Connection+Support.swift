@@ -50,6 +50,22 @@ extension Connection {
         }
     }
 
+    /// Members have their copies before a crowd comes, but a supporter may get its own only then. Few programs ask again, so the
+    /// first readers who would be refused wait here instead. Returns whether this one does.
+    func waitForSupporter(_ request: FileRequest, for pause: Duration) -> Bool {
+        guard pause <= .seconds(3), current.heldTimes == 0, head.method == .get, request.file.publisher == services.own,
+            !request.file.id.isPrivate,
+            services.routing.holdersOfOwnFiles.contains(where: { $1 && services.support?.isSupporter($0) == true })
+        else { return false }
+        current.heldTimes += 1
+        ask {
+            _ = try? await Task.sleep(for: pause)
+        } then: { connection, _ in
+            connection.answer()
+        }
+        return true
+    }
+
     /// A supporter may copy what it was offered, and a publisher may measure its supporter's line.
     func answer(partner: NodeID, at link: RequestedLink) {
         let (support, isSample) = (services.support, head.queryValue("sample") != nil)

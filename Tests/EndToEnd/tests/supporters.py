@@ -277,6 +277,18 @@ def rescuing(scene: Scene) -> None:
     scene.expect("the page that says to come back asks for help", (refusal.status, b"join --support" in refusal.body), (503, True))
 
 
+def rushing(scene: Scene) -> None:
+    """A source's file gets a crowd that takes the publisher's share before there is a copy."""
+    [anna] = scene.network("anna")
+    write(path := scene.folder / "source/app.iso", 3_000_000)
+    anna.succeed("source", "add", "downloads", str(path.parent))
+    anna.succeed("allowance", "--share", "60MB")
+    scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: supporter_of(anna).get("state") == "serving", "the supporter answers")
+    link, content = f"{anna.url}/downloads/app.iso", path.read_bytes()
+    scene.expect("40 readers of 120 MB, with a share of 60 MB", read(link, content, 40)[0], {"right"})
+
+
 def sharing(scene: Scene) -> None:
     """One publisher has filled a supporter's disk when a second one comes."""
     [anna], [carl] = scene.network("anna"), scene.network("carl")
@@ -381,4 +393,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, sharing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, lying, lying_later, lying_in_whole_files, trespassing))
