@@ -24,7 +24,7 @@ extension OverlayNode {
         guard let member = called.removeValue(forKey: call) else { return }
         switch failure {
         case .untried: break
-        case nil, .refused(status: 400), .refused(status: 413), .refused(status: 429), .refused(status: 503):
+        case nil, .olderNode, .refused(status: 413), .refused(status: 429), .refused(status: 503):
             believe(member, at: now, into: &actions)
         // With any other status, a proxy may have answered in the member's place, so this node checks whether the
         // member answers.

@@ -64,7 +64,7 @@ extension OverlayNode {
     }
 
     mutating func exchangeFailed(_ call: CallID, _ failure: CallFailure) {
-        guard let id = exchange?.end(call), failure == .refused(status: 400), let member = membership[id] else {
+        guard let id = exchange?.end(call), failure == .olderNode, let member = membership[id] else {
             return
         }
         exchange?.noteOlder(member)

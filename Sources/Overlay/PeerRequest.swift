@@ -26,13 +26,6 @@ public enum PeerRequest: Hashable, Sendable {
     /// The most requests in a batch.
     public static let batchLimit = 256
 
-    /// The last part of each request's path. The catalogue names its own requests.
-    public static let introduction = "introduce"
-    public static let proof = "prove"
-    public static let callBack = "call-back"
-    public static let rules = "rules"
-    public static let audit = "audit"
-
     /// The longest announcement that a node reads while it has no allowance left for answers. Receiving costs
     /// allowance too.
     public static let unansweredLimit = ByteCount.kibibytes(64)
@@ -70,11 +63,11 @@ public enum PeerRequest: Hashable, Sendable {
     public var name: String {
         switch self {
         case .catalogue(let request): request.name
-        case .introduce: Self.introduction
-        case .prove: Self.proof
-        case .callBack: Self.callBack
-        case .rules: Self.rules
-        case .audit: Self.audit
+        case .introduce: "introduce"
+        case .prove: "prove"
+        case .callBack: "call-back"
+        case .rules: "rules"
+        case .audit: "audit"
         case .batch: "batch"
         }
     }

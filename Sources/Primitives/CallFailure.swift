@@ -5,8 +5,12 @@ public enum CallFailure: Error, Hashable, Sendable {
     case untried
     case unreachable
     case timedOut
-    /// The other node refused with this HTTP status.
+    /// The other node does not know the request, or cannot read it.
+    case olderNode
+    /// The other node refused with another HTTP status.
     case refused(status: Int)
     /// The reply cannot be parsed, or its signatures are invalid.
     case malformed
+
+    public init(status: Int) { self = status == 400 ? .olderNode : .refused(status: status) }
 }

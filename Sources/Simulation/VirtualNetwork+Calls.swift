@@ -63,10 +63,10 @@ extension VirtualNetwork {
         }
         measures.traffic.received(Int(size.bytes), .http, by: index)
         guard let request = read(request, by: caller.node) else {
-            return schedule(.callFailed(call, .refused(status: 400), caller), after: back)
+            return schedule(.callFailed(call, .olderNode, caller), after: back)
         }
         if request.isUnknownToOlderNodes, !nodes[index].exchangesStatements {
-            return schedule(.callFailed(call, .refused(status: 400), caller), after: back)
+            return schedule(.callFailed(call, .olderNode, caller), after: back)
         }
         let asker = nodes[caller.node].id
         guard knows(asker.short, at: index) || request.introducesAsker, canVerify(all: request, at: index),
@@ -74,7 +74,7 @@ extension VirtualNetwork {
         else {
             return schedule(.callFailed(call, .refused(status: 403), caller), after: back)
         }
-        guard canAnswerRequests(currentRun(of: index)) || request.name == PeerRequest.proof else {
+        guard canAnswerRequests(currentRun(of: index)) || request.name == "prove" else {
             if request.isAnnouncement, request.wireCount <= PeerRequest.unansweredLimit.bytes {
                 deliver(request, from: asker, Self.refusedRequest, to: currentRun(of: index))
             }
@@ -207,7 +207,7 @@ extension DialBackResult.Outcome {
         self =
             switch failure {
             case .refused(status: 429), .refused(status: 503): .busy
-            case .refused, .malformed: .someoneElse
+            case .olderNode, .refused, .malformed: .someoneElse
             case .unreachable, .timedOut: .silent
             case .untried: .untried
             }

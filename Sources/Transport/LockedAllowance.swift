@@ -91,6 +91,16 @@ public final class LockedAllowance: Sendable {
         state.withLock { $0.meter.trafficClass(of: request, size: size) }
     }
 
+    /// Nil if this payer cannot spare the bytes.
+    public func trafficClass(of payer: PeerRequestRules.Payer, for body: [UInt8]) -> TrafficClass? {
+        switch payer {
+        case .overlay: .overlay
+        case .answers: .answers
+        case .spareAnswers: usage.spareForAnswers > .zero ? .answers : nil
+        case .copies: trafficClass(ofIndex: ByteCount(body.count))
+        }
+    }
+
     /// The class that pays for the answer to a request about copies.
     public func trafficClass(ofAnswerAboutCopies size: ByteCount) -> TrafficClass {
         state.withLock { $0.meter.admitAsReplication(PeerClient.headSize + size) } ? .replication : .overlay

@@ -24,6 +24,8 @@ final class EdgeWorld: Sendable {
     let own: Identity
     /// A member of the same network.
     let member: Identity
+    /// A publisher outside the network that this node supports.
+    let partner = Identity.generate()
     let backend = TestRequestHandler()
     let file: FileID
     let content: [UInt8]
@@ -61,7 +63,9 @@ final class EdgeWorld: Sendable {
         var services = EdgeServices(
             own: own.nodeID, routing: routing, allowance: allowance, files: files, backend: backend,
             statementVerifier: statementVerifier,
-            verifier: RequestVerifier(own: own.nodeID, statementVerifier: statementVerifier, run: run),
+            verifier: RequestVerifier(own: own.nodeID, statementVerifier: statementVerifier, run: run) { [partner] in
+                $0 == partner.nodeID
+            },
             via: { [tokens] in tokens },
             place: { _ in nil }, now: { Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)) },
             wallTime: { Self.wallTime }, untilPeriodEnds: { .seconds(4321) },

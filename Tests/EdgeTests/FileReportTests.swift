@@ -7,7 +7,7 @@ import Transport
 
 @Suite("Reports of files")
 struct FileReportTests {
-    private let path = PeerProtocol.prefix + PeerProtocol.fileReportName
+    private let path = PeerRequestKind.fileReport.path
 
     @Test
     func `are taken from members alone, and only so many`() async throws {

@@ -2,6 +2,7 @@ import Primitives
 import Routing
 import Synchronization
 import Testing
+import Transport
 
 @testable import Edge
 
@@ -13,7 +14,10 @@ struct MovingTests {
         /// The move begins as the reader's first wait ends.
         var isSettling: Bool { waits.withLock { $0 > 0 } }
 
-        func answer(_ name: String, _ body: [UInt8], signedBy: NodeID) async throws(HTTPError) -> [UInt8] { [] }
+        func answer(_ question: MoveQuestion, from signer: NodeID) throws(HTTPError) -> MoveAnswer {
+            throw HTTPError(.forbidden, "No.")
+        }
+        func take(_ arrivals: Arrivals, from sender: NodeID) async throws(HTTPError) {}
     }
 
     @Test(arguments: [true, false], [true, false])

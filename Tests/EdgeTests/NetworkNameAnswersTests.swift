@@ -57,7 +57,7 @@ struct NetworkNameAnswersTests {
 
     @Test func `are taken from members, and given to the authority`() async throws {
         let world = try await EdgeWorld(networkName: "cdn.friends.example")
-        let path = PeerProtocol.prefix + PeerProtocol.certificateCheckName
+        let path = PeerRequestKind.certificateCheck.path
         let body = try Self.answer("token").wireBytes
         let check = "GET /.well-known/acme-challenge/token HTTP/1.1\r\nHost: cdn.friends.example\r\n\r\n"
         #expect(try await world.client().exchange(check).status == 404)

@@ -88,7 +88,7 @@ struct PeerTests {
         let world = try await EdgeWorld()
         let newcomer = Identity.generate()
         let body = Array("let me in".utf8)
-        let path = PeerProtocol.prefix + PeerProtocol.joinName
+        let path = PeerRequestKind.join.path
         let response = try await world.client().exchange(world.signed("POST", path, body: body, by: newcomer), body)
         #expect(response.status == 200)
         #expect(response.text == "welcome")
@@ -99,7 +99,7 @@ struct PeerTests {
     @Test
     func `what a node refuses another is one sentence, and marked as a node's`() async throws {
         let world = try await EdgeWorld()
-        let path = PeerProtocol.prefix + PeerProtocol.joinName
+        let path = PeerRequestKind.join.path
         world.backend.joinAnswer.withLock { $0 = (403, Array("\(JoinRefusal.inviteVoid)".utf8)) }
         let body = Array("let me in".utf8)
         let refused = try await world.client().exchange(
@@ -151,7 +151,7 @@ struct PeerTests {
     func `a stranger that sends more requests than the node can remember is told when to come back`() async throws {
         let world = try await EdgeWorld()
         let (newcomer, body) = (Identity.generate(), Array("let me in".utf8))
-        let path = PeerProtocol.prefix + PeerProtocol.joinName
+        let path = PeerRequestKind.join.path
         var answers: [RawClient.Response] = []
         for _ in 0..<11 {
             let request = world.signed("POST", path, body: body, by: newcomer)
@@ -287,7 +287,7 @@ struct LimitTests {
                 $0.bodyLimit = 16
                 $0.joinTimeLimit = .seconds(60)
             })
-        let (path, body) = (PeerProtocol.prefix + PeerProtocol.joinName, Array("let me in".utf8))
+        let (path, body) = (PeerRequestKind.join.path, Array("let me in".utf8))
         var joinBodies: [RawClient] = []
         for _ in 0..<16 {
             let (client, status) = try await begin(path, body, by: .generate(), at: world)
@@ -330,9 +330,9 @@ struct LimitTests {
             open.append(client)
         }
         #expect(try await begin(path, by: other).1 == 503)
-        for _ in 0..<16 { open.append(try await begin(PeerProtocol.prefix + PeerProtocol.joinName, by: .generate()).0) }
-        #expect(try await begin(PeerProtocol.prefix + PeerProtocol.joinName, by: .generate()).1 == 503)
-        for name in [path, PeerProtocol.prefix + PeerRequest.introduction] {
+        for _ in 0..<16 { open.append(try await begin(PeerRequestKind.join.path, by: .generate()).0) }
+        #expect(try await begin(PeerRequestKind.join.path, by: .generate()).1 == 503)
+        for name in [path, PeerRequestKind.introduce.path] {
             #expect(try await begin(name, by: founder).1 == 100)
         }
         #expect(open.count == 32)
@@ -350,7 +350,7 @@ struct LimitTests {
                 $0.joinBodyLimit = 1
                 $0.joinTimeLimit = .milliseconds(150)
             })
-        let (path, body) = (PeerProtocol.prefix + PeerProtocol.joinName, Array("let me in".utf8))
+        let (path, body) = (PeerRequestKind.join.path, Array("let me in".utf8))
         var sent = ByteCount.zero
         for _ in 0..<2 {
             let client = try world.client()

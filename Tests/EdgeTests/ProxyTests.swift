@@ -114,7 +114,7 @@ struct ProxyTests {
     @Test
     func `a newcomer is told where it was seen, and never that it is the proxy`() async throws {
         let world = try await world(TrustedProxies(assumedBeside: []))
-        let (path, body) = (PeerProtocol.prefix + PeerProtocol.joinName, Array("let me in".utf8))
+        let (path, body) = (PeerRequestKind.join.path, Array("let me in".utf8))
         for field in ["X-Forwarded-For: 9.9.9.9", "Forwarded: for=\"[2600::1]:80\"", "X: y"] {
             let client = try world.client()
             try await client.send(Array(world.signed("POST", path, field, body: body, by: .generate()).utf8) + body)

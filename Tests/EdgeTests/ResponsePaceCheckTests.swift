@@ -26,7 +26,7 @@ struct BacklogTests {
 
     private func ask(_ world: EdgeWorld, _ fields: String...) async throws -> RawClient {
         let client = try world.client(receiveBuffer: 65_536)
-        let (path, body) = (PeerProtocol.prefix + PeerProtocol.joinName, Array("let me in".utf8))
+        let (path, body) = (PeerRequestKind.join.path, Array("let me in".utf8))
         let line = fields.first ?? "X: y"
         try await client.send(Array(world.signed("POST", path, line, body: body).utf8) + body)
         return client

@@ -11,7 +11,7 @@ import Transport
 @Suite("Nodes that are not members")
 struct StrangerTests {
     private let lookUp = PeerRequest.catalogue(.lookUp(FileID(Bytes32(1, 2, 3, 4))))
-    private let joinPath = PeerProtocol.prefix + PeerProtocol.joinName
+    private let joinPath = PeerRequestKind.join.path
     private let joinBody = Array("let me in".utf8)
 
     /// A request to join.
@@ -146,7 +146,7 @@ struct StrangerTests {
         let run = RunID(startedAt: EdgeWorld.wallTime)
         let world = try await EdgeWorld(length: 10, run: run)
         useUpAnswers(of: world)
-        let (path, body) = (PeerProtocol.prefix + PeerRequest.proof, joinBody)
+        let (path, body) = (PeerRequestKind.prove.path, joinBody)
         let member = try await world.client().exchange(world.signed("POST", path, body: body), body)
         #expect(member.status == 401 && member["Potluck-Run"] == run.name)
         let duplicate = try await world.client().exchange(world.signed("POST", path, body: body, by: world.own), body)

@@ -58,7 +58,7 @@ extension NetworkTests {
         }
 
         private static func apply(to member: NodeID, at port: UInt16, run: String?) async throws -> [UInt8] {
-            let (stranger, path) = (Identity.generate(), PeerProtocol.prefix + PeerProtocol.applicationName)
+            let (stranger, path) = (Identity.generate(), PeerRequestKind.application.path)
             let body = Application(
                 JoinRequest(by: stranger, invite: nil), name: "flood", url: "http://flood.example", place: nil,
                 monthlyShare: .gigabytes(1), message: String(repeating: "a", count: Application.messageLimit)

@@ -131,8 +131,9 @@ import Testing
         let report = try #require(FileReport(of: file, reason: "It is illegal here."))
         let server = TinyServer { _ in Self.ok([]) }
         defer { server.close() }
-        let (client, statementVerifier) = try client()
-        try await client.deliver(report, to: card(of: server)).get()
+        var (client, statementVerifier) = try client()
+        client.hasProof = { _, _ in true }
+        _ = try await client.ask(report, of: card(of: server)).get()
         let seen = try #require(server.requests.first)
         #expect(seen.line == "POST /peer/v1/file-report HTTP/1.1")
         let verifier = RequestVerifier(own: holder.nodeID, statementVerifier: statementVerifier)
@@ -140,11 +141,32 @@ import Testing
         #expect(signed.signer == asker.nodeID && signed.covers(seen.body))
         #expect(try FileReport(wireBytes: seen.body) == report)
         // An older node takes the body for another request, and cannot read it.
-        #expect(throws: WireError.self) { try PeerProtocol.request(seen.body, name: PeerProtocol.fileReportName) }
+        #expect(throws: WireError.self) { try PeerProtocol.request(seen.body, name: "file-report") }
         let older = TinyServer { _ in Self.ok([], "400 Bad Request") }
         defer { older.close() }
-        let refused = await client.deliver(report, to: card(of: older))
-        #expect(throws: CallFailure.refused(status: 400)) { try refused.get() }
+        let refused = await client.ask(report, of: card(of: older))
+        #expect(throws: CallFailure.olderNode) { try refused.get() }
+    }
+
+    @Test(arguments: [true, false])
+    func `a request that needs a proof goes only to a URL at which the member has given one`(isOwn: Bool) async throws {
+        let report = try #require(FileReport(of: file, reason: "It is illegal here."))
+        let server = TinyServer { [holder] seen in
+            guard isOwn, case .prove(let nonce, _)? = try? PeerRequest(wireBytes: seen.body) else { return Self.ok([]) }
+            let url = "http://" + (seen.head.fields.value(of: "host") ?? "")
+            let proof = holder.sign(URLProof(node: holder.nodeID, nonce: nonce, url: url))
+            return Self.ok(PeerAnswer.proof(proof.value).wireBytes)
+        }
+        defer { server.close() }
+        let (client, card) = (try client().0, card(of: server))
+        _ = await client.ask(report, of: card)
+        _ = await client.ask(LinkCheck(of: nil), of: card)
+        _ = await client.call(.callBack(card), to: card)
+        let names = isOwn ? ["prove", "file-report", "link-check", "call-back"] : ["prove", "prove", "prove"]
+        #expect(server.requests.map(\.line) == names.map { "POST /peer/v1/\($0) HTTP/1.1" })
+        for kind in [PeerRequestKind.index, .buckets] {
+            #expect(await client.maySend(kind, to: holder.nodeID, at: server.url) == isOwn)
+        }
     }
 
     @Test func `exactly the range asked for is taken`() async throws {

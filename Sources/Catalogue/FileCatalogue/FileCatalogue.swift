@@ -260,7 +260,7 @@ public struct FileCatalogue: Sendable {
     private mutating func ended(_ id: CallID, _ answer: Verified<CatalogueAnswer>?, _ failure: CallFailure? = nil) {
         guard let call = calls.end(id) else { return }
         if answer != nil { noteSuccessor(call.to, isThere: true) }
-        if case .refused(status: 400)? = failure { noteOlderVersion(of: call.to, refusing: call.purpose.privateFiles) }
+        if case .olderNode? = failure { noteOlderVersion(of: call.to, refusing: call.purpose.privateFiles) }
         let isExhausted = failure == .refused(status: 503)
         if answer != nil || isExhausted { noteExhaustion(of: call.to, isExhausted) }
         if answer != nil { resumeWithdrawals(to: call.to) }

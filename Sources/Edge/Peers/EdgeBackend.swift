@@ -36,8 +36,8 @@ extension EdgeBackend {
 
 /// Answers the requests about indexes.
 public protocol IndexBackend: Sendable {
-    /// - Parameter name: `PeerProtocol.indexName` or `vaultName`.
-    func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8]
+    /// - Parameter kind: `index` or `vault`.
+    func answer(_ kind: PeerRequestKind, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8]
     /// Whether this node holds the vault, or knows who should. Its owner is answered even if the network has moved without it.
     func knowsOfVault(of node: NodeID) -> Bool
 }
@@ -55,8 +55,8 @@ public protocol MoveBackend: Sendable {
     /// Whether members are changing networks just now, so that a file without a holder will probably have one in a moment.
     var isSettling: Bool { get }
 
-    /// - Parameter name: `PeerProtocol.moveName` or `arrivalsName`.
-    func answer(_ name: String, _ body: [UInt8], signedBy: NodeID) async throws(HTTPError) -> [UInt8]
+    func answer(_ question: MoveQuestion, from signer: NodeID) throws(HTTPError) -> MoveAnswer
+    func take(_ arrivals: Arrivals, from sender: NodeID) async throws(HTTPError)
 }
 
 /// Tries the URLs of members that ask for it.

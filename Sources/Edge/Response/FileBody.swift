@@ -53,7 +53,7 @@ private struct ChangeWatch: OutgoingPieceVerifier {
 public protocol BucketBackend: Sendable {
     /// Nil if the file is on the disk. Called on the event loop.
     func remoteFile(_ file: FileID) -> (any RemoteFile)?
-    /// Answers the request `PeerProtocol.bucketsName`.
+    /// Answers the request `PeerRequestKind.buckets`.
     func answer(proofs: [UInt8], of member: NodeID) -> [UInt8]
     /// An object of a source that the member has too. Called on the event loop.
     func object(_ name: [UInt8], for member: NodeID) -> PathFile?

@@ -4,12 +4,12 @@ import NIOCore
 import Overlay
 import Primitives
 import Routing
-import Torrent
 import Transport
 
 /// A node's request whose head was read, but whose body has not arrived completely.
 struct PeerBody {
-    var name: String
+    /// Nil if this node does not know it.
+    var kind: PeerRequestKind?
     var length: Int
     var signed: SignedRequest
     /// Limits how many bodies are received at the same time. This body has taken one of its slots.
@@ -24,8 +24,9 @@ struct PeerBody {
 extension Connection {
     /// Checks the head before any of the body is read, because only members and nodes that ask to join may send a body.
     func receive(_ name: String) {
-        let isJoinRequest = PeerProtocol.requestsFromUnknownNodes.contains(name)
-        let limit = isJoinRequest ? PeerProtocol.unknownNodeRequestLimit : PeerProtocol.requestLimit
+        let kind = PeerRequestKind(rawValue: name)
+        let rules = kind?.rules ?? .usual
+        let limit = rules.requestLimit
         guard Int64(head.contentLength) <= limit.bytes else {
             head.keepsAlive = false
             let error = HTTPError(.contentTooLarge, "The request is larger than \(limit); send less at once.")
@@ -33,17 +34,15 @@ extension Connection {
         }
         let signed: SignedRequest
         do throws(RequestRefusal) {
-            signed = try verify(
-                from: isJoinRequest ? .anyone : PeerProtocol.requestsFromPartners.contains(name) ? .partners : .members,
-                acceptsBanned: PeerProtocol.requestsFromBannedMembers.contains(name))
+            signed = try verify(from: rules.signers, acceptsBanned: rules.acceptsBanned)
         } catch {
             head.keepsAlive = false
             return refuse(HTTPError(error), isStranger: !error.isForMember)
         }
-        let isStranger = isStranger(signed.signer) && !PeerProtocol.requestsFromPartners.contains(name)
-        let isAnswered = services.allowance.canAnswerRequests || Self.alwaysAnswered.contains(name)
+        let isStranger = isStranger(signed.signer) && rules.senders != .partners
+        let isAnswered = services.allowance.canAnswerRequests || rules.ifExhausted == .answered
         let isRead =
-            name == CatalogueRequest.announce([], []).name && !head.expectsContinue
+            rules.ifExhausted == .read && !head.expectsContinue
             && Int64(head.contentLength) <= PeerRequest.unansweredLimit.bytes
         guard isAnswered || isRead else { return refuseForLackOfAllowance(isStranger: isStranger) }
         // Strangers may have taken all the slots for join requests. So a member that asks to join again gets one of the
@@ -61,17 +60,10 @@ extension Connection {
         }
         phase = .receiving(
             PeerBody(
-                name: name, length: head.contentLength, signed: signed, limiter: limiter, isBeyondAllowance: !isAnswered
+                kind: kind, length: head.contentLength, signed: signed, limiter: limiter, isBeyondAllowance: !isAnswered
             ))
-        expect(within: isJoinRequest ? settings.joinTimeLimit : settings.bodyTimeLimit)
+        expect(within: rules.signers == .anyone ? settings.joinTimeLimit : settings.bodyTimeLimit)
     }
-
-    /// The requests that are answered even if the overlay's allowance does not pay for that. The proof of a URL costs
-    /// little more than a refusal, and without it, a member sends neither readers nor withdrawals.
-    private static let alwaysAnswered = [
-        PeerProtocol.fileBudgetName, PeerProtocol.torrentName, PeerProtocol.indexName, PeerProtocol.vaultName,
-        PeerProtocol.supportName, PeerProtocol.blocksName, PeerRequest.proof,
-    ]
 
     private func refuseForLackOfAllowance(isStranger: Bool) {
         head.keepsAlive = false
@@ -156,9 +148,15 @@ extension Connection {
         ask {
             defer { body.giveBack() }
             do throws(HTTPError) {
-                return try await Self.answer(body, bytes, seenAs: seenAs, services)
+                guard body.signed.covers(bytes) else {
+                    throw HTTPError(
+                        .unauthorized, "The signature does not match the body; sign the body that you send.")
+                }
+                let responder = PeerResponder(
+                    bytes: bytes, signer: body.signed.signer, seenAs: seenAs, services: services)
+                return try await responder.answer(body.kind)
             } catch {
-                return PeerResponse(status: error.status, body: Array((error.sentence + "\n").utf8), isRefusal: true)
+                return PeerResponse(status: error.status, body: Array((error.sentence + "\n").utf8))
             }
         } then: { connection, response in
             // An accepted introduction or request to join makes its sender a member. So only banned nodes and refused
@@ -166,25 +164,7 @@ extension Connection {
             let signer = body.signed.signer
             let isBanned = connection.services.statementVerifier.ban(of: signer) != nil
             let isStranger = isBanned || response.isForStranger || response.isRefusal && connection.isStranger(signer)
-            // Statistics must not use up the allowance that keeps this node in the network.
-            let isOptional =
-                isStranger || body.isBeyondAllowance
-                || body.name == PeerRequest.proof && !connection.services.allowance.canAnswerRequests
-                || [
-                    PeerProtocol.downloadCountsName, PeerProtocol.fileBudgetName, PeerProtocol.torrentName,
-                    PeerProtocol.bucketsName, PeerProtocol.indexName, PeerProtocol.vaultName,
-                    PeerProtocol.applicationName, PeerProtocol.supportName, PeerProtocol.linkCheckName,
-                    PeerProtocol.blocksName,
-                ].contains(
-                    body.name)
-            var traffic: TrafficClass = isOptional ? .answers : .overlay
-            if response.isCopy {
-                traffic =
-                    connection.services.allowance.trafficClass(ofIndex: ByteCount(response.body.count)) ?? .answers
-            } else if response.isAboutCopies, !isOptional {
-                traffic = connection.services.allowance.trafficClass(
-                    ofAnswerAboutCopies: ByteCount(response.body.count))
-            }
+            let traffic = isStranger ? .answers : connection.trafficClass(of: response, to: body)
             connection.respond(
                 response.status, traffic: traffic, isStranger: isStranger,
                 contentType: response.isRefusal ? "text/plain; charset=utf-8" : "application/vnd.potluck",
@@ -192,10 +172,10 @@ extension Connection {
             ) {
                 if response.isRefusal { Self.markRefusal(&$0) }
                 if body.isBeyondAllowance { $0.write(field: "Potluck-Exhausted: ", "1") }
-                if body.name == PeerRequest.proof, let url = connection.services.secureURL() {
+                if body.kind == .prove, let url = connection.services.secureURL() {
                     $0.write(field: "Potluck-Secure-URL: ", url.utf8)
                 }
-                if body.name == PeerRequest.proof, case let urls = connection.services.furtherURLs(), !urls.isEmpty {
+                if body.kind == .prove, case let urls = connection.services.furtherURLs(), !urls.isEmpty {
                     $0.write(field: "Potluck-Further-URLs: ", urls.joined(separator: " ").utf8)
                 }
                 if response.status == .unavailable {
@@ -205,144 +185,17 @@ extension Connection {
         }
     }
 
-    /// Answers a request. The statements in the request are verified before the signer's membership is checked. These
-    /// statements may include the contact card and certificate that make the signer a member here.
-    private static func answer(
-        _ body: PeerBody, _ bytes: [UInt8], seenAs: IPAddress?, _ services: EdgeServices
-    ) async throws(HTTPError) -> PeerResponse {
-        let signer = body.signed.signer
-        guard body.signed.covers(bytes) else {
-            throw HTTPError(.unauthorized, "The signature does not match the body; sign the body that you send.")
+    private func trafficClass(of response: PeerResponse, to request: PeerBody) -> TrafficClass {
+        let (rules, allowance) = (request.kind?.rules ?? .usual, services.allowance)
+        guard rules.answerPayer == .overlay else {
+            return response.isRefusal
+                ? .answers : allowance.trafficClass(of: rules.answerPayer, for: response.body) ?? .answers
         }
-        if body.name == PeerProtocol.joinName {
-            let (status, answer) = await services.backend.join(bytes, signedBy: signer, from: seenAs)
-            return PeerResponse(
-                status: HTTPStatus(rawValue: status) ?? .internalError, body: answer, isRefusal: status != 200)
+        if request.isBeyondAllowance || rules.ifExhausted == .answered && !allowance.canAnswerRequests {
+            return .answers
         }
-        if body.name == PeerProtocol.applicationName, let applications = services.applications {
-            let (answer, isAccepted) = try await applications.answer(
-                bytes, signedBy: signer, from: seenAs.map { ($0, $0.sitePrefix) })
-            return PeerResponse(status: .ok, body: answer.wireBytes, isForStranger: !isAccepted)
-        }
-        if [PeerProtocol.moveName, PeerProtocol.arrivalsName].contains(body.name), let moves = services.moves {
-            return PeerResponse(status: .ok, body: try await moves.answer(body.name, bytes, signedBy: signer))
-        }
-        if body.name == PeerProtocol.supportName, let support = services.support {
-            return PeerResponse(status: .ok, body: try await support.answer(bytes, from: signer))
-        }
-        if body.name == PeerProtocol.certificateCheckName {
-            return try keepCheckAnswer(bytes, signedBy: signer, services)
-        }
-        if body.name == PeerProtocol.fileReportName {
-            return try await keepReport(bytes, signedBy: signer, services)
-        }
-        if body.name == PeerProtocol.downloadCountsName, let downloads = services.downloads {
-            if services.support?.isSupporter(signer) != true { try checkMembership(of: signer, services) }
-            try await downloads.accept(counts: bytes, from: signer)
-            return PeerResponse(status: .ok, body: [])
-        }
-        if body.name == PeerProtocol.fileBudgetName { return try keepBudget(bytes, signedBy: signer, services) }
-        if body.name == PeerProtocol.torrentName, let source = services.torrents,
-            let torrent = try? TorrentName(wireBytes: bytes)
-        {
-            try checkMembership(of: signer, services)
-            return PeerResponse(status: .ok, body: await source.status(of: torrent).wireBytes)
-        }
-        if body.name == PeerProtocol.linkCheckName, let checks = services.linkChecks,
-            let check = try? LinkCheck(wireBytes: bytes)
-        {
-            try checkMembership(of: signer, services)
-            return PeerResponse(status: .ok, body: try await checks.perform(check, for: signer).wireBytes)
-        }
-        if body.name == PeerProtocol.blocksName, let blocks = services.blocks,
-            let list = try? BlockList(wireBytes: bytes)
-        {
-            try await blocks.accept(list, from: signer)
-            return PeerResponse(status: .ok, body: [])
-        }
-        if body.name == PeerProtocol.bucketsName, let buckets = services.buckets {
-            try checkMembership(of: signer, services)
-            return PeerResponse(status: .ok, body: buckets.answer(proofs: bytes, of: signer))
-        }
-        if [PeerProtocol.indexName, PeerProtocol.vaultName].contains(body.name), let indexes = services.indexes {
-            if body.name != PeerProtocol.vaultName || !indexes.knowsOfVault(of: signer) {
-                try checkMembership(of: signer, services)
-            }
-            return PeerResponse(
-                status: .ok, body: try await indexes.answer(body.name, bytes, from: signer), isCopy: true)
-        }
-        let decoded: PeerRequest
-        do throws(WireError) {
-            decoded = try PeerProtocol.request(bytes, name: body.name)
-        } catch {
-            throw HTTPError(.badRequest, "The request cannot be read (\(error)); update the older of the two nodes.")
-        }
-        let request: Verified<PeerRequest>
-        do throws(VerificationError) {
-            request = try services.statementVerifier.verifyPartially(decoded)
-        } catch {
-            throw HTTPError(.forbidden, "The request has an invalid statement (\(error)); send only valid ones.")
-        }
-        try checkMembership(of: signer, services)
-        guard let answer = await services.backend.handle(request, from: signer) else {
-            throw HTTPError(.unavailable, "This node cannot answer now; ask again in a moment.")
-        }
-        return PeerResponse(status: .ok, body: answer.wireBytes, isAboutCopies: decoded.isAboutCopies)
-    }
-}
-
-extension Connection {
-    /// Stores a member's answer to a certificate authority's challenge. The authority may send the challenge to this
-    /// node instead of that member.
-    private static func keepCheckAnswer(
-        _ bytes: [UInt8], signedBy signer: NodeID, _ services: EdgeServices
-    ) throws(HTTPError) -> PeerResponse {
-        try checkMembership(of: signer, services)
-        guard let answer = try? ACMEChallengeResponse(wireBytes: bytes) else {
-            throw HTTPError(.badRequest, "The answer cannot be read; update the older of the two nodes.")
-        }
-        guard services.networkNameAnswers?.accept(answer, from: signer, at: services.wallTime()) == true else {
-            throw HTTPError(.forbidden, "This node does not keep this answer; check its setting networkName.")
-        }
-        return PeerResponse(status: .ok, body: [])
-    }
-
-    /// Keeps a member's report of a file for this node's operator.
-    private static func keepReport(
-        _ bytes: [UInt8], signedBy signer: NodeID, _ services: EdgeServices
-    ) async throws(HTTPError) -> PeerResponse {
-        try checkMembership(of: signer, services)
-        guard let report = try? FileReport(wireBytes: bytes) else {
-            throw HTTPError(.badRequest, "The report cannot be read; update the older of the two nodes.")
-        }
-        guard await services.backend.keep(report, by: signer) else {
-            throw HTTPError(.tooManyRequests, "This node takes no more reports from your node today.")
-        }
-        return PeerResponse(status: .ok, body: [])
-    }
-
-    private static func keepBudget(_ bytes: [UInt8], signedBy signer: NodeID, _ services: EdgeServices)
-        throws(HTTPError) -> PeerResponse
-    {
-        try checkMembership(of: signer, services)
-        guard let count = try? BudgetCount(wireBytes: bytes) else {
-            throw HTTPError(.badRequest, "The budget cannot be read; update the older of the two nodes.")
-        }
-        let file = services.routing.file(count.file)
-        guard (try? services.statementVerifier.verify(count)) != nil,
-            services.budgets?.accept(
-                count, from: signer, isHolder: file?.holders.contains { $0.id == signer } == true,
-                publisher: file?.publisher, at: services.wallTime()) == true
-        else {
-            throw HTTPError(.conflict, "This node keeps no such budget with your node.")
-        }
-        return PeerResponse(status: .ok, body: [])
-    }
-
-    private static func checkMembership(of node: NodeID, _ services: EdgeServices) throws(HTTPError) {
-        guard services.statementVerifier.isAdmitted(node) else {
-            throw HTTPError(.forbidden, "This node does not know your node; introduce it with its contact card.")
-        }
+        return response.isAboutCopies
+            ? allowance.trafficClass(ofAnswerAboutCopies: ByteCount(response.body.count)) : .overlay
     }
 }
 
@@ -350,18 +203,6 @@ extension HTTPError {
     init(_ refusal: RequestRefusal) {
         self.init(HTTPStatus(rawValue: refusal.status) ?? .forbidden, "\(refusal)", pause: refusal.pause)
     }
-}
-
-private struct PeerResponse: Sendable {
-    var status: HTTPStatus
-    var body: [UInt8]
-    /// The body is a sentence for people.
-    var isRefusal = false
-    var isAboutCopies = false
-    /// It belongs to the copying of an index.
-    var isCopy = false
-    /// It is paid like a refusal to a stranger.
-    var isForStranger = false
 }
 
 extension HTTPRequestHead {

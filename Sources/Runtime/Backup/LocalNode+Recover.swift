@@ -194,7 +194,7 @@ extension LocalNode {
         case .refused(status: 403):
             "The node at \(url) does not take this key for a member's; check that it is another node of the same network, that the key is the latest, and that your node is not banned."
         case .refused(status: 429), .refused(status: 503): "The node at \(url) cannot answer now; try another member."
-        case .refused, .malformed:
+        case .olderNode, .refused, .malformed:
             "No node of version 0.4 or later answers at \(url), or this machine's clock is wrong; check both, or try another member."
         case .unreachable, .timedOut, .untried: "\(url) does not answer; check the address, or try another member."
         }

@@ -8,7 +8,9 @@ import Transport
 /// Finds the members that have the same bucket as a source.
 final class Siblings: Sendable {
     /// One `Bucket.proof` for each source.
-    private struct Proofs: WireCodable {
+    private struct Proofs: PeerMessage, Equatable {
+        typealias Answer = Proofs
+        static let requestKind = PeerRequestKind.buckets
         private static let version: UInt8 = 1
         var values: [Bytes32]
 
@@ -73,7 +75,7 @@ final class Siblings: Sendable {
     func noteFailure(of member: NodeID) { state.withLock { $0.failedAt[member] = .now } }
 
     func answer(_ body: [UInt8], of member: NodeID, _ buckets: [String: Bucket]) -> [UInt8] {
-        let shared = learn(body, of: member, buckets)
+        let shared = learn(try? Proofs(wireBytes: body), of: member, buckets)
         return Proofs(shared.values.compactMap { $0.proof(by: context.own, to: member) }).wireBytes
     }
 
@@ -88,9 +90,9 @@ final class Siblings: Sendable {
         }
         try? await due.prefix(Self.askedTogether).forEach(atOnce: Self.askedTogether) { [self] card in
             let result = await context.client.ask(
-                aboutBuckets: Proofs(buckets.values.compactMap { $0.proof(by: own, to: card.nodeID) }), at: card)
+                Proofs(buckets.values.compactMap { $0.proof(by: own, to: card.nodeID) }), of: card)
             let isSettled =
-                (try? learn(result.get(), of: card.nodeID, buckets)) != nil || result == .failure(.refused(status: 400))
+                (try? learn(result.get(), of: card.nodeID, buckets)) != nil || result == .failure(.olderNode)
             state.withLock {
                 var backoff = $0.asked[card.nodeID]?.backoff ?? Backoff(from: .milliseconds(500))
                 let pause = backoff.next(upTo: .seconds(3600))
@@ -100,8 +102,8 @@ final class Siblings: Sendable {
         state.withLock { state in state.alive = members.filter { state.sources[$0.nodeID] != nil } }
     }
 
-    private func learn(_ body: [UInt8], of member: NodeID, _ buckets: [String: Bucket]) -> [String: Bucket] {
-        let given = (try? Proofs(wireBytes: body))?.values ?? []
+    private func learn(_ proofs: Proofs?, of member: NodeID, _ buckets: [String: Bucket]) -> [String: Bucket] {
+        let given = proofs?.values ?? []
         let shared = buckets.filter { $1.proof(by: member, to: context.own).map(given.contains) == true }
         state.withLock { ($0.sources[member], $0.failedAt[member]) = (shared.isEmpty ? nil : Set(shared.keys), nil) }
         return shared

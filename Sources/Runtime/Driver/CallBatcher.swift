@@ -93,7 +93,7 @@ final class CallBatcher: Sendable {
                 end(call.id, with: .success(answer.part { _ in .catalogue(reply) }))
             }
             return
-        case .failure(.refused(status: 400)), .failure(.refused(status: 404)):
+        case .failure(.olderNode), .failure(.refused(status: 404)):
             lines.withLock { $0[receiver]?.refusesBatches = true }
         // One invalid statement must not fail the other requests.
         case .failure(.refused(status: 403)), .failure(.malformed): break

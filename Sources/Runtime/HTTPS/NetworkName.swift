@@ -118,7 +118,7 @@ final class NetworkName: Sendable {
             overlay.membership.members.filter { $0.isPresent && $0.isAt(any: addresses) }.map(\.card.value)
         }
         await withTaskGroup(of: Void.self) { [client] group in
-            for card in members ?? [] { group.addTask { _ = await client.share(answer, with: card) } }
+            for card in members ?? [] { group.addTask { _ = await client.ask(answer, of: card) } }
         }
     }
 }

@@ -29,9 +29,9 @@ final class IndexReceiver: IndexBackend {
         context.versions[IndexPointer.Key(.vault, of: node)] != nil || !earlierFellows(of: node).isEmpty
     }
 
-    func answer(_ name: String, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8] {
+    func answer(_ kind: PeerRequestKind, _ body: [UInt8], from member: NodeID) async throws(HTTPError) -> [UInt8] {
         do {
-            return name == PeerProtocol.indexName
+            return kind == .index
                 ? try await take(IndexOffer(wireBytes: body), from: member).wireBytes
                 : try await answer(VaultRequest(wireBytes: body), of: member).wireBytes
         } catch let error as WireError {

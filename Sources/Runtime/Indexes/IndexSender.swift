@@ -28,14 +28,6 @@ final class IndexSender: Sendable {
     /// How often a member is asked again that has declined, or that has a vault.
     private static let recheck = Duration.seconds(86_400)
 
-    /// A URL that did not lead to its member may be a stranger's, who is asked no more often than this.
-    private static let pauseAfterDisproof = Duration.seconds(5)
-
-    private enum Proof {
-        case leads(url: String)
-        case failed(at: ContinuousClock.Instant)
-    }
-
     private struct Delivery {
         /// A member signs a new card at each start, after which it may have lost or may want what it did not.
         var card: UInt64
@@ -50,7 +42,6 @@ final class IndexSender: Sendable {
         var deliveries: [NodeID: [IndexPointer.Key: Delivery]] = [:]
         /// Each member gets one index at a time.
         var tasks: [NodeID: Task<Void, Never>] = [:]
-        var proofs: [NodeID: Proof] = [:]
         var greeted: [IndexPointer.Kind: Set<NodeID>] = [:]
         /// What each member has had when it started.
         var greetings: [NodeID: [ShortID: WallTime]] = [:]
@@ -117,7 +108,6 @@ final class IndexSender: Sendable {
         state.withLock { state in
             for member in Set(state.deliveries.keys).union(state.greetings.keys) where isGone(member) {
                 (state.deliveries[member], state.greetings[member]) = (nil, nil)
-                state.proofs[member] = nil
             }
         }
     }
@@ -151,21 +141,7 @@ final class IndexSender: Sendable {
         }
     }
 
-    /// A card can name anybody's URL, so nothing but the question for proof goes there until the member has answered it.
-    func isProven(_ card: ContactCard) async -> Bool {
-        switch state.withLock({ $0.proofs[card.nodeID] }) {
-        case .leads(let url) where url == card.url: return true
-        case .failed(let time) where .now - time < Self.pauseAfterDisproof: return false
-        default: break
-        }
-        let outcome = await client.prove(card)
-        guard outcome != .untried else { return false }
-        state.withLock { $0.proofs[card.nodeID] = outcome == .answered ? .leads(url: card.url) : .failed(at: .now) }
-        return outcome == .answered
-    }
-
     private func send(_ first: IndexOffer, with blocks: [IndexBlock.ID], to card: ContactCard) async -> Outcome {
-        guard await isProven(card) else { return .failing }
         var (offer, wanted) = (first, blocks)
         // A member could ask for the same blocks for ever.
         var left = 2 * Int(offer.pointer.size.bytes) + IndexOffer.sizeLimit
@@ -174,11 +150,11 @@ final class IndexSender: Sendable {
             // A later version has replaced them.
             guard !offer.blocks.isEmpty || wanted.isEmpty else { break }
             left -= offer.blocks.reduce(2000) { $0 + $1.count }
-            let result = await client.exchange(
-                offer, as: PeerProtocol.indexName, with: card.nodeID, at: card.url, within: .seconds(30),
+            let result = await client.ask(
+                offer, of: card.nodeID, at: card.url,
                 isEssential: offer.pointer.key.kind == .names && offer.blocks.joined().count < IndexBlock.sizeLimit)
-            if result == .failure(.refused(status: 400)) { return .declined }
-            switch try? IndexReceipt(wireBytes: result.get()) {
+            if result == .failure(.olderNode) { return .declined }
+            switch try? result.get() {
             case .complete(let taken): return .has(offer.pointer.time, taken: taken)
             case .superseded(let later):
                 return later.key == offer.pointer.key && later.isSigned ? .superseded(by: later.time) : .declined

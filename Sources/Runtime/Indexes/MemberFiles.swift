@@ -46,9 +46,8 @@ final class MemberFiles: NameHost {
 
     private func probe(_ card: ContactCard) async -> Bool {
         guard await context.inbox.ask({ $0.membership[card.nodeID]?.isPresent }) == true else { return false }
-        guard await context.sender.isProven(card) else { return false }
-        let result = await context.client.exchange(
-            VaultRequest.blocks([]), as: PeerProtocol.vaultName, with: card.nodeID, at: card.url, within: .seconds(2))
+        guard await context.client.isProven(card.nodeID, at: card.url) else { return false }
+        let result = await context.client.ask(VaultRequest.blocks([]), of: card, within: .seconds(2))
         return (try? result.get()) != nil || [.failure(.untried), .failure(.refused(status: 429))].contains(result)
     }
 

@@ -14,7 +14,7 @@ struct NamesInService {
     /// - Returns: whether there was one.
     func fetch(from members: some Sequence<ContactCard>) async -> Bool {
         var found: [(pointer: IndexPointer, card: ContactCard)] = []
-        for card in members where await context.sender.isProven(card) {
+        for card in members where await context.client.isProven(card.nodeID, at: card.url) {
             guard let pointer = try? await ask(card, for: []).pointer,
                 pointer.key == IndexPointer.Key(.names, of: context.own), pointer.isSigned
             else { continue }
@@ -39,9 +39,6 @@ struct NamesInService {
     }
 
     private func ask(_ card: ContactCard, for ids: [IndexBlock.ID]) async throws -> VaultAnswer {
-        let result = await context.client.exchange(
-            VaultRequest.names(ids), as: PeerProtocol.vaultName, with: card.nodeID, at: card.url,
-            within: .seconds(ids.isEmpty ? 3 : 30))
-        return try VaultAnswer(wireBytes: result.get())
+        try await context.client.ask(VaultRequest.names(ids), of: card, within: .seconds(ids.isEmpty ? 3 : 30)).get()
     }
 }

@@ -39,7 +39,7 @@ struct Follower: Sendable {
         guard let founder = membership[membership.rules.founder], founder.condition != .left else { return false }
         switch await ask([founder], among: membership)[0] {
         case .success, .failure(.untried): return true
-        case .failure(let failure): return failure.isFromOlderNode
+        case .failure(let failure): return failure == .olderNode
         }
     }
 
@@ -117,11 +117,6 @@ struct Follower: Sendable {
         if let failure { throw failure }
         return false
     }
-}
-
-extension CallFailure {
-    /// A node answers so to a member's request that it does not know.
-    var isFromOlderNode: Bool { self == .refused(status: 400) }
 }
 
 extension Array where Element: Sendable {

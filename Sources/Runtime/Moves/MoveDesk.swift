@@ -111,14 +111,7 @@ final class MoveDesk: MoveBackend {
 
     // MARK: Answering
 
-    func answer(_ name: String, _ body: [UInt8], signedBy signer: NodeID) async throws(HTTPError) -> [UInt8] {
-        if name == PeerProtocol.arrivalsName, let arrivals = try? Arrivals(wireBytes: body) {
-            try await take(arrivals, from: signer)
-            return []
-        }
-        guard name == PeerProtocol.moveName, let question = try? MoveQuestion(wireBytes: body) else {
-            throw HTTPError(.badRequest, "The request cannot be read; update the older of the two nodes.")
-        }
+    func answer(_ question: MoveQuestion, from signer: NodeID) throws(HTTPError) -> MoveAnswer {
         let (network, earlier) = (network, earlier)
         let told: [MoveVote]
         if question.network == network, verifier.isAdmitted(signer) {
@@ -134,10 +127,10 @@ final class MoveDesk: MoveBackend {
         } else {
             throw HTTPError(.forbidden, "This node has not been in that network with your node.")
         }
-        return MoveAnswer(in: network, votes: told, follows: follows, mayFound: !earlier.haveFounder(own)).wireBytes
+        return MoveAnswer(in: network, votes: told, follows: follows, mayFound: !earlier.haveFounder(own))
     }
 
-    private func take(_ arrivals: Arrivals, from sender: NodeID) async throws(HTTPError) {
+    func take(_ arrivals: Arrivals, from sender: NodeID) async throws(HTTPError) {
         let new = verifier.learn(arrivals)
         guard !new.isEmpty else { return }
         beginSettling()

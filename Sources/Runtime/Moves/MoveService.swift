@@ -130,9 +130,9 @@ struct MoveService: Service {
         let untold = members.filter { !progress.told.contains($0.id) && !circle.contains($0.id) }
         guard !untold.isEmpty else { return }
         let arrivals = Arrivals(joiner.statementVerifier.certificates.filter { circle.contains($0.subject) })
-        let results = await untold.mapConcurrently { await client.tell(arrivals, to: $0.id, at: $0.card.value.url) }
+        let results = await untold.mapConcurrently { await client.ask(arrivals, of: $0.card.value) }
         for (member, result) in zip(untold, results) {
-            if case .failure(let failure) = result, !failure.isFromOlderNode { continue }
+            if case .failure(let failure) = result, failure != .olderNode { continue }
             progress.told.insert(member.id)
         }
     }

@@ -79,7 +79,7 @@ struct FileModerator: ModerationOperations {
             of: (NodeID, ReportRecipientView.Outcome).self, returning: [NodeID: ReportRecipientView.Outcome].self
         ) { [client] group in
             for card in cards {
-                group.addTask { (card.nodeID, ReportRecipientView.Outcome(await client.deliver(report, to: card))) }
+                group.addTask { (card.nodeID, ReportRecipientView.Outcome(await client.ask(report, of: card))) }
             }
             var outcomes: [NodeID: ReportRecipientView.Outcome] = [:]
             for await (node, outcome) in group { outcomes[node] = outcome }
@@ -91,12 +91,12 @@ struct FileModerator: ModerationOperations {
 }
 
 extension ReportRecipientView.Outcome {
-    init(_ result: Result<Void, CallFailure>) {
+    init(_ result: Result<NoAnswer, CallFailure>) {
         self =
             switch result {
             case .success: .told
             // Older nodes do not know this kind of request.
-            case .failure(.refused(status: 400)): .outdated
+            case .failure(.olderNode): .outdated
             case .failure(.refused(status: 429)): .refused
             case .failure(.refused), .failure(.untried), .failure(.unreachable), .failure(.timedOut),
                 .failure(.malformed):

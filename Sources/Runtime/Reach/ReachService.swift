@@ -171,8 +171,8 @@ final class ReachService: Service, ReachOperations {
         await withTaskGroup(of: [LinkCheckView.Trial].self) { [inbox, client] group in
             for member in await inbox.membersToAsk() {
                 group.addTask {
-                    guard await inbox.isProven(member, askingWith: client) else { return [] }
-                    return await client.ask(for: check, at: member)?.map { LinkCheckView.Trial($0, by: member) } ?? []
+                    (try? await client.ask(check, of: member).get())?.trials.map { LinkCheckView.Trial($0, by: member) }
+                        ?? []
                 }
             }
             // One success outweighs all failures, since a member may have problems of its own.

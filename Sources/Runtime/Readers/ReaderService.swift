@@ -117,7 +117,7 @@ final class ReaderService: Service, ReaderOperations {
             Task {
                 var isAccepted = false
                 if let url = routing.url(of: id, isSecure: false) {
-                    isAccepted = await client.deliver(blocks: list, to: id, at: url)
+                    isAccepted = (try? await client.ask(list, of: id, at: url).get()) != nil
                 }
                 deliveries.withLock { $0.delivered(list, to: id, isAccepted: isAccepted, at: worker.now) }
             }

@@ -52,10 +52,11 @@ extension NodeRunner {
 
     func openNetwork() async throws -> Network {
         let httpClient = try HTTPClient()
-        let client = PeerClient(
+        var client = PeerClient(
             httpClient: httpClient, fileClient: try HTTPClient(), identity: identity,
             statementVerifier: statementVerifier, allowance: allowance,
             refusesPrivate: !settings.isPrivate, authority: settings.tlsAuthority, now: { SystemClock.wallTime })
+        client.hasProof = inbox.hasProof
         let dialBack = DialBackService(client: client)
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,

@@ -121,8 +121,7 @@ struct DuplicateIdentityDetector: Service {
     /// Sends this node's card to a member. If the member holds a newer card of this node, returns that card. Returns
     /// nil if the member holds none or does not answer.
     private func newerCard(than own: ContactCard, at member: ContactCard) async -> Verified<ContactCard>? {
-        guard await inbox.isProven(member, askingWith: client),
-            case .success(let answer) = await client.call(.callBack(own), to: member),
+        guard case .success(let answer) = await client.call(.callBack(own), to: member),
             case .dialBack(let dialBack) = answer.value, let newer = dialBack.newer, newer.nodeID == own.nodeID,
             newer.version > own.version
         else { return nil }

@@ -113,10 +113,10 @@ struct FileBudgetService: Service {
             count.terms = count.terms.map { identity.sign($0).value }
         }
         if let card = await inbox.ask({ $0.membership[node]?.card.value }) ?? nil {
-            var result = await client.deliver(budget: count, to: card)
+            var result = await client.ask(count, of: card)
             // Version 0.3.0 cannot read the terms.
-            if isOwn, case .failure(.refused(status: 400)) = result {
-                result = await client.deliver(budget: count.plain, to: card)
+            if isOwn, case .failure(.olderNode) = result {
+                result = await client.ask(count.plain, of: card)
             }
             if case .success = result { outcome = .accepted }
             if case .failure(.refused(status: 409)) = result { outcome = .unknown }

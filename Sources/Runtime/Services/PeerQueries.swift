@@ -2,7 +2,6 @@ import Membership
 import Overlay
 import Primitives
 import Routing
-import Transport
 
 /// Sends requests to several members, without waiting for those that do not answer.
 enum PeerQueries {
@@ -64,11 +63,8 @@ extension Inbox {
         return (present.shuffled() + silent.shuffled()).prefix(4).map(\.card.value)
     }
 
-    /// Whether the member answers at the URL on this card. A card can name anybody's URL, so ask this before any other request.
-    func isProven(_ card: ContactCard, askingWith client: PeerClient) async -> Bool {
-        let isKnown = await ask {
-            $0.membership[card.nodeID]?.card.value.url == card.url && $0.routingNode(card.nodeID)?.isProven == true
-        }
-        return await isKnown == true ? true : client.prove(card) == .answered
+    /// Whether the overlay has the proof that the member answers at this URL.
+    func hasProof(of member: NodeID, at url: String) async -> Bool {
+        await ask { $0.membership[member]?.card.value.url == url && $0.routingNode(member)?.isProven == true } == true
     }
 }

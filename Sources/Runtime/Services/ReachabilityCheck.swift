@@ -122,8 +122,7 @@ struct ReachabilityCheck: Service {
 
     /// Asks a member to contact this node. Returns the result, or nil if the member does not answer.
     private func ask(_ card: ContactCard, about own: ContactCard) async -> DialBackResult? {
-        guard await inbox.isProven(card, askingWith: client),
-            case .success(let answer) = await client.call(.callBack(own), to: card),
+        guard case .success(let answer) = await client.call(.callBack(own), to: card),
             case .dialBack(let dialBack) = answer.value
         else { return nil }
         if let newer = dialBack.newer { inbox.post(.told(answer.part { _ in newer })) }

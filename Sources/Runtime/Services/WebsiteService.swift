@@ -29,9 +29,9 @@ struct WebsiteService: Service {
                 let memberURL = await inbox.ask { $0.membership[publisher]?.card.value.url } ?? nil
                 guard let url = memberURL ?? supported[publisher].flatMap({ $0.isPartner ? $0.address.url : nil })
                 else { return false }
-                var result = await client.deliver(counts: report, to: publisher, at: url)
-                if case .failure(.refused(status: 400)) = result, let plain = report.withoutSpeeds {
-                    result = await client.deliver(counts: plain, to: publisher, at: url)
+                var result = await client.ask(report, of: publisher, at: url)
+                if case .failure(.olderNode) = result, let plain = report.withoutSpeeds {
+                    result = await client.ask(plain, of: publisher, at: url)
                 }
                 return (try? result.get()) != nil
             }

@@ -116,9 +116,9 @@ final class TorrentService: TorrentSource {
         }
         guard let card = proven ?? nil else { return nil }
         let status: SeedingStatus?
-        switch await client.ask(about: question.torrent, at: card) {
-        case .success(let bytes): status = try? SeedingStatus(wireBytes: bytes)
-        case .failure(.refused(status: 400)): status = nil
+        switch await client.ask(question.torrent, of: card) {
+        case .success(let answer): status = answer
+        case .failure(.olderNode), .failure(.malformed): status = nil
         case .failure: return nil
         }
         return TorrentHolder(

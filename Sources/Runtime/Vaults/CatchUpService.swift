@@ -182,7 +182,9 @@ final class CatchUpService: Service {
     private func ask(_ place: VaultPlace) async {
         // The member's next card, which may arrive meanwhile, can name a stranger's URL.
         var members = candidates.withLock { $0.filter { .member($0.id) == place } }
-        if let card = members.first?.card.value, await !context.sender.isProven(card) { members = [] }
+        if let card = members.first?.card.value, await !context.client.isProven(card.nodeID, at: card.url) {
+            members = []
+        }
         await take(search([place], among: members, within: Self.timeouts.usual), of: [place])
     }
 

@@ -88,7 +88,7 @@ struct VaultSearch: Sendable {
         let result = await send(
             .versions(withReferrals: withReferrals, withEarlier: includesEarlier), to: member, at: url, within: patience
         )
-        guard case .failure(let failure) = result, failure.isFromOlderNode else { return result.map { ($0, true) } }
+        guard case .failure(.olderNode) = result else { return result.map { ($0, true) } }
         return await send(.pointer(withReferrals: withReferrals), to: member, at: url, within: patience).map {
             ($0, false)
         }
@@ -97,16 +97,13 @@ struct VaultSearch: Sendable {
     private func send(_ request: VaultRequest, to member: NodeID?, at url: String, within limit: Duration) async
         -> Result<VaultAnswer, CallFailure>
     {
-        await client.exchange(
-            request, as: PeerProtocol.vaultName, with: member, at: url, within: limit, isEssential: true
-        )
-        .flatMap { (try? VaultAnswer(wireBytes: $0)).map(Result.success) ?? .failure(.malformed) }
+        await client.ask(request, of: member, at: url, within: limit, isEssential: true)
     }
 
     private mutating func note(_ result: Result<Reply, CallFailure>, of member: VaultAnswer.Referral) {
         let answer: VaultPlace.Answer =
             switch result {
-            case .failure(let failure): failure == .refused(status: 400) ? .tooOld : .silent
+            case .failure(let failure): failure == .olderNode ? .tooOld : .silent
             case .success(let (answer, keepsForks)):
                 .versions(
                     note(answer.versions ?? answer.pointer.map { KeptVersions($0) }, at: .member(member)),

@@ -1,4 +1,3 @@
-internal import Allowance
 public import Membership
 public import Overlay
 public import Primitives
@@ -65,20 +64,12 @@ public struct LinkCheck: WireCodable, Equatable, Sendable {
 }
 
 extension PeerClient {
-    /// Asks a member to check this node.
-    public func ask(for check: LinkCheck, at card: ContactCard) async -> [LinkCheck.Trial]? {
-        let result = await ask(
-            check.wireBytes, as: PeerProtocol.linkCheckName, to: card.nodeID, at: card.url, within: .seconds(25),
-            paying: .answers)
-        return try? LinkCheck.Answer(wireBytes: result.get()).trials
-    }
-
     /// The download follows only when the member has proven that this address is its own.
     public func perform(_ check: LinkCheck, of card: ContactCard, at url: String, address: IPAddress) async
         -> LinkCheck.Trial
     {
         let isIPv6 = if case .v6 = address { true } else { false }
-        let outcome = await prove(card, at: url, address: address).outcome
+        let outcome = await prove(card.nodeID, claiming: card.url, at: url, address: address).outcome
         guard outcome == .answered, let file = check.file else {
             return LinkCheck.Trial(at: url, isIPv6: isIPv6, outcome)
         }

@@ -1,4 +1,3 @@
-internal import Allowance
 internal import Catalogue
 public import Membership
 @_spi(Verification) public import Primitives
@@ -89,27 +88,6 @@ extension Statement {
     /// Whether the node that it names has signed it. That node need not be a member.
     public var isAuthentic: Bool {
         if case .node(let key) = signer { signature.isValid(for: signedBytes, by: key) } else { false }
-    }
-}
-
-extension PeerClient {
-    /// Readers may be waiting for a move.
-    private static let moveLimit = Duration.seconds(4)
-
-    public func ask(_ question: MoveQuestion, of member: NodeID, at url: String) async -> Result<
-        MoveAnswer, CallFailure
-    > {
-        await ask(
-            question.wireBytes, as: PeerProtocol.moveName, to: member, at: url, within: Self.moveLimit, paying: .overlay
-        )
-        .flatMap { (try? MoveAnswer(wireBytes: $0)).map(Result.success) ?? .failure(.malformed) }
-    }
-
-    public func tell(_ arrivals: Arrivals, to member: NodeID, at url: String) async -> Result<Void, CallFailure> {
-        await ask(
-            arrivals.wireBytes, as: PeerProtocol.arrivalsName, to: member, at: url, within: Self.moveLimit,
-            paying: .overlay
-        ).map { _ in }
     }
 }
 

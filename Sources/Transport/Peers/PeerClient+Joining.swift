@@ -3,11 +3,6 @@ public import Primitives
 
 // The requests of a node that is not a member yet.
 extension PeerClient {
-    /// The time limit for joining. The answer may contain the cards of 10,000 members, which take long over a slow
-    /// line.
-    private static let joinLimit: Duration = .seconds(60)
-    private static let applicationLimit = Duration.seconds(10)
-
     /// The way to join a network.
     public enum JoinTarget: Hashable, Sendable {
         case invite(Invite)
@@ -37,9 +32,7 @@ extension PeerClient {
             }
         if let invite, invite.expires <= now() { throw .expired }
         let request = JoinRequest(by: identity, invite: invite, reachedAt: reachedAt)
-        let answer: JoinAnswer = try await send(request, as: PeerProtocol.joinName, to: member, at: door.url) {
-            $0.timeLimit = Self.joinLimit
-        }
+        let answer = try await send(request, to: member, at: door.url, refusesPrivate: false)
         return try AcceptedJoin(answer, for: identity, inviter: member, network: invite?.network)
     }
 
@@ -47,23 +40,23 @@ extension PeerClient {
     public func submit(_ application: Application, to member: NodeID?, at url: String) async throws(JoinFailure)
         -> ApplicationAnswer
     {
-        try await send(application, as: PeerProtocol.applicationName, to: member, at: url) {
-            ($0.timeLimit, $0.answerLimit) = (Self.applicationLimit, .kibibytes(16))
-            $0.refusesPrivate = refusesPrivate && member != nil
-        }
+        try await send(application, to: member, at: url, refusesPrivate: refusesPrivate && member != nil)
     }
 
-    private func send<Answer: WireCodable>(
-        _ message: some WireCodable, as name: String, to member: NodeID?, at url: String,
-        adjust: (inout HTTPClientRequest) -> Void
-    ) async throws(JoinFailure) -> Answer {
-        switch await post(message.wireBytes, to: PeerProtocol.prefix + name, at: url, receiver: member, adjust: adjust)
-        {
+    private func send<Message: PeerMessage>(
+        _ message: Message, to member: NodeID?, at url: String, refusesPrivate: Bool
+    ) async throws(JoinFailure) -> Message.Answer {
+        let (kind, body) = (Message.requestKind, message.wireBytes)
+        guard let traffic = allowance.trafficClass(of: kind.rules.payer, for: body) else { throw .unaffordable }
+        let result = await post(body, as: kind, to: member, at: url, paying: traffic) {
+            $0.refusesPrivate = refusesPrivate
+        }
+        switch result {
         case .failure(.unaffordable): throw .unaffordable
         case .failure(let error): throw .unreachable(url, error)
         case .success(let answer):
             guard answer.status == 200 else { throw .refused(status: answer.status, Self.sentence(of: answer)) }
-            do throws(WireError) { return try Answer(wireBytes: answer.body) } catch { throw .malformed(error) }
+            do throws(WireError) { return try Message.Answer(wireBytes: answer.body) } catch { throw .malformed(error) }
         }
     }
 

@@ -7,11 +7,6 @@ public import Primitives
 /// Sends signed requests to other nodes over HTTP, verifies the answers, and downloads ranges of files. The bytes that
 /// it sends are charged to this node's allowance.
 public struct PeerClient: Sendable {
-    /// The time limit for a request and its answer. It is short, since the caller can ask another node.
-    private static let callLimit: Duration = .seconds(10)
-    /// The time limit for a member's proof that it answers at its address (`prove`). It is short, since a reader may be
-    /// waiting to be redirected to this member.
-    private static let proofLimit: Duration = .seconds(5)
     /// The size of a signed request's head without its path. The estimate is 600 to 700 bytes; this is rounded up.
     static let headSize = ByteCount.kibibytes(1)
     /// Most answers are no larger than this. Receiving an answer costs allowance too, since this node sends TCP
@@ -25,6 +20,9 @@ public struct PeerClient: Sendable {
     public var fileClient: HTTPClient?
     /// False for a command that makes a node, and counts its requests in the node's first ledger.
     public var paysForRequests = true
+    /// Whether another part of this node already has the proof that a member answers at a URL.
+    public var hasProof: @Sendable (NodeID, String) async -> Bool = { _, _ in false }
+    let proven = ProvenURLs()
     let identity: Identity
     private let statementVerifier: StatementVerifier
     let allowance: LockedAllowance
@@ -55,7 +53,7 @@ public struct PeerClient: Sendable {
     /// Sends a request and returns the verified answer. Invalid statements in lists are dropped. If any other statement
     /// is invalid, the call fails.
     public func call(_ request: PeerRequest, to card: ContactCard) async -> Result<Verified<PeerAnswer>, CallFailure> {
-        await call(request, to: card, at: card.url, within: Self.callLimit).map(\.content)
+        await call(request, to: card.nodeID, at: card.url).map(\.content)
     }
 
     /// An answer, and the head of the HTTP response that contained it.
@@ -65,23 +63,18 @@ public struct PeerClient: Sendable {
     }
 
     private func call(
-        _ request: PeerRequest, to card: ContactCard, at url: String, address: IPAddress? = nil, within limit: Duration
+        _ request: PeerRequest, to member: NodeID, at url: String, address: IPAddress? = nil
     ) async -> Result<VerifiedAnswer, CallFailure> {
+        guard let kind = PeerRequestKind(rawValue: request.name) else { preconditionFailure("each request has a kind") }
         let body = request.wireBytes
-        guard let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count)) else {
-            return .failure(.untried)
+        guard await maySend(kind, to: member, at: url),
+            let traffic = allowance.trafficClass(of: request, size: Self.headSize + ByteCount(body.count))
+        else { return .failure(.untried) }
+        let result = await post(body, as: kind, to: member, at: url, paying: traffic) {
+            ($0.address, $0.opensConnection) = (address, kind == .prove)
         }
-        let path = PeerProtocol.path(of: request)
-        let result = await post(body, to: path, at: url, receiver: card.nodeID, paying: traffic) {
-            $0.timeLimit = limit
-            $0.address = address
-            if case .prove = request { $0.opensConnection = true }
-            $0.refusesPrivate = refusesPrivate
-        }
-        switch result {
-        case .failure(let error): return .failure(CallFailure(error))
-        case .success(let answer):
-            guard answer.status == 200 else { return .failure(.refused(status: answer.status)) }
+        return result.mapError(CallFailure.init).flatMap { answer in
+            guard answer.status == 200 else { return .failure(CallFailure(status: answer.status)) }
             guard answer.head.fields.value(of: PeerProtocol.exhaustedField) == nil else {
                 return .failure(.refused(status: 503))
             }
@@ -92,15 +85,44 @@ public struct PeerClient: Sendable {
         }
     }
 
+    /// Sends a request by the rules of its kind. The caller checks any signatures in the answer.
+    /// - Parameters:
+    ///   - node: nil if only its URL is known.
+    ///   - isEssential: whether it is paid like a redirect if its own payer has nothing left.
+    public func ask<Message: PeerMessage>(
+        _ message: Message, of node: NodeID?, at url: String, within limit: Duration? = nil, isEssential: Bool = false
+    ) async -> Result<Message.Answer, CallFailure> {
+        let (kind, body) = (Message.requestKind, message.wireBytes)
+        guard let traffic = allowance.trafficClass(of: kind.rules.payer, for: body) ?? (isEssential ? .answers : nil),
+            await maySend(kind, to: node, at: url)
+        else { return .failure(.untried) }
+        let result = await post(body, as: kind, to: node, at: url, paying: traffic) {
+            if let limit { $0.timeLimit = limit }
+        }
+        return result.mapError(CallFailure.init).flatMap { answer in
+            guard answer.status == 200 else { return .failure(CallFailure(status: answer.status)) }
+            let content = NoAnswer() as? Message.Answer ?? (try? Message.Answer(wireBytes: answer.body))
+            return content.map(Result.success) ?? .failure(.malformed)
+        }
+    }
+
+    public func ask<Message: PeerMessage>(_ message: Message, of card: ContactCard, within limit: Duration? = nil) async
+        -> Result<Message.Answer, CallFailure>
+    {
+        await ask(message, of: card.nodeID, at: card.url, within: limit)
+    }
+
     /// Checks whether the member itself answers at the URL of its card. The member has to sign a random number made for
     /// this request.
-    public func prove(_ card: ContactCard) async -> DialBackResult.Outcome { await prove(card, at: card.url).outcome }
+    public func prove(_ card: ContactCard) async -> DialBackResult.Outcome {
+        await prove(card.nodeID, claiming: card.url, at: card.url).outcome
+    }
 
     /// Like `prove`, but also returns the other URLs that the member claims to have. These are not checked yet.
     public func proveWithURLs(_ card: ContactCard) async -> (
         outcome: DialBackResult.Outcome, secure: String?, further: [String]
     ) {
-        let (outcome, head) = await prove(card, at: card.url)
+        let (outcome, head) = await prove(card.nodeID, claiming: card.url, at: card.url)
         func urls(in field: String) -> [String] {
             (head?.fields.value(of: field) ?? "").split(separator: " ").prefix(PeerProtocol.furtherURLLimit).map(
                 String.init
@@ -115,23 +137,23 @@ public struct PeerClient: Sendable {
 
     /// Whether the member itself answers at this URL. Over HTTPS, the host's certificate must be valid too.
     public func answers(_ card: ContactCard, at url: String) async -> Bool {
-        await prove(card, at: url).outcome == .answered
+        await prove(card.nodeID, claiming: card.url, at: url).outcome == .answered
     }
 
     func prove(
-        _ card: ContactCard, at url: String, address: IPAddress? = nil
+        _ member: NodeID, claiming ownURL: String, at url: String, address: IPAddress? = nil
     ) async -> (outcome: DialBackResult.Outcome, head: AnswerHead?) {
         guard let own = statementVerifier.card(of: identity.nodeID) else { return (.untried, nil) }
         var random = SystemRandomNumberGenerator()
         let nonce = Bytes32(random.next(), random.next(), random.next(), random.next())
-        switch await call(.prove(nonce: nonce, by: own), to: card, at: url, address: address, within: Self.proofLimit) {
+        switch await call(.prove(nonce: nonce, by: own), to: member, at: url, address: address) {
         case .success(let answer):
-            guard case .proof(let proof) = answer.content.value, proof.node == card.nodeID, proof.nonce == nonce,
-                proof.url == card.url
+            guard case .proof(let proof) = answer.content.value, proof.node == member, proof.nonce == nonce,
+                proof.url == ownURL
             else { return (.someoneElse, nil) }
             return (.answered, answer.head)
         case .failure(.refused(status: 429)), .failure(.refused(status: 503)): return (.busy, nil)
-        case .failure(.malformed), .failure(.refused): return (.someoneElse, nil)
+        case .failure(.malformed), .failure(.olderNode), .failure(.refused): return (.someoneElse, nil)
         case .failure(.untried): return (.untried, nil)
         case .failure(.unreachable), .failure(.timedOut): return (.silent, nil)
         }
@@ -146,7 +168,7 @@ public struct PeerClient: Sendable {
     }
 
     func post(
-        _ body: [UInt8], to path: String, at url: String, receiver: NodeID?, paying traffic: TrafficClass = .overlay,
+        _ body: [UInt8], as kind: PeerRequestKind, to receiver: NodeID?, at url: String, paying traffic: TrafficClass,
         adjust: (inout HTTPClientRequest) -> Void
     ) async -> Result<HTTPClientResponse, HTTPClientError> {
         await signingAgain(for: receiver) { run in
@@ -158,15 +180,14 @@ public struct PeerClient: Sendable {
                     of: allowance)
             guard metering != nil || !paysForRequests else { return (.failure(.unaffordable), nil) }
             defer { metering?.settle() }
-            let signer = RequestSigner(identity: identity)
+            let (signer, path, rules) = (RequestSigner(identity: identity), kind.path, kind.rules)
             var request = HTTPClientRequest(
                 "POST", url + path,
                 fields: [HeaderField(name: "Content-Type", value: PeerProtocol.mediaType)]
                     + signer.fields(method: "POST", target: path, body: body, receiver: receiver, run: run, at: now()),
                 body: body)
-            request.metering = metering
-            request.authority = authority
-            request.answerLimit = PeerProtocol.answerLimit
+            (request.metering, request.authority, request.refusesPrivate) = (metering, authority, refusesPrivate)
+            (request.timeLimit, request.answerLimit) = (rules.timeLimit, rules.answerLimit)
             adjust(&request)
             do throws(HTTPClientError) {
                 let answer = try await httpClient.send(request)
@@ -190,101 +211,6 @@ public struct PeerClient: Sendable {
         else { return outcome }
         if let receiver { runs.learn(named, of: receiver) }
         return await send(named).outcome
-    }
-
-    /// Asks a member to give this answer to a certificate authority that contacts the member. Returns whether the
-    /// member agreed.
-    public func share(_ answer: ACMEChallengeResponse, with card: ContactCard) async -> Bool {
-        let result = await tell(answer, as: PeerProtocol.certificateCheckName, to: card, within: Self.proofLimit)
-        return if case .success = result { true } else { false }
-    }
-
-    /// Reports a file to a member that has it.
-    public func deliver(_ report: FileReport, to card: ContactCard) async -> Result<Void, CallFailure> {
-        await tell(report, as: PeerProtocol.fileReportName, to: card, within: Self.callLimit)
-    }
-
-    /// Sends download counts to a publisher. They are paid for like redirects, so that they cannot use up the
-    /// allowance that keeps this node in the network. The last half of the allowance for redirects is kept for readers.
-    public func deliver(counts: some WireCodable, to publisher: NodeID, at url: String) async -> Result<
-        Void, CallFailure
-    > {
-        guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
-        return await ask(
-            counts.wireBytes, as: PeerProtocol.downloadCountsName, to: publisher, at: url, within: Self.callLimit,
-            paying: .answers
-        ).map { _ in }
-    }
-
-    /// Tells a member how much of a file's budget is spent. Readers cause these messages, so they are paid like redirects.
-    public func deliver(budget: some WireCodable, to card: ContactCard) async -> Result<Void, CallFailure> {
-        await tell(budget, as: PeerProtocol.fileBudgetName, to: card, within: Self.callLimit, paying: .answers)
-    }
-
-    /// Returns whether the holder has kept them.
-    public func deliver(blocks: some WireCodable, to holder: NodeID, at url: String) async -> Bool {
-        let result = await ask(
-            blocks.wireBytes, as: PeerProtocol.blocksName, to: holder, at: url, within: Self.callLimit, paying: .answers
-        )
-        return (try? result.get()) != nil
-    }
-
-    /// Asks a holder what it does for a torrent. Readers cause this, so it is paid like a redirect.
-    public func ask(about torrent: some WireCodable, at card: ContactCard) async -> Result<[UInt8], CallFailure> {
-        await ask(torrent, as: PeerProtocol.torrentName, to: card, within: .seconds(5), paying: .answers)
-    }
-
-    /// Sends proofs of this node's buckets, and returns those of the member.
-    public func ask(aboutBuckets proofs: some WireCodable, at card: ContactCard) async -> Result<[UInt8], CallFailure> {
-        guard allowance.usage.spareForAnswers > .zero else { return .failure(.untried) }
-        return await ask(proofs, as: PeerProtocol.bucketsName, to: card, within: .seconds(5), paying: .answers)
-    }
-
-    /// Sends a request about an index, and returns the body of the answer.
-    /// - Parameters:
-    ///   - member: nil if only its URL is known.
-    ///   - isEssential: whether it is paid like a redirect if nothing else is left.
-    public func exchange(
-        _ message: some WireCodable, as name: String, with member: NodeID?, at url: String, within limit: Duration,
-        isEssential: Bool = false
-    ) async -> Result<[UInt8], CallFailure> {
-        let body = message.wireBytes
-        guard let traffic = allowance.trafficClass(ofIndex: ByteCount(body.count)) ?? (isEssential ? .answers : nil)
-        else {
-            return .failure(.untried)
-        }
-        return await ask(body, as: name, to: member, at: url, within: limit, paying: traffic)
-    }
-
-    /// Sends a message that is answered only with an HTTP status. Older nodes refuse the message if they do not know
-    /// its name.
-    private func tell(
-        _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration,
-        paying traffic: TrafficClass = .overlay
-    ) async -> Result<Void, CallFailure> {
-        await ask(message, as: name, to: card, within: limit, paying: traffic).map { _ in }
-    }
-
-    private func ask(
-        _ message: some WireCodable, as name: String, to card: ContactCard, within limit: Duration,
-        paying traffic: TrafficClass
-    ) async -> Result<[UInt8], CallFailure> {
-        await ask(message.wireBytes, as: name, to: card.nodeID, at: card.url, within: limit, paying: traffic)
-    }
-
-    func ask(
-        _ body: [UInt8], as name: String, to member: NodeID?, at url: String, within limit: Duration,
-        paying traffic: TrafficClass
-    ) async -> Result<[UInt8], CallFailure> {
-        let result = await post(body, to: PeerProtocol.prefix + name, at: url, receiver: member, paying: traffic) {
-            $0.timeLimit = limit
-            $0.refusesPrivate = refusesPrivate
-        }
-        switch result {
-        case .failure(let error): return .failure(CallFailure(error))
-        case .success(let answer):
-            return answer.status == 200 ? .success(answer.body) : .failure(.refused(status: answer.status))
-        }
     }
 
     // MARK: Other servers

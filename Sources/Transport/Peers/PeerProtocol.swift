@@ -4,52 +4,8 @@ public import Primitives
 /// The paths and limits of the HTTP protocol between nodes. Bodies are in the binary wire format, which includes its
 /// version.
 public enum PeerProtocol {
-    /// Every request, except one for a file's bytes, is a POST whose path is this prefix plus the request's name.
+    /// Every request, except one for a file's bytes, is a POST whose path is this prefix plus its `PeerRequestKind`.
     public static let prefix = "/peer/v1/"
-    /// The name of the request to join. Its body is a `JoinRequest`.
-    public static let joinName = "join"
-    /// Asks a member's operator for admission (`Application`). Older nodes refuse it.
-    public static let applicationName = "application"
-    /// The name of the request with which a member passes on an `ACMEChallengeResponse`. Older nodes refuse it.
-    public static let certificateCheckName = "certificate-check"
-    /// The name of the request with which a member reports a file (`FileReport`). Older nodes refuse it.
-    public static let fileReportName = "file-report"
-    /// The name of the request with which a member tells a publisher how often it has served the publisher's files.
-    /// Older nodes refuse it.
-    public static let downloadCountsName = "download-counts"
-    /// The name of the request with which a publisher and a holder tell each other how much of a file's budget is spent.
-    /// Older nodes refuse it.
-    public static let fileBudgetName = "file-budget"
-    /// Asks a holder to seed a torrent.
-    public static let torrentName = "torrent"
-    /// Asks a member which buckets it shares with this node. Older nodes refuse it.
-    public static let bucketsName = "buckets"
-    /// Gives a member an index (`IndexOffer`). Older nodes refuse it.
-    public static let indexName = "index"
-    /// Asks a member for the signer's vault (`VaultRequest`). Older nodes refuse it.
-    public static let vaultName = "vault"
-    /// Asks whether a network moves (`MoveQuestion`). Older nodes refuse it.
-    public static let moveName = "move"
-    /// Names the nodes that move into the network (`Arrivals`). Older nodes refuse it.
-    public static let arrivalsName = "arrivals"
-    /// Asks a member to try the signer's URLs as a reader would (`LinkCheck`). Older nodes refuse it.
-    public static let linkCheckName = "link-check"
-    /// Gives a holder the signer's `BlockList`. Older nodes refuse it.
-    public static let blocksName = "blocks"
-    /// A publisher's order to its supporter (`SupportOrder`).
-    public static let supportName = "support"
-    /// The requests that pass between a publisher and its supporters, which are not in one network.
-    public static let requestsFromPartners: Set<String> = [supportName, downloadCountsName, blocksName]
-    /// The requests that this node accepts from unknown senders. These are those to join, the introduction, and
-    /// the request for a proof that this node answers. A new member may send the last two before this node has heard of
-    /// that member. A node that asks for its vault may not know whom it asks, and one that asks about a move may have
-    /// stayed behind.
-    public static let requestsFromUnknownNodes: Set<String> = [
-        joinName, applicationName, PeerRequest.introduction, PeerRequest.proof, vaultName, moveName,
-    ]
-    /// The requests that this node accepts even from banned members, so that they learn when they are banned and when
-    /// the ban is lifted.
-    public static let requestsFromBannedMembers: Set<String> = [PeerRequest.proof, PeerRequest.rules]
     public static let mediaType = "application/vnd.potluck"
     /// The field that marks an answer as the refusal of a Potluck node. The body of such an answer is one sentence. If
     /// the address is wrong, another kind of server may answer, but without this field.
@@ -74,9 +30,6 @@ public enum PeerProtocol {
     /// The longest body of an answer. An answer may contain the news about all members, and the certificates of
     /// departed ones.
     public static let answerLimit = ByteCount.mebibytes(12)
-    /// The longest body of the requests in `requestsFromUnknownNodes`: a join request, an introduction, or a request
-    /// for a proof, which contains one card.
-    public static let unknownNodeRequestLimit = ByteCount.kibibytes(4)
 
     public static func path(of request: PeerRequest) -> String { prefix + request.name }
 

@@ -197,24 +197,16 @@ public struct ListPosition: WireCodable, Hashable, Sendable {
 }
 
 extension PeerClient {
-    /// Readers cause most orders, so they never take of what keeps this node in its network.
+    /// Returns the report only if the supporter has signed it for this order.
     /// - Parameters:
     ///   - url: the supporter's URL, or the one that it has named for HTTPS.
     ///   - ownURL: the URL that the supporter has to call its own.
     public func send(_ order: SupportOrder, to supporter: NodeID, at url: String, claiming ownURL: String) async
         -> Result<SupportReport, CallFailure>
     {
-        let body = order.wireBytes
-        let traffic = allowance.trafficClass(ofIndex: ByteCount(body.count)) ?? .answers
-        let result = await post(
-            body, to: PeerProtocol.prefix + PeerProtocol.supportName, at: url, receiver: supporter, paying: traffic
-        ) {
-            ($0.timeLimit, $0.answerLimit, $0.refusesPrivate) = (.seconds(4), .kibibytes(88), refusesPrivate)
-        }
-        return result.mapError(CallFailure.init).flatMap { answer in
-            guard answer.status == 200 else { return .failure(.refused(status: answer.status)) }
-            guard let report = try? SupportReport(wireBytes: answer.body), report.supporter == supporter,
-                report.nonce == order.nonce, report.address.url == ownURL, report.isAuthentic
+        await ask(order, of: supporter, at: url, isEssential: true).flatMap { report in
+            guard report.supporter == supporter, report.nonce == order.nonce, report.address.url == ownURL,
+                report.isAuthentic
             else { return .failure(.malformed) }
             return .success(report)
         }

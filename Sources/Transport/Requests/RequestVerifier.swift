@@ -13,9 +13,8 @@ public final class RequestVerifier: Sendable {
         case members
         /// Also this node's supporters, and the publishers that it supports.
         case partners
-        /// Also accepts nodes that are not known to belong to this network. Used only for the requests in
-        /// `PeerProtocol.requestsFromUnknownNodes`. The nonces of unknown nodes are kept in a small, separate store, so
-        /// that these nodes cannot fill the store for the members' nonces.
+        /// Also accepts nodes that are not known to belong to this network. Their nonces are kept in a small, separate
+        /// store, so that they cannot fill the store for the members' nonces.
         case anyone
     }
 

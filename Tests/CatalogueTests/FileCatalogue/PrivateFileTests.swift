@@ -45,7 +45,7 @@ struct PrivateFileTests {
             made.append((postings.map(\.file), call.to))
             let isRefused = call.to == older && postings.contains { $0.keyHash != nil }
             let event: FileCatalogue.Event =
-                isRefused ? .failed(call.id, .refused(status: 400)) : .answered(call.id, .believed(.noted))
+                isRefused ? .failed(call.id, .olderNode) : .answered(call.id, .believed(.noted))
             calls += bench.tell(event).calls
         }
         return made
@@ -96,7 +96,7 @@ struct PrivateFileTests {
         for _ in 0..<2000 {
             asked += offers.map(\.to)
             var next: [(id: CallID, request: CatalogueRequest, to: NodeID)] = []
-            for offer in offers { next += bench.tell(.failed(offer.id, .refused(status: 400))).offers }
+            for offer in offers { next += bench.tell(.failed(offer.id, .olderNode)).offers }
             offers = next + bench.wait(.seconds(1)).offers
         }
         #expect(asked.sorted() == order.dropFirst().sorted())

@@ -43,6 +43,7 @@ extension Subject {
         },
         wire("request", all: Samples.requests, limit: 8192) { request in
             try claim(request.wireBytes.count <= PeerProtocol.requestLimit.bytes, "a request too long to send on")
+            try claim(PeerRequestKind(rawValue: request.name) != nil, "a request that the table lacks")
         },
         wire("answer", all: Samples.answers, limit: 8192),
         wire("join-request", all: Samples.joinRequests, limit: 400) { request in

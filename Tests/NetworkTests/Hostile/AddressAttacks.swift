@@ -48,7 +48,7 @@ enum AddressAttacks {
             #expect(lured == 0)
             // The bystander may only be asked to prove that it is the member, and only a few times.
             let asked = bystander.requests
-            #expect(asked.filter { $0 != "POST \(PeerProtocol.prefix)\(PeerRequest.proof)" } == [])
+            #expect(asked.filter { $0 != "POST \(PeerRequestKind.prove.path)" } == [])
             #expect(asked.count <= 4 * AddressAttacks.questions)
             await stage.mallory.introduce(to: stage.targets)
             return "\(answers.count) clients, \(lured) sent there; \(asked.count) questions for proof in all"
@@ -193,7 +193,7 @@ enum AddressAttacks {
             let (file, link) = try await stage.post("redirected.bin", .mebibytes(1), seed: 32, replicas: 0)
             let location = "Location: http://127.0.0.1:\(bystander.port)/secret"
             stage.mallory.server.answer { request in
-                request.target.hasSuffix(PeerRequest.proof)
+                request.target.hasSuffix(PeerRequestKind.prove.path)
                     ? stage.mallory.politeReply(to: request) : .whole(status: 302, fields: [location], body: [])
             }
             defer { stage.mallory.bePolite() }

@@ -11,7 +11,7 @@ enum AdmissionAttacks {
     static let all = [usedUp, expired, invented, anothersKey, replayedRequest, replayedAnswer]
 
     private static func join(_ body: [UInt8], by signer: Identity, at target: Target) -> [UInt8] {
-        let path = PeerProtocol.prefix + PeerProtocol.joinName
+        let path = PeerRequestKind.join.path
         let fields = RequestSigner(identity: signer).fields(
             method: "POST", target: path, body: body, receiver: target.card.nodeID, run: target.run.name,
             at: Mallory.now)

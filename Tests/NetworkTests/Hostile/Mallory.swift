@@ -308,7 +308,7 @@ struct Target: Sendable {
 
     /// Learns the name of the run, which the node sends in answer to unsigned requests.
     func learnRun() async throws {
-        let question = HTTPText.request("POST", PeerProtocol.prefix + PeerRequest.proof, [], length: 0)
+        let question = HTTPText.request("POST", PeerRequestKind.prove.path, [], length: 0)
         let lines = String(decoding: try await answer(to: question), as: UTF8.self).split(separator: "\r\n")
         let prefix = "Potluck-Run: "
         run.become(lines.first { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) })

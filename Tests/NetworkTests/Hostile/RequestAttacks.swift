@@ -201,7 +201,7 @@ enum RequestAttacks {
     }
 
     static let reports = Attack(name: "15 reports of files on one day") { stage in
-        let path = PeerProtocol.prefix + PeerProtocol.fileReportName
+        let path = PeerRequestKind.fileReport.path
         var statuses: [Int] = []
         for number in 0..<15 {
             let report = try #require(FileReport(of: Nonsense.file(UInt64(number)), reason: "It is illegal."))

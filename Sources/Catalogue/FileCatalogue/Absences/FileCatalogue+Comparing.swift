@@ -45,7 +45,7 @@ extension FileCatalogue {
             deliver(to: member)
             comparisons[member] = comparison
             if comparison.isFinished { endComparison(with: member, .complete) }
-        } else if failure == .refused(status: 400) || failure == .refused(status: 404) {
+        } else if failure == .olderNode || failure == .refused(status: 404) {
             endComparison(with: member, .refused)
             guard comparison.replacesAnnouncing else { return }
             sweep(.restart(of: member))

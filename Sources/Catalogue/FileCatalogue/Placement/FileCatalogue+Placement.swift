@@ -255,7 +255,7 @@ extension FileCatalogue {
             switch failure {
             case .timedOut: .accepted(until: now + Constants.lostAnswerPatience)
             case .untried: .resting(until: now + (files[file]?.placement?.offers.restAfterUnsent(at: now) ?? .zero))
-            case .unreachable, .refused, .malformed: .resting(until: now + Constants.unansweredRest)
+            case .unreachable, .olderNode, .refused, .malformed: .resting(until: now + Constants.unansweredRest)
             }
         offerEnded(file, publisher, with: member, stage)
     }
