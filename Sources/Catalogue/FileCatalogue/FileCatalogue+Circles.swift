@@ -19,6 +19,12 @@ public struct Circle: Equatable, Sendable {
 extension FileCatalogue {
     // MARK: Private files
 
+    /// A file's route says which members may download it, so the routes have to follow.
+    mutating func confineFiles(to circles: [Circle]) {
+        self.circles = circles
+        if clock.isRunning { sweep(.circles) }
+    }
+
     /// Holders can read a private file. One that was posted in an earlier network is treated as if it had that network as its
     /// list. The holders see to this, since the publisher may be away.
     func audience(of posting: Posting) -> PermittedHolders {

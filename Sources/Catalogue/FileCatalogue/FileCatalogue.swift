@@ -163,7 +163,7 @@ public struct FileCatalogue: Sendable {
         case .leave(let deadline): leave(by: deadline)
         case .wanted(let file): wanted(file)
         case .wasSuspended: makeSureOfCopies()
-        case .circles(let circles): self.circles = circles
+        case .circles(let circles): confineFiles(to: circles)
         case .arriving(let nodes): expect(arriving: nodes)
         case .moved: readmitted()
         case .holderLists(let lists): restore(lists)

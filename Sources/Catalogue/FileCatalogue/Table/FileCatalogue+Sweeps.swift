@@ -10,6 +10,7 @@ enum Sweep: Hashable, Sendable {
     /// Announces or confirms the files after either of these.
     case resume
     case readmitted
+    case circles
     case confirmedClock
     case expiry
     case repeatAnnouncements
@@ -34,7 +35,7 @@ enum Sweep: Hashable, Sendable {
     /// Whether readers or the operator wait for it. It then goes before others, and hardly pauses.
     fileprivate var isUrgent: Bool {
         switch self {
-        case .restore, .withhold, .bans, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
+        case .restore, .withhold, .bans, .circles, .denial, .exclusion, .leave, .goodbye, .filesLeftAlone: true
         case .resume, .readmitted, .confirmedClock, .expiry, .repeatAnnouncements, .liveness, .restart, .missed,
             .announcements,
             .recount, .handOff, .substitutes, .room, .idleCopies, .withdrawals:
@@ -45,7 +46,9 @@ enum Sweep: Hashable, Sendable {
     /// Files without these marks are not concerned.
     fileprivate var marks: FileMarks {
         switch self {
-        case .restore, .resume, .liveness, .restart, .missed, .withdrawals, .bans, .denial, .exclusion, .leave: []
+        case .restore, .resume, .liveness, .restart, .missed, .withdrawals, .bans, .circles, .denial, .exclusion,
+            .leave:
+            []
         case .idleCopies, .withhold: .copy
         case .readmitted, .goodbye, .filesLeftAlone: .stored
         case .repeatAnnouncements: .repeating
@@ -138,6 +141,7 @@ extension FileCatalogue {
             resumeAfterRestart(file)
         case .confirmedClock: review(file)
         case .expiry: expire(file)
+        case .circles: if file.isPrivate { markRouteChanged(file) }
         case .readmitted: announce(file)
         case .repeatAnnouncements: repeatAnnouncement(of: file)
         case .liveness(let member): followLiveness(of: member, for: file)
