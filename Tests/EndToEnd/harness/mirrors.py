@@ -14,7 +14,7 @@ master_process off;
 pid {folder}/pid;
 events {{ }}
 http {{
-    log_format short '$request_uri $body_bytes_sent $http_user_agent';
+    log_format short '$request_uri $body_bytes_sent $status $http_user_agent';
     access_log {folder}/access.log short;
     default_type application/octet-stream;
     {temporary}
@@ -49,6 +49,6 @@ class Mirror(AbstractContextManager["Mirror"]):
         self.process.wait()
 
     def requests(self) -> list[tuple[str, int, str]]:
-        """The path, the bytes of the body, and the user agent of each."""
+        """The path, the bytes of the body, and the status with the user agent of each."""
         rows = (line.split(" ", 2) for line in (self.folder / "access.log").read_text().splitlines())
         return [(path, int(size), agent) for path, size, agent in rows]

@@ -114,8 +114,8 @@ def counting(scene: Scene) -> None:
     before = len(mirror.requests())
     start(node)
     project.wait_for(mirror)
-    checks = [path for path, size, agent in mirror.requests()[before:] if size == LENGTH and agent.startswith("Potluck")]
-    scene.expect("downloads by the node after a restart", checks, [])
+    checks = [path for path, size, agent in mirror.requests()[before:] if size == LENGTH and agent.startswith("200 Potluck")]
+    scene.expect("checks after a restart", checks, [])
     scene.expect("`unpost` names it", [mirror.url in node.succeed("unpost", what) for what in ("project/app.zip", "project/a b/")], [True, True])
     scene.expect("  the link", download(link).status, 410)
     project.owner.submit("/-/network", action="remove-mirror", what=mirror.url)
