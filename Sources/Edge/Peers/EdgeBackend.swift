@@ -63,3 +63,9 @@ public protocol MoveBackend: Sendable {
 public protocol LinkCheckBackend: Sendable {
     func perform(_ check: LinkCheck, for member: NodeID) async throws(HTTPError) -> LinkCheck.Answer
 }
+
+/// Audits the supporters and mirrors of members that ask for it.
+public protocol WholeAuditBackend: Sendable {
+    /// Begins the audit unless it has been asked for already.
+    func progress(of audit: WholeAudit, for member: NodeID) -> WholeAudit.Answer
+}

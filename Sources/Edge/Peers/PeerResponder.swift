@@ -43,6 +43,8 @@ struct PeerResponder {
         case .buckets: return PeerResponse(body: try known(services.buckets).answer(proofs: bytes, of: signer))
         case .linkCheck:
             return PeerResponse(body: try await known(services.linkChecks).perform(read(), for: signer).wireBytes)
+        case .wholeAudit:
+            return PeerResponse(body: try known(services.wholeAudits).progress(of: read(), for: signer).wireBytes)
         case .index, .vault:
             if services.indexes?.knowsOfVault(of: signer) != true { try checkMembership() }
             return PeerResponse(body: try await known(services.indexes).answer(kind, bytes, from: signer))

@@ -172,6 +172,7 @@ public struct EdgeServices: Sendable {
     public var applications: (any ApplicationBackend)?
     public var support: (any SupportBackend)?
     public var mirrors: (any MirrorBackend)?
+    public var wholeAudits: (any WholeAuditBackend)?
     public var moves: (any MoveBackend)?
     public var indexes: (any IndexBackend)?
     public var linkChecks: (any LinkCheckBackend)?

@@ -92,8 +92,9 @@ struct MirrorService: Service {
         case .blockAudit:
             return await web.check(auditor.proofs(of: [.random(in: blocks)], in: copy.file), of: copy, as: seen)
         case .wholeAudit:
-            let outcome = await auditor.audit(
-                WholeAudit(of: copy.file, copy.length, at: mirror.url(of: copy.path), followsRedirects: true))
+            var audit = WholeAudit(of: copy.file, copy.length, at: mirror.url(of: copy.path), followsRedirects: true)
+            audit.isOpenRange = seen.hasRanges && .random()
+            let outcome = await auditor.whole.perform(audit)
             return outcome == .wrongBytes ? .fault(.different(mark: seen.mark)) : .inconclusive
         case .check, .wholeCheck:
             if request.kind == .check, allowance.paysForReceiving, seen.hasRanges, blocks.count > 2 * Self.sampledBlocks

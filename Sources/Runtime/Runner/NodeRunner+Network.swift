@@ -149,7 +149,8 @@ extension NodeRunner {
     private func auditor(_ client: PeerClient, _ buckets: BucketService) -> Auditor {
         Auditor(
             inbox: inbox, client: client, folder: folder, fileStore: fileStore, buckets: buckets,
-            currentNetwork: currentNetwork, own: identity.nodeID)
+            currentNetwork: currentNetwork, own: identity.nodeID,
+            whole: WholeAudits(inbox: inbox, client: client, allowance: allowance))
     }
 
     private func buckets(_ peers: PeerClient) throws -> BucketService {

@@ -89,6 +89,7 @@ extension NodeRunner {
         services.applications = peerRequests.applications
         services.support = support
         services.mirrors = mirrors
+        services.wholeAudits = WholeAudits(inbox: inbox, client: client, allowance: allowance)
         services.moves = peerRequests.moves
         services.torrents = TorrentService(
             isOn: settings.torrents,

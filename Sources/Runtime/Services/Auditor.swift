@@ -15,6 +15,7 @@ struct Auditor: Sendable {
     let buckets: BucketService
     let currentNetwork: CurrentNetwork
     let own: NodeID
+    let whole: WholeAudits
     private let queue = DispatchQueue(label: "potluck.audits", qos: .utility)
 
     /// Posts `.blockProved` to the inbox.
@@ -45,13 +46,13 @@ struct Auditor: Sendable {
         return await client.audit(proof, of: posting, at: url, via: via)
     }
 
-    func audit(wholeOf posting: Posting, at url: String) async -> AuditOutcome {
+    func audit(wholeOf posting: Posting, at url: String, isOpenRange: Bool) async -> AuditOutcome {
         let via = currentNetwork.via.token(for: posting.file, tried: [own.short], at: SystemClock.wallTime)
         let link = url + PeerProtocol.path(of: posting.file, name: posting.name) + "?via=" + via
-        return await audit(WholeAudit(of: posting.file, posting.length, at: link, followsRedirects: false))
+        var audit = WholeAudit(of: posting.file, posting.length, at: link, followsRedirects: false)
+        audit.isOpenRange = isOpenRange
+        return await whole.perform(audit)
     }
-
-    func audit(_ audit: WholeAudit) async -> AuditOutcome { await client.perform(audit, asOpenRange: false) }
 
     /// Empty unless this node has the file.
     func proofs(of blocks: [Int], in file: FileID) async -> [BlockProof] {

@@ -32,6 +32,7 @@ struct SupporterLink {
     private var holder: OutsideHolder
     private var pass: SupportPass?
     private var known = ListPosition()
+    private var wholeAudits = 0
     private var wholeAudit: Task<Void, Never>?
 
     init(to id: NodeID, _ context: Context) {
@@ -110,8 +111,10 @@ struct SupporterLink {
             guard let posting = await choice.permitted(among: [file], for: account)?.first else {
                 return .auditedWhole(.inconclusive)
             }
+            wholeAudits += 1
+            let isOpenRange = wholeAudits.isMultiple(of: 2)
             wholeAudit = Task { [context, roster, id] in
-                let outcome = await context.auditor.audit(wholeOf: posting, at: readersURL)
+                let outcome = await context.auditor.audit(wholeOf: posting, at: readersURL, isOpenRange: isOpenRange)
                 if !Task.isCancelled { roster.update(id) { $0.wholeAudit = outcome } }
             }
             return nil

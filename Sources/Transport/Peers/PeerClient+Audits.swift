@@ -31,12 +31,12 @@ extension PeerClient {
     }
 
     /// Downloads a whole file as a browser or a player would, if that takes only a small part of what this node has left.
-    public func perform(_ audit: WholeAudit, asOpenRange: Bool) async -> AuditOutcome {
+    public func perform(_ audit: WholeAudit) async -> AuditOutcome {
         let most = max(
             allowance.remaining / 50,
             min(allowance.usage.limits.share / 500, allowance.usage.remaining(for: .replication) / 8))
         guard allowance.cost(ofFetching: audit.length.bytes) <= most.bytes else { return .inconclusive }
-        let range = asOpenRange ? [HeaderField(name: "Range", value: "bytes=0-")] : []
+        let range = audit.isOpenRange ? [HeaderField(name: "Range", value: "bytes=0-")] : []
         var request = HTTPClientRequest("GET", audit.url, fields: Self.browserFields + range)
         (request.redirects, request.slowest, request.answerLimit) = (
             audit.followsRedirects ? 5 : 0, Self.slowestFetch, .kibibytes(16)

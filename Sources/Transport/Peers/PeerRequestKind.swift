@@ -16,6 +16,7 @@ public enum PeerRequestKind: String, CaseIterable, Sendable {
     case downloadCounts = "download-counts"
     case fileBudget = "file-budget"
     case linkCheck = "link-check"
+    case wholeAudit = "whole-audit"
 
     public var path: String { PeerProtocol.prefix + rawValue }
 
@@ -43,6 +44,7 @@ public enum PeerRequestKind: String, CaseIterable, Sendable {
         case .torrent:
             .init(from: .members, paid: .answers, proof: .byCaller, ifExhausted: .answered, within: .seconds(5))
         case .linkCheck: .init(from: .members, paid: .answers, proof: .first, within: .seconds(25))
+        case .wholeAudit: .init(from: .members, paid: .spareAnswers, proof: .first, within: .seconds(5))
         case .buckets: .init(from: .members, paid: .spareAnswers, proof: .firstWithPause, within: .seconds(5))
         case .index:
             .init(from: .members, paid: .copies, proof: .firstWithPause, ifExhausted: .answered, within: .seconds(30))

@@ -374,6 +374,18 @@ def lying_in_whole_files(scene: Scene) -> None:
     scene.expect("readers once it is excluded", read(link, content, 30), ({"right"}, {urlsplit(anna.url).netloc}))
 
 
+def audited_by_member(scene: Scene) -> None:
+    """A member, which takes no copies, makes the whole audits."""
+    anna, carl = scene.network("anna", "carl")
+    carl.succeed("deny", "anna")
+    link, content = scene.post(anna, "talk.mp3", seconds=60)
+    carl.succeed("allowance", "--counts", "in+out")
+    before = carl.spent("replication")
+    add_forger(scene, anna, lambda: True, spares_ranges=True)
+    read_until_excluded(anna, link, content)
+    scene.expect("the member has received the file", carl.spent("replication") - before >= len(content), True)
+
+
 def trespassing(scene: Scene) -> None:
     """A supporter signs the requests of members."""
     anna, ben = scene.network("anna", "ben")
@@ -393,4 +405,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, lying, lying_later, lying_in_whole_files, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))

@@ -95,6 +95,9 @@ extension Subject {
             "blocks", BlockList([.site("a.example"), .program("curl")].map { BlockList.Entry($0, until: .latest) }),
             limit: 600),
         wire("link-check", LinkCheck(of: Samples.file), LinkCheck(of: nil), limit: 100),
+        wire(
+            "whole-audit", WholeAudit(of: Samples.file, ByteCount(9), at: "http://a/b?via=c", followsRedirects: true),
+            limit: 600),
         wire("link-trials", LinkCheck.Answer([LinkCheck.Trial(at: "http://a", isIPv6: true, .silent)]), limit: 600),
         wire(
             "move-answer",
