@@ -66,6 +66,7 @@ import Testing
             permittedServers: .network, holders: [], own: .complete, sha256: nil)
         var read = Mirrors.Read(of: file, at: path)
         (read.share, read.remaining, read.since, read.reader) = (.gigabytes(1), remaining, Int64(version), reader)
+        read.isSecure = true
         return (0..<count).count { _ in
             for turn in servers.indices {
                 read.size = turn == 0 ? size : .zero
@@ -152,6 +153,13 @@ import Testing
         add(limit: .megabytes(100))
         #expect(read(50, by: 7) == 5)
         #expect(read(100) == 43, "the check and the audits take the rest")
+    }
+
+    @Test mutating func `without https are not checked for readers who use it`() {
+        add(count: 2)
+        mirrors.all[0].hasHTTPS = false
+        #expect(read(5) == 5)
+        #expect(servers.map { $0.count(.check) } == [0, 1])
     }
 
     @Test mutating func `in reserve are not checked while the share is ample`() {

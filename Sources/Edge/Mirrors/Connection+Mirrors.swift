@@ -10,8 +10,12 @@ import Transport
 final class RequestMirrors {
     let wish: MirrorWish
     fileprivate(set) var links: [MirrorLink]
+    /// Whether the file has any, even if none can serve now.
+    let exist: Bool
 
-    fileprivate init(_ links: [MirrorLink], for wish: MirrorWish) { (self.links, self.wish) = (links, wish) }
+    fileprivate init(_ links: [MirrorLink]?, for wish: MirrorWish) {
+        (self.links, exist, self.wish) = (links ?? [], links != nil, wish)
+    }
 
     subscript(id: NodeID) -> MirrorLink? { links.first { $0.offer.id == id } }
 }
@@ -30,9 +34,16 @@ extension Connection {
         ask {
             await backend.links(for: wish)
         } then: { connection, links in
-            connection.current.mirrors = RequestMirrors(
-                links.filter { connection.suits($0, wish, resource) }, for: wish)
-            connection.answerFile(resource.link, outcome: outcome)
+            let suited = links?.filter { connection.suits($0, wish, resource) }
+            connection.current.mirrors = RequestMirrors(suited, for: wish)
+            guard !wish.isForList,
+                let earlier = suited?.first(where: { $0.offer.version.map(connection.head.continues) == true })
+            else {
+                return connection.answerFile(resource.link, outcome: outcome)
+            }
+            connection.redirect(
+                FileRequest(connection.head, for: resource, from: connection.client, isResolved: true), to: earlier,
+                for: wish)
         }
         return true
     }
@@ -59,6 +70,8 @@ extension Connection {
         respond(.found, text: String("\(Redirect.body)".dropLast())) {
             $0.write(field: "Location: ", link.url.utf8)
             $0.write(field: "Cache-Control: ", "no-store")
+            // Web space often refuses links from other sites.
+            $0.write(field: "Referrer-Policy: ", "no-referrer")
             $0.write(field: "Access-Control-Allow-Origin: ", "*")
             $0.writeEntityTag(request.resource.tag)
         }
@@ -78,7 +91,7 @@ extension Connection {
         case .bytes:
             let request = FileRequest(head, for: resource, from: client, isResolved: true)
             guard !resource.isBoundToPath, !request.isLinkCheck, request.range != .unsatisfiable,
-                head.precondition(for: resource.tag(for: head), modified: resource.modified) == .met
+                head.precondition(for: resource.tag(for: head), modified: resource.modified) != .notModified
             else { return nil }
             // A mirror has other validators, and so answers a conditional range with the whole file.
             let isExact = !head.has("if-range") && request.ranges == nil
@@ -92,23 +105,43 @@ extension Connection {
             wish.path = (String(decoding: bytes, as: UTF8.self), path.modified)
         }
         wish.remaining = services.allowance.remaining - services.routing.withheld(from: resource.file, isCopy: false)
+        wish.isSecure = isSecure && !wish.isForList
+        // Browsers obey the redirect's `Referrer-Policy`.
+        wish.hasReferrer = head.has("referer") && !head.has("accept-language")
         if isLimited { wish.reader = currentReader.address }
         return wish
     }
 
     private func suits(_ link: MirrorLink, _ wish: MirrorWish, _ resource: Resource) -> Bool {
-        guard !head.has("if-match"), !head.has("if-unmodified-since") else { return false }
+        if link.offer.version.map(head.continues) == true { return true }
+        // Any other mirror would refuse these readers, or let them begin again.
+        let isAffordable = wish.size * 2 < wish.remaining
+        guard !head.has("if-match"), !head.has("if-unmodified-since"), !head.has("if-range") || !isAffordable else {
+            return false
+        }
         guard let version = link.offer.version else { return true }
         if wish.isForList { return version.hasRanges }
         // rclone would keep the mirror's date, and so copy the file again each time.
-        if head.isSyncing(resource.link), version.modified != resource.modified, wish.size * 2 < wish.remaining {
+        if head.isSyncing(resource.link), version.modified != resource.modified, isAffordable {
             return false
         }
-        // If the mirror's date were not later, it would tell the reader to keep an outdated file.
-        if let known = head.value(of: "if-modified-since").flatMap(HTTPDate.second), version.modified ?? .max <= known {
+        // If the mirror's date were earlier, it would tell the reader to keep an outdated file.
+        if let known = head.value(of: "if-modified-since").flatMap(HTTPDate.second), version.modified ?? .max < known {
             return false
         }
         let isScript = head.has("origin") || head.value(of: "sec-fetch-mode") == "cors" && head.has("sec-fetch-site")
         return (version.hasRanges || !head.has("range")) && (version.isShared || !isScript)
+    }
+}
+
+extension HTTPRequestHead {
+    /// Whether the reader resumes a download that it has begun from this version at a mirror.
+    fileprivate func continues(_ version: MirrorVersion) -> Bool {
+        guard version.hasRanges,
+            let validator = value(of: "if-match") ?? value(of: "if-unmodified-since") ?? value(of: "if-range")
+        else {
+            return false
+        }
+        return validator == version.tag || version.modified != nil && HTTPDate.second(in: validator) == version.modified
     }
 }

@@ -7,8 +7,8 @@ public protocol MirrorBackend: Sendable {
     /// Whether `links` may find any. Called on the event loop.
     /// - Parameter path: nil if the reader has not asked for one.
     func mayHave(_ file: RoutingFile, at path: () -> [UInt8]?) -> Bool
-    /// Has the file checked at its mirrors, and may wait a moment for that.
-    func links(for wish: MirrorWish) async -> [MirrorLink]
+    /// Has the file checked at its mirrors, and may wait a moment for that. Nil if it has no mirrors at all.
+    func links(for wish: MirrorWish) async -> [MirrorLink]?
     /// Finds out whether the mirror still has the file, and counts the reader if so.
     func admit(_ wish: MirrorWish, to link: MirrorLink) async -> Bool
 }
@@ -24,7 +24,7 @@ public struct MirrorWish: Sendable {
     public var size = ByteCount.zero
     public var remaining = ByteCount.zero
     public var reader: UInt64?
-    public var isForList = false
+    public var (isForList, isSecure, hasReferrer) = (false, false, false)
 
     public init(for file: RoutingFile) { self.file = file }
 }

@@ -114,6 +114,12 @@ extension Connection {
                 after: pause,
                 "The nodes that could still send this file have no certificate for https; tell its publisher, or try again in \(Self.text(pause))."
             )
+        } else if current.mirrors?.exist == true {
+            let pause = min(.seconds(300), untilPeriodEnds)
+            askToRetry(
+                after: pause,
+                "\(Unavailability.exhausted.sentence), and no mirror can send it to you now; try again in \(Self.text(pause))."
+            )
         } else {
             let untilRenewed = untilAffordable(request)
             let pause = max(.seconds(1), min(untilRenewed, services.routing.untilLent(query) ?? untilRenewed))

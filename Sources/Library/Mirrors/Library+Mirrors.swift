@@ -33,6 +33,17 @@ extension Library {
             && maySupport(file, for: sources.settings[owner] == nil ? owner : nil)
     }
 
+    /// See `Mirrors.Read.doubtedBefore`. A posted folder's files are older than their paths, so their dates say nothing.
+    public func doubtedDate(at path: String, length: ByteCount, since: Int64) -> Int64 {
+        let name = StableName(
+            account: String(path.prefix { $0 != "/" }), name: String(path.drop { $0 != "/" }.dropFirst()))
+        guard let tree = read({ $0.index.byName[name] == nil ? $0.trees[name.account] : nil }) else { return since }
+        return tree.endedLengths?.contains(length) == true ? .max : 0
+    }
+
+    /// Whether an account or a source has this name.
+    public func isOwner(_ name: String) -> Bool { hasPaths(below: name) || read { $0.accounts[name] != nil } }
+
     /// Whether a file with such a name is ever asked of a mirror.
     public static func suitsMirrors(_ path: String, length: ByteCount) -> Bool {
         let name = String(path.split(separator: "/").last ?? "")
@@ -67,7 +78,7 @@ extension Library {
     /// - Complexity: does not grow with the folder.
     public func examples(in folder: String, count: Int) async throws -> [MirroredFile] {
         let top = TreePath.segments(of: folder)
-        guard hasPaths(below: top[0]) || read({ $0.accounts[top[0]] != nil }) else {
+        guard isOwner(top[0]) else {
             let names = (sources.settings.keys + read { $0.trees.all.map(\.account) }).sorted()
             throw AdminError(
                 .unusable,

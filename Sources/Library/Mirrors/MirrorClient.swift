@@ -32,9 +32,9 @@ public struct MirrorClient: Sendable {
     private let mirror: MirrorSettings
     private let web: WebClient
 
-    /// - Parameter isDisguised: whether its requests look like those of a browser.
+    /// - Parameter fields: replace those by which a server knows this node's requests.
     public init(
-        of mirror: MirrorSettings, isDisguised: Bool = false, now: @escaping @Sendable () -> WallTime,
+        of mirror: MirrorSettings, fields: [HeaderField]? = nil, now: @escaping @Sendable () -> WallTime,
         download: @escaping Download
     ) {
         var source = Source()
@@ -45,8 +45,7 @@ public struct MirrorClient: Sendable {
             var request = request
             // A site that hands its readers to this node must do the same with these requests.
             request.fields =
-                isDisguised
-                ? PeerClient.browserFields : request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
+                fields ?? request.fields.filter { !["CDN-Loop", "Via"].contains($0.name) }
             request.slowest = HTTPClientRequest.Pace(bytesPerSecond: .kibibytes(4), over: .seconds(15))
             return try await download(request, accepting, sink)
         }
@@ -125,7 +124,13 @@ public struct MirrorClient: Sendable {
                 return received.count <= size && .now - began < SampleRequest.timeLimit
             }
         }
-        return received.withLock { $0.timing.speed(roundTrip: nil) }
+        let time = ContinuousClock.now - began
+        return received.withLock { received in
+            let isCrawling = received.count > 0 && time >= SampleRequest.timeLimit
+            return isCrawling
+                ? .measured(BitRate(bytesPerSecond: Double(received.count) / time.inSeconds))
+                : received.timing.speed(roundTrip: nil)
+        }
     }
 
     // MARK: -
@@ -193,6 +198,7 @@ extension WebClient.Answer {
         var version = MirrorVersion(mark: hash.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
         (version.hasRanges, version.hasValidator) = (tail != nil, self["etag"] ?? self["last-modified"] != nil)
         version.isShared = self["access-control-allow-origin"] == "*" && !wasRedirected
+        version.tag = self["etag"].flatMap { $0.utf8.count <= 80 ? $0 : nil }
         version.modified = self["last-modified"].flatMap(HTTPDate.second)
         return version
     }

@@ -32,6 +32,9 @@ public struct MirrorTrial: Sendable {
         guard versions.isEmpty else { return }
         for answer in results.isEmpty ? [self.unknown] : results.map(\.answer) {
             switch answer {
+            case .silent(let reason) where reason.contains("wrong version number"):
+                throw AdminError(
+                    .failed, "\(mirror.url) was not added, since it does not speak https; begin its URL with http://.")
             case .silent(let reason):
                 throw AdminError(.failed, "\(mirror.url) was not added, since it cannot be reached: \(reason).")
             case .fault(.refused(let reason)):
@@ -41,6 +44,15 @@ public struct MirrorTrial: Sendable {
             case .fault(.missing), .fault(.page), .fault(.different), .found, .inconclusive: break
             }
         }
+    }
+
+    /// Whether it is protected against hotlinking.
+    /// - Parameter client: one that names another site as its `Referer`.
+    public func refusesReferrers(_ client: MirrorClient) async -> Bool {
+        for case (let copy, .found) in results {
+            return if case .fault = await client.probe(copy) { true } else { false }
+        }
+        return false
     }
 
     private var versions: [MirrorVersion] {
@@ -80,7 +92,7 @@ public struct MirrorTrial: Sendable {
         }
         let tried = "It has \(versions.count) of \(HumanReadable.count(results.count, "file", "files")) tried"
         guard let (copy, answer) = results.first(where: { if case .found = $0.answer { false } else { true } }) else {
-            return tried + ". Each file's bytes are checked before its first reader is sent there."
+            return tried + ". Each file is checked before its first reader is sent there."
         }
         let lack = answer == .fault(.different(mark: nil)) ? "has another length" : "cannot be had"
         return tried + "; \(mirror.url(of: copy.path)) \(lack). "

@@ -52,7 +52,7 @@ extension Library: PathBackend {
         guard var file = try await paths.file(for: wish) else { return nil }
         let isForAll = request.head.method == .get && [nil, "bytes=0-"].contains(request.head.value(of: "range"))
         if isForAll, !mustBePosted, !file.isBound, case .unposted(let unposted) = file.content,
-            unposted.length > PathFile.smallLimit,
+            unposted.length > PathFile.smallLimit, unposted.length <= SourcePaths.longestAwaited,
             case let path = TreePath.composed(request.segments), isMirrored(path),
             Self.suitsMirrors(path, length: unposted.length)
         {

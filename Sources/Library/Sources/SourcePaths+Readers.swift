@@ -16,7 +16,7 @@ extension SourcePaths {
     /// Two addresses within this time are a crowd, which waits at most as long.
     private static let crowdPatience = Duration.seconds(2)
     /// Longer files cannot be copied in that time.
-    private static let longestAwaited = ByteCount.megabytes(100)
+    static let longestAwaited = ByteCount.megabytes(100)
 
     /// If a crowd asks for a file without copies, this node would send it to everybody. So all but the first reader wait a
     /// moment, in which the copies can be made.

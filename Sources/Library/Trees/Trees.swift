@@ -16,8 +16,19 @@ public struct TreeSummary: StoredRecord {
     public var stored = ByteCount.zero
     /// Lets cached pages end.
     var changes = 0
+    /// Of the files that were replaced or deleted last. A mirror may still have one in place of a new file of that length.
+    private(set) var endedLengths: [ByteCount]?
 
     public var key: String { account }
+
+    mutating func note(ended: [TreeFile], beside new: [TreeFile]) {
+        // Shorter files are always checked whole.
+        let (lengths, current) = (Set(ended.map(\.length).filter { $0 > .kibibytes(128) }), Set(new.map(\.length)))
+        guard !lengths.isEmpty else { return }
+        let earlier = (endedLengths ?? []).filter { !lengths.contains($0) }
+        endedLengths = (earlier + lengths.subtracting(current).sorted() + lengths.intersection(current).sorted())
+            .suffix(1000)
+    }
 
     /// Small files take little of a disk limit, but one account must not take all files that a node can offer.
     static func recordLimit(for account: Account) -> Int {

@@ -1,3 +1,4 @@
+import Catalogue
 public import Primitives
 public import Routing
 
@@ -16,12 +17,16 @@ extension NodeOperations {
     public func why(_ file: FileID, from address: IPAddress) async throws -> DecisionView {
         let decision = try await routes.why(file, from: address)
         let place = await routes.place(of: address)
-        var view = await reading().decision(decision, file: file, from: address, place: place)
+        let snapshot = await reading()
+        var view = snapshot.decision(decision, file: file, from: address, place: place)
         let known = view.candidates.map(\.node.id) + view.exclusions.map(\.node.id)
         for copy in await outsideCopies(of: file) {
             if copy.node.id == view.redirect?.id, let url = copy.url { view.location = url }
             if !known.contains(copy.node.id) {
-                view.exclusions.append(ExclusionView(node: copy.node, reason: copy.exclusion))
+                view.exclusions.append(
+                    ExclusionView(
+                        node: copy.node, reason: copy.exclusion(forFileOf: snapshot.posting(of: file)?.length ?? .zero))
+                )
             }
         }
         if view.choice == .here || view.candidates.contains(where: \.isThisNode) {

@@ -12,6 +12,8 @@ public struct MirrorSettings: Codable, Hashable, Sendable {
     public var amount: ByteCount?
     /// True if it is kept for when the share runs low.
     public var isReserve: Bool?
+    /// True if its trial has shown that it refuses links from other sites.
+    public var refusesReferrers: Bool?
 
     /// The most mirrors of a node.
     public static let limit = 32
@@ -175,10 +177,13 @@ public struct OutsideCopyView: Codable, Equatable, Sendable {
     }
 
     /// Why the router was not offered it, worded to follow its name.
-    var exclusion: String {
+    func exclusion(forFileOf length: ByteCount) -> String {
         guard isAlive else { return "does not answer" }
+        if let remaining, remaining < length * (state == .complete ? 1 : 2) {
+            return "has only \(remaining) left to send"
+        }
         return switch state {
-        case .complete: remaining.map { "has only \($0) left to send" } ?? "is slow to answer"
+        case .complete: "is slow to answer"
         case .filling: "does not have all of it yet"
         case .unchecked, .checking: "has not been checked for this file yet; downloads cause that"
         case .missing: "does not have it"

@@ -21,7 +21,8 @@ public struct MirrorCopies: Sendable {
         var since: Int64 = 0
         /// Whether a reader has caused the next probe, so that a check may follow.
         var isWanted = false
-        var hasDiffered = false
+        var wantedAt = Instant.zero
+        var doubtedBefore: Int64 = 0
         var probePause = Backoff(from: .seconds(2))
         var checks = TokenBucket()
         var checkedAt = Instant.zero
@@ -66,6 +67,9 @@ public struct MirrorCopies: Sendable {
         return (fault, faulty.filter { $0.fault.withoutMark == fault.withoutMark }.map(\.copy.path))
     }
 
+    /// When a reader last caused a check.
+    func wishTime(of copy: MirrorCopy) -> Instant? { entries[copy]?.wantedAt }
+
     func probeTime(of copy: MirrorCopy) -> Instant? { entries[copy]?.probedAt }
 
     // MARK: Asking
@@ -73,16 +77,20 @@ public struct MirrorCopies: Sendable {
     mutating func restore(_ marks: [UInt64], of copy: MirrorCopy) { entries[copy, default: Entry()].marks = marks }
 
     /// - Parameter least: the demand from which the file is worth a check.
-    mutating func read(_ copy: MirrorCopy, size: ByteCount, since: Int64, least: ByteCount, at now: Instant) {
+    mutating func read(_ copy: MirrorCopy, as read: Mirrors.Read, least: ByteCount, at now: Instant) {
         if entries[copy] == nil, entries.count >= Self.limit {
             for (old, _) in ordered({ _ in true }).suffix(Self.limit / 4) { entries[old] = nil }
         }
         var entry = entries[copy] ?? Entry()
-        (entry.demand, entry.readAt, entry.since) = (min(entry.demand + size, .max / 2), now, max(entry.since, since))
+        (entry.demand, entry.readAt, entry.since) = (
+            min(entry.demand + read.size, .max / 2), now, max(entry.since, read.since)
+        )
+        entry.doubtedBefore = max(entry.doubtedBefore, read.doubtedBefore)
         entries[copy] = entry
         guard !entry.isRight, !entry.isWanted, entry.demand >= least || !entry.marks.isEmpty && entry.seen == nil,
             entry.probePause.isOver(at: now), !isChecking(copy)
         else { return }
+        entries[copy]?.wantedAt = now
         probe(copy, isWanted: true)
     }
 
@@ -119,7 +127,8 @@ public struct MirrorCopies: Sendable {
         let copy = checks.remove(at: index)
         // A few blocks may not tell two versions apart.
         let isDoubted = entries.contains {
-            $0.length == copy.length && $0.path == copy.path && ($0 != copy || $1.hasDiffered)
+            $0.length == copy.length && $0.path == copy.path
+                && ($0 != copy || $1.seen?.modified ?? 0 < $1.doubtedBefore)
         }
         return begin(isDoubted ? .wholeCheck : .check, of: copy, at: now)
     }
@@ -202,7 +211,7 @@ public struct MirrorCopies: Sendable {
             entry.checks.giveBack(Self.checkRate)
         case .fault(let fault):
             (entry.fault, entry.marks) = (fault, [])
-            if case .different = fault { entry.hasDiffered = true }
+            if case .different = fault { entry.doubtedBefore = .max }
         case .silent(let reason): entry.fault = .refused("breaks downloads off (\(reason))")
         case .inconclusive: break
         }

@@ -47,6 +47,8 @@ public struct MirrorVersion: Equatable, Sendable {
     public var isShared = true
     /// Whether it has an `ETag` or a date.
     public var hasValidator = true
+    /// Its `ETag`, unless that is very long.
+    public var tag: String?
     /// In seconds since 1970.
     public var modified: Int64?
 

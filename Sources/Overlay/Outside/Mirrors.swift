@@ -12,6 +12,7 @@ public struct Mirrors: Sendable {
         public let folder: String
         /// Whether it is kept for when the share runs low.
         public var isReserve: Bool
+        public var (hasHTTPS, takesReferrers) = (true, true)
         public var holder: OutsideHolder
 
         public init(_ holder: OutsideHolder, of folder: String, by publisher: NodeID, isReserve: Bool) {
@@ -32,6 +33,10 @@ public struct Mirrors: Sendable {
         public let path: String
         /// From which second on the path leads to this file.
         public var since: Int64 = 0
+        /// A copy with an earlier date may be another version of the same length, which samples could miss.
+        public var doubtedBefore: Int64 = 0
+        /// Whether the reader uses HTTPS, and whether it will tell the mirror from which page it comes.
+        public var (isSecure, hasReferrer) = (false, false)
         /// The bytes that are wanted.
         public var size: ByteCount
         /// Stands for the reader's address; nil if many may share that.
@@ -93,7 +98,7 @@ public struct Mirrors: Sendable {
             change(offer.id) { holder in
                 let isAffordable = holder.mirror?.amount.remaining ?? .zero >= read.length * 2
                 holder.mirror?.copies.read(
-                    offer.copy, size: read.size, since: read.since, least: isAffordable ? least : .max, at: now)
+                    offer.copy, as: read, least: isAffordable ? least : .max, at: now)
                 holder.mirror?.read = offer.copy
                 if offer.state == .unchecked, holder.mirror?.copies.state(of: offer.copy) == .checking { holders += 1 }
             }
@@ -105,6 +110,7 @@ public struct Mirrors: Sendable {
         all.compactMap { entry in
             guard let copy = entry.copy(for: read), let mirror = entry.holder.mirror,
                 entry.holder.answersInTime(at: now),
+                entry.hasHTTPS || !read.isSecure, entry.takesReferrers || !read.hasReferrer,
                 !read.isForList || !entry.isReserve && mirror.amount.limit == nil,
                 mirror.amount.remaining >= read.length,
                 !mirror.amount.hasHadItsPart(read.reader, ofFileWith: read.length)
@@ -123,7 +129,15 @@ public struct Mirrors: Sendable {
 
     public func isWorthWaiting(_ read: Read, at now: Instant) -> Bool {
         let offers = offers(for: read, at: now).filter { !$0.isReserve || read.isScarce }
-        return offers.contains { $0.state == .checking } && (read.isForList || offers.allSatisfy { $0.version == nil })
+        let mayEndSoon = offers.contains { offer in
+            guard offer.state == .checking, let began = self[offer.id]?.mirror?.copies.wishTime(of: offer.copy) else {
+                return false
+            }
+            let least =
+                self[offer.id]?.sample?.speed.map { Double(read.length.bytes) / $0.expected.bytesPerSecond } ?? 0
+            return read.isScarce || max(now - began, .seconds(least)) < Self.timeout(for: read)
+        }
+        return mayEndSoon && (read.isForList || offers.allSatisfy { $0.version == nil })
     }
 
     /// How long a reader waits for a check that it, or one just before it, has caused.

@@ -14,6 +14,8 @@ extension OutsideHolder {
         /// The files of the latest reader who was sent there, and of the latest who could have been.
         var (sent, read): (MirrorCopy?, MirrorCopy?)
         var extraProbes = TokenBucket()
+        /// What readers of long files were sent there for since the last sample.
+        var unsampled = ByteCount.zero
 
         /// - Parameter checked: from `MirrorCopies.checked` before a restart.
         public init(_ amount: MirrorAmount, checked: [(copy: MirrorCopy, marks: [UInt64])] = []) {
@@ -32,6 +34,10 @@ extension OutsideHolder {
 
     /// A reader waits so long for a probe. While one is later, the mirror gets no readers.
     public static let probeTimeout = URLProofs.answerPatience
+    /// Only a sample shows that a crowd has filled its line. Long files need few audits of blocks, which leaves room for samples.
+    private static let resampling = (
+        least: ByteCount.mebibytes(8), spacing: ByteCount.mebibytes(256), pause: Duration.seconds(10)
+    )
     /// Up to this rate, each reader has a probe of its own. Beyond it, a probe counts for a second.
     private static let probeRate = TokenRate(burst: 1_000, every: .milliseconds(50))
 
@@ -67,6 +73,7 @@ extension OutsideHolder {
     public mutating func admit(_ reader: UInt64?, for size: ByteCount, of copy: MirrorCopy) -> Bool {
         guard mirror?.amount.take(size, for: reader) == true else { return false }
         mirror?.sent = copy
+        if size >= Self.resampling.least { mirror?.unsampled += size }
         audits.noteRedirects(of: size, latest: copy.file)
         return true
     }
@@ -96,11 +103,16 @@ extension OutsideHolder {
     }
 
     private mutating func nextSample(at now: Instant) -> MirrorRequest? {
-        guard let copy = mirror?.read.take(), isSampleDue(at: now), copy.length >= SampleRequest.sizes.lowerBound,
+        let isBusy =
+            mirror?.unsampled ?? .zero >= Self.resampling.spacing
+            && now - (sample?.at ?? .zero) >= Self.resampling.pause
+        guard let copy = mirror?.read.take(), isBusy || isSampleDue(at: now),
+            copy.length >= SampleRequest.sizes.lowerBound,
             mirror?.copies.running.allSatisfy({ $0.kind == .probe }) == true,
             case .right = mirror?.copies.state(of: copy),
             SampleRequest.size(forShare: mirror?.amount.share ?? .zero) != nil
         else { return nil }
+        mirror?.unsampled = .zero
         return mirror?.copies.begin(.sample, of: copy, at: now)
     }
 

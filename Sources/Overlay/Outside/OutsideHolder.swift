@@ -128,9 +128,8 @@ public struct OutsideHolder: Sendable {
         case .answered(let request, let answer): end(request, with: answer, at: now)
         case .sampled(let speed):
             // One sample can meet a busy line, so a slow result is soon checked again.
-            let pause =
-                speed?.isMeasured == false
-                ? Self.samplePause : min((sample?.pause ?? .seconds(8)) * 8, Self.samplePause)
+            let last = sample?.speed?.isMeasured == false && speed != nil ? nil : sample?.pause
+            let pause = speed?.isMeasured == false ? Self.samplePause : min((last ?? .seconds(8)) * 8, Self.samplePause)
             sample = (speed ?? sample?.speed, now, pause)
         }
     }

@@ -20,7 +20,7 @@ struct MirrorCommands: MirrorOperations {
     func views() -> [MirrorView] { library.mirrors.map(view) }
 
     func add(_ given: MirrorSettings) async throws -> MirrorView {
-        let mirror = try given.checked()
+        var mirror = try given.checked()
         let files = try await library.examples(in: mirror.folder, count: MirrorTrial.fileCount)
         let addresses = await service.addresses(of: mirror)
         guard isPrivate || !addresses.contains(where: \.isPrivate) else {
@@ -30,8 +30,14 @@ struct MirrorCommands: MirrorOperations {
             )
         }
         let trial = try await MirrorTrial(of: mirror, with: files, by: service.client(of: mirror, isProbe: true))
+        let referrer = [
+            HeaderField(name: "User-Agent", value: "Potluck"),
+            HeaderField(name: "Referer", value: "https://example.org/"),
+        ]
+        mirror.refusesReferrers =
+            await trial.refusesReferrers(service.client(of: mirror, isProbe: true, fields: referrer)) ? true : nil
         let earlier = library.mirrors.first { $0.url == mirror.url }
-        try await roster.save { mirrors in
+        try await roster.save { [mirror] mirrors in
             mirrors = mirrors.filter { $0.url != mirror.url } + [mirror]
             guard mirrors.count <= MirrorSettings.limit else {
                 throw AdminError(
@@ -84,10 +90,15 @@ struct MirrorCommands: MirrorOperations {
         return [
             [80, 443].contains(port)
                 ? nil : "Some firewalls block its port, so readers who come by port 80 or 443 go there last.",
+            mirror.refusesReferrers == true
+                ? "It refuses links from other sites; make sure that its operator wants your readers." : nil,
+            service.allowance.paysForReceiving
+                ? "Since receiving is billed, most checks take only samples, which can miss a small difference." : nil,
             view.place.map { "It is at \($0)." } ?? "Its place is unknown, so nearer mirrors may be preferred.",
             mirror.amount.map { "It is asked for at most \($0) in a period." }
                 ?? earlier?.amount.map { "Its limit of \($0) is lifted." },
-            mirror.isReserve == true ? "It gets readers only when three quarters of this node's share are spent." : nil,
+            mirror.isReserve == true
+                ? "It gets readers only when less than a quarter of this node's share is left for them." : nil,
             earlier.flatMap { $0.folder == mirror.folder ? nil : "It is no longer a mirror for \($0.folder)." },
         ].compactMap(\.self)
     }
@@ -98,7 +109,12 @@ struct MirrorCommands: MirrorOperations {
         let checked = known.copies.checked
         (view.place, view.files, view.sent) = (known.place, checked.count, known.amount.used)
         if known.amount.remaining < checked.map(\.copy.length).min() ?? PathFile.smallLimit { view.state = .exhausted }
-        if let reason = known.silence {
+        if !library.isOwner(mirror.owner) {
+            (view.state, view.problem) = (
+                .failing,
+                "is for “\(mirror.owner)”, which no longer exists. Delete the copies there, and run `\(program) mirror remove`."
+            )
+        } else if let reason = known.silence {
             (view.state, view.problem) = (
                 .silent, "does not answer (\(reason)), and gets no readers until it does. \(Self.advice)"
             )

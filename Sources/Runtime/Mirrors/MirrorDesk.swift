@@ -33,8 +33,8 @@ final class MirrorDesk: MirrorBackend {
         return roster.hasOwn && (path() != nil || knownPaths(of: file.id)?.isEmpty != true)
     }
 
-    func links(for wish: MirrorWish) async -> [MirrorLink] {
-        guard var read = await read(for: wish), read.length > PathFile.smallLimit || read.isScarce else { return [] }
+    func links(for wish: MirrorWish) async -> [MirrorLink]? {
+        guard var read = await read(for: wish), read.length > PathFile.smallLimit || read.isScarce else { return nil }
         let end = roster.now + (wish.size > .zero ? Mirrors.timeout(for: read) : .zero)
         while true {
             let isWaiting = roster.state.withLock { state in
@@ -83,11 +83,16 @@ final class MirrorDesk: MirrorBackend {
             guard library.isMirrored(path), library.mayMirror(file.id, of: file.length, at: path) else { return nil }
         } else {
             let name = String(path.prefix { $0 != "/" })
-            roster.adopt(await library.mirrors(of: name, whileAway: file.publisher), of: name, by: file.publisher)
+            let mirrors = await library.mirrors(of: name, whileAway: file.publisher)
+            roster.adopt(mirrors, of: name, by: file.publisher)
+            guard mirrors.contains(where: { $0.covers(path) }) else { return nil }
         }
         var read = Mirrors.Read(of: file, at: path)
         (read.size, read.reader, read.isForList) = (wish.size, wish.reader, wish.isForList)
         read.since = wish.path?.since ?? (file.postedAt?.milliseconds ?? 0) / 1000
+        read.doubtedBefore =
+            file.publisher == roster.own ? library.doubtedDate(at: path, length: file.length, since: read.since) : .max
+        (read.isSecure, read.hasReferrer) = (wish.isSecure, wish.hasReferrer)
         (read.share, read.remaining) = (allowance.usage.limits.share, file.own == .complete ? wish.remaining : .zero)
         return read
     }

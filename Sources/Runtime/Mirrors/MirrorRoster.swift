@@ -132,10 +132,11 @@ final class MirrorRoster: Sendable {
             let known = OutsideHolder.Mirror(
                 MirrorAmount(limit: mirror.amount, used: state.stored.used[mirror.url] ?? .zero),
                 checked: (checks[mirror.url] ?? []).map { (MirrorCopy($0.file, of: $0.length, at: $0.path), $0.marks) })
-            state.machines.all.append(
-                Mirrors.Entry(
-                    OutsideHolder(id, known, at: now), of: mirror.folder, by: publisher,
-                    isReserve: mirror.isReserve == true))
+            var entry = Mirrors.Entry(
+                OutsideHolder(id, known, at: now), of: mirror.folder, by: publisher,
+                isReserve: mirror.isReserve == true)
+            (entry.hasHTTPS, entry.takesReferrers) = (mirror.url.hasPrefix("https:"), mirror.refusesReferrers != true)
+            state.machines.all.append(entry)
             state.settings[id] = mirror
             state.unplaced.append(id)
             publish(id, state)

@@ -18,6 +18,8 @@ struct MirrorService: Service {
     let allowance: LockedAllowance
     let auditor: Auditor
     let locator: AddressLocator
+    /// Mirrors can send thousands of times this node's share.
+    let sampling = SideBudget(percent: 4)
 
     /// If receiving is billed, a check takes so many blocks besides the first and the last.
     private static let sampledBlocks = 6
@@ -56,8 +58,8 @@ struct MirrorService: Service {
     func place(among addresses: [IPAddress]) -> Place? { addresses.lazy.compactMap { locator.place(of: $0) }.first }
 
     /// - Parameter isProbe: these are a part of redirects, and so go on when nothing is left for copies.
-    func client(of mirror: MirrorSettings, isProbe: Bool, isDisguised: Bool = false) -> MirrorClient {
-        MirrorClient(of: mirror, isDisguised: isDisguised, now: { SystemClock.wallTime }) {
+    func client(of mirror: MirrorSettings, isProbe: Bool, fields: [HeaderField]? = nil) -> MirrorClient {
+        MirrorClient(of: mirror, fields: fields, now: { SystemClock.wallTime }) {
             request, accepting, sink throws(HTTPClientError) in
             let isSpent = isProbe && allowance.usage.remaining(for: .serving) < .mebibytes(2)
             return try await client.download(
@@ -82,8 +84,12 @@ struct MirrorService: Service {
     }
 
     private func perform(_ request: MirrorRequest, at mirror: MirrorSettings) async -> MirrorAnswer {
-        let (copy, isAudit) = (request.copy, [.blockAudit, .wholeAudit].contains(request.kind))
-        let web = client(of: mirror, isProbe: request.kind == .probe, isDisguised: isAudit)
+        let (copy, cost) = (request.copy, ByteCount(allowance.cost(ofFetching: request.size.bytes) + 1000))
+        guard ![.sample, .blockAudit].contains(request.kind) || sampling.admit(cost, of: allowance, at: roster.now)
+        else { return .inconclusive }
+        let web = client(
+            of: mirror, isProbe: request.kind == .probe,
+            fields: request.kind == .blockAudit ? PeerClient.browserFields : nil)
         guard let seen = request.seen else { return request.kind == .probe ? await web.probe(copy) : .inconclusive }
         let blocks = 0..<PieceGeometry(length: copy.length).blockCount
         switch request.kind {

@@ -11,7 +11,7 @@ from pathlib import Path
 from urllib.parse import quote, urlsplit
 
 from harness.mirrors import PARKED, Mirror
-from harness.network import Node, free_ports, until
+from harness.network import free_ports, until
 from harness.scenes import Tier, named, separate
 from harness.source_scene import Reading, write
 from harness.visitors import account
@@ -60,15 +60,12 @@ class Project:
         return [view["state"] for view in self.node.ask("mirror", "list")]
 
 
-def leave(node: Node, megabytes: int) -> None:
-    node.succeed("allowance", "--share", f"{megabytes}MB")
-
-
 def failing(scene: Scene) -> None:
     """Three mirrors take a crowd. One becomes stale, one dies, and one is parked."""
     project = Project(scene, is_source=True)
     stale, dead, parked = mirrors = [project.server() for _ in range(3)]
     scene.expect("what `add` finds", ["It has 1 of 1 file" in project.add(mirror) for mirror in mirrors], [True] * 3)
+    project.wait_for(*mirrors)
     crowd = project.read(200)
     scene.expect(f"mirrors send 95 % of a crowd: {dict(crowd)}", sum(crowd[mirror.name] for mirror in mirrors) >= 190, True)
     write(stale.files / "app.zip", LENGTH)
@@ -179,8 +176,38 @@ def amounts(scene: Scene) -> None:
     project.read(20)
     sent = [sum(size == LENGTH for _, size, _ in mirror.requests()) for mirror in (small, reserve)]
     scene.expect("files sent by each; their states", (sent[0] in (10, 11), sent[1], project.states()), (True, 0, ["serving", "exhausted"]))
-    leave(node, 50)
+    node.succeed("allowance", "--share", "50MB")
     scene.expect("twice as many readers as the share allows", set(project.read(100, at_once=2)), {project.here, reserve.name})
+
+
+def resuming(scene: Scene) -> None:
+    """Downloads go on where they have begun, and a guard against hotlinking refuses nobody."""
+    project = Project(scene)
+    tags = {project.here: download(project.link()).response.headers["ETag"]}
+    for age in 1, 2:
+        mirror = project.server("if ($http_referer) { return 403; }")
+        os.utime(mirror.files / "app.zip", (age * 1e8, age * 1e8))
+        project.add(mirror)
+        project.wait_for(mirror)
+        tags[mirror.name] = download(mirror.url + "app.zip").response.headers["ETag"]
+    for field in "If-Range", "If-Match":
+        readings = [Reading(project.link(), {"Range": "bytes=9-", field: tag}).finish() for tag in tags.values()]
+        scene.expect(field, [(each.status, urlsplit(each.url).netloc) for each in readings], [(206, name) for name in tags])
+    scene.expect("a program that names a page", project.server_for({"Referer": project.link("")}), project.here)
+
+
+def billed(scene: Scene) -> None:
+    """If receiving is billed, samples suffice unless the file has replaced one of its length."""
+    project = Project(scene, "fixed.img")
+    project.node.succeed("allowance", "--counts", "in+out")
+    project.add(mirror := project.server())
+    project.wait_for(mirror)
+    scene.expect("whole checks", [path for path, size, agent in mirror.requests() if agent.startswith("200 Potluck") and size], [])
+    old = project.files["fixed.img"]
+    project.files["fixed.img"] = old[:500_000] + bytes(9) + old[500_009:]
+    (project.root / "fixed.img").write_bytes(project.files["fixed.img"])
+    project.node.succeed("post", "--as", "project/", str(project.root))
+    scene.expect("readers of the corrected file", project.read(5, "fixed.img"), {project.here: 5})
 
 
 def many_files(scene: Scene) -> None:
@@ -200,6 +227,6 @@ def many_files(scene: Scene) -> None:
 
 
 SCENES = [
-    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts), "nginx"),
+    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts, resuming, billed), "nginx"),
     *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
 ]

@@ -109,7 +109,13 @@ struct WebClient: Sendable {
             !location.isEmpty,
             let host = new.host()?.lowercased(), new.user() == nil,
             [old.scheme?.lowercased(), "https"].contains(new.scheme?.lowercased())
-        else { throw OriginFailure(.redirect, "it redirects to an address that cannot be followed") }
+        else {
+            throw OriginFailure(
+                .redirect,
+                "it redirects "
+                    + (location.hasPrefix("http:") && url.hasPrefix("https:")
+                        ? "from https to http" : "to an address that cannot be followed"))
+        }
         let isHome = [old, URL(string: source.place)].contains {
             $0?.host()?.lowercased() == host && $0?.port == new.port
         }
