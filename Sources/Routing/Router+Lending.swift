@@ -15,7 +15,9 @@ extension Router {
     }
 
     /// Holders outside the network go on sending a release when this node cannot, but never its checksums.
-    private var forVouching: ByteCount { supporters.all.isEmpty ? .zero : withheld.forVouching }
+    private var forVouching: ByteCount {
+        supporters.all.isEmpty || ownVouchingFiles == 0 && !hasSources ? .zero : withheld.forVouching
+    }
 
     private func withheld(fromOwn file: RoutingFile) -> ByteCount {
         guard file.vouchesForOthers else { return forVouching }

@@ -28,6 +28,9 @@ public struct Router: Sendable {
     public private(set) var offered = ByteCount.zero
     /// How many of this node's own files each holder has.
     private var ownFilesHeld: [NodeID: Int] = [:]
+    /// How many of them vouch for others. A source may have more that nobody has read yet.
+    private(set) var ownVouchingFiles = 0
+    public var hasSources = false
     /// See `takeBorrowed`.
     var borrowed: [NodeID: ByteCount] = [:]
     /// See `noteLoan`.
@@ -125,6 +128,7 @@ public struct Router: Sendable {
     private mutating func count(_ file: RoutingFile, _ change: Int) {
         func add(to count: inout Int?) { count = count == -change ? nil : (count ?? 0) + change }
         add(to: &postings[file.publisher])
+        if file.publisher == own, file.vouchesForOthers { ownVouchingFiles += change }
         if file.own == .complete { offered += file.length * Int64(change) }
         for holder in file.holders where file.publisher == own && holder.id != own { add(to: &ownFilesHeld[holder.id]) }
     }

@@ -41,6 +41,11 @@ import Testing
         router.apply(.withheld(WithheldAllowance(kept: .megabytes(4), forVouching: .megabytes(50))))
         #expect(files.map(router.withheld(from:)) == [.zero, .zero, .zero, .megabytes(4)])
         router.apply(.supporter(Table.id(2), files: []))
+        #expect(router.withheld(from: files[0]) == .zero, "it has no such file")
+        var withSource = router
+        withSource.hasSources = true
+        #expect(withSource.withheld(from: files[0]) == .megabytes(50))
+        router.apply(.file(files[1]))
         #expect(files.map(router.withheld(from:)) == [.megabytes(50), .zero, .megabytes(25), .megabytes(50)])
         #expect(files.map(router.withheld(fromCopiesOf:)) == files.map(router.withheld(from:)))
     }

@@ -30,6 +30,8 @@ public final class RoutingTable: Sendable {
         router.withLock { $0.url(of: node, isSecure: isSecure) }
     }
 
+    public func set(hasSources: Bool) { router.withLock { $0.hasSources = hasSources } }
+
     var offered: ByteCount { router.withLock { $0.offered } }
 
     /// See `Router.holdersOfOwnFiles`.
