@@ -80,7 +80,7 @@ extension NodeRunner {
             NameService(
                 indexes, name: $0, catchUp: catchUp, host: MemberFiles(indexes, routing: routing, peers: peerRequests))
         }
-        let (support, mirrors) = (SupportDesk(of: self), try MirrorDesk(of: self))
+        let (support, mirrors) = (SupportDesk(of: self, client), try MirrorDesk(of: self))
         let checker = LinkChecker(
             MemberURLs(client: client, routing: routing, inbox: inbox, isPrivate: settings.isPrivate), client: client,
             verifier: statementVerifier)

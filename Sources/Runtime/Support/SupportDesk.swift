@@ -27,12 +27,14 @@ struct SupportDesk: Sendable {
     let folder: PieceFolder
     let settings: Settings
     let clock: SystemClock
+    let client: PeerClient
     /// For the next copy.
     let fetching = Worker()
     /// For questions to the publishers.
     let asking = Worker()
 
-    init(of runner: NodeRunner) {
+    init(of runner: NodeRunner, _ client: PeerClient) {
+        self.client = client
         (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)
         (card, secureAddress, inbox, routing) = (runner.card, runner.secureAddress, runner.inbox, runner.routing)
         (allowance, library, website) = (runner.allowance, runner.library, runner.website)
@@ -133,13 +135,13 @@ extension SupportDesk: SupportBackend {
         if !order.take.isEmpty { await copies.renew(order.take.filter { $0.publisher == publisher }) }
         // The latest order is fetched first, since a crowd must not wait for an archive.
         var position = 0
+        let deadline = clock.now + .seconds(2)
         for posting in order.take where posting.publisher == publisher && !order.isEnded && mayHold(posting) {
-            guard posting.length <= report.lendable,
+            guard posting.length <= report.lendable, copies.posting(of: posting.file) == nil, !copies.isWanted(posting),
                 let yielding = space(of: publisher, beside: held).yielding(to: posting.length),
-                copies.want(posting, at: position)
+                await release(yielding, until: deadline), copies.want(posting, at: position)
             else { continue }
             position += 1
-            if !yielding.isEmpty { await copies.drop { [files = Set(yielding)] in files.contains($0.file) } }
         }
         if !order.take.isEmpty { fetching.wake() }
         report.room = space(of: publisher, beside: held).room
@@ -183,6 +185,25 @@ extension SupportDesk: SupportBackend {
             contacts[id]?.orderedAt = .now
             contacts[id]?.waitsSince = .now
         }
+    }
+
+    /// Deletes copies to make room, and returns whether all are gone. Each publisher is asked first whether it can send the file itself,
+    /// since it may have been restored from a backup that lacks it.
+    private func release(_ files: [FileID], until deadline: Instant) async -> Bool {
+        for posting in files.compactMap(copies.posting) {
+            guard clock.now < deadline, let url = publishers[posting.publisher]?.address.url else { return false }
+            var request = HTTPClientRequest(
+                "HEAD", url + PeerProtocol.path(of: posting.file, name: posting.name) + "?direct")
+            request.timeLimit = .milliseconds(1500)
+            let answer = try? await client.download(
+                fromStranger: request, paying: .replication, accepting: { _ in false }, into: { _ in false })
+            guard answer?.status == 200 else {
+                copies.keep(posting.file, until: clock.now + .seconds(86_400))
+                return false
+            }
+            await copies.drop { $0.file == posting.file }
+        }
+        return true
     }
 
     private func space(of publisher: NodeID, beside held: ByteCount) -> SupportedSpace {

@@ -20,6 +20,8 @@ final class SupportedCopies: Sendable {
         var shelves: [NodeID: Shelf] = [:]
         var postings: [FileID: Posting] = [:]
         var requests: [FileID: ReadCount] = [:]
+        /// Until then, a copy does not yield to another publisher.
+        var kept: [FileID: Instant] = [:]
         /// The publishers of files that were dropped. Readers who still come for these are sent back.
         var dropped: [FileID: NodeID] = [:]
     }
@@ -48,13 +50,17 @@ final class SupportedCopies: Sendable {
         state.withLock { if $0.postings[file] != nil { $0.requests[file, default: ReadCount()].add(1, at: now) } }
     }
 
+    func keep(_ file: FileID, until end: Instant) {
+        state.withLock { if $0.postings[file] != nil { $0.kept[file] = end } }
+    }
+
     func space(of publisher: NodeID, beside others: [NodeID], free: ByteCount, at now: Instant) -> SupportedSpace {
         let state = state.withLock(\.self)
         func held(for id: NodeID) -> [Posting] { state.shelves[id]?.files.compactMap { state.postings[$0] } ?? [] }
         let own = held(for: publisher) + (state.shelves[publisher]?.wanted ?? [])
         return SupportedSpace(
             free: free, own: DiskUse(files: own.count, size: own.reduce(.zero) { $0 + $1.length }),
-            others: others.flatMap(held).map {
+            others: others.flatMap(held).filter { state.kept[$0.file] ?? now <= now }.map {
                 ReplaceableCopy(posting: $0, reads: state.requests[$0.file]?.count(at: now) ?? 0)
             })
     }
@@ -126,7 +132,7 @@ final class SupportedCopies: Sendable {
                 if state.dropped.count > SupportOrder.fileLimit { state.dropped = [:] }
                 for posting in gone {
                     (state.postings[posting.file], state.dropped[posting.file]) = (nil, posting.publisher)
-                    state.requests[posting.file] = nil
+                    (state.requests[posting.file], state.kept[posting.file]) = (nil, nil)
                 }
                 for (publisher, var shelf) in state.shelves {
                     shelf.wanted.removeAll(where: isDropped)

@@ -302,6 +302,28 @@ def sharing(scene: Scene) -> None:
     until(TIMEOUT, lambda: (len(held(ben) & first), len(held(ben) & second)) == (2, 2), "each has half of the disk")
 
 
+def keeping_last_copies(scene: Scene) -> None:
+    """The publisher that has filled the disk is restored from a backup without these files."""
+    [anna], [carl] = scene.network("anna"), scene.network("carl")
+    ben = scene.add("ben", anna.succeed("invite", "--supporter"))
+    until(TIMEOUT, lambda: bool(supporter_of(anna)), "it is accepted")
+    anna.succeed("backup", backup := str(scene.folder / "anna.tar"))
+    files = {file_id(scene.post(anna, f"{number}.mp3", seconds=60)[0]) for number in range(4)}
+    until(TIMEOUT, lambda: held(ben) == files, "it holds the files")
+    ben.stop()
+    erase(anna)
+    anna.succeed("restore", "--used", "100MB", backup)
+    start(anna)
+    ben.start("run", "--disk", "4300kB")
+    until(TIMEOUT, lambda: ben.is_up() and anna.troubles("onlyAtSupporter"), "it has the last copies")
+    scene.post(carl, "large.mp3", seconds=60)
+    ben.succeed("join", "--support", carl.succeed("invite", "--supporter"))
+    for name in "small.mp3", "later.mp3":
+        files.add(link := file_id(scene.post(carl, name)[0]))
+        until(TIMEOUT, lambda link=link: link in held(ben), "it takes a file that fits")
+    scene.expect("copies that it has given up", files - held(ben), set())
+
+
 def add_forger(scene: Scene, publisher: Node, is_lying: Callable[[], bool], spares_ranges: bool = False) -> str:
     """Adds a supporter whose web server can change the bytes. Returns that server's host and port."""
     [ben], port = scene.network("ben"), free_ports(1)[0]
@@ -405,4 +427,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, keeping_last_copies, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
