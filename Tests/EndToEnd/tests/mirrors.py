@@ -213,7 +213,7 @@ def billed(scene: Scene) -> None:
 def many_files(scene: Scene) -> None:
     """Adding a mirror costs the same for any number of files."""
     project = Project(scene, is_source=True)
-    for number in range(100_000):
+    for number in range(100_000 - len(project.files)):
         write(project.root / Path(f"pool/{number % 300}/package-{number}.deb"), 40)
     mirror = project.server()
     project.node.succeed("post", "--as", "posted/", str(project.root))
