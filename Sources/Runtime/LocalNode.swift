@@ -14,7 +14,7 @@ public enum LocalNode {
     }
 
     /// Creates a node: a data directory with an identity, a network of its own, and a commented `node.yaml`.
-    /// - Parameter overrides: settings from the command line, which are written into `node.yaml`.
+    /// - Parameter overrides: settings from the command line, which are written into `node.yaml` with those from variables.
     /// - Throws: a sentence for the operator, for example if a node exists already. In that case, nothing new is left
     ///   on disk.
     public static func initialise(_ settings: Settings, overrides: [String: String]) throws -> NodeID {
@@ -33,7 +33,7 @@ public enum LocalNode {
         let lock = try directory.lock()
         defer { withExtendedLifetime(lock) {} }
         let identity = Identity.generate()
-        let configuration = try Settings.file(overrides: overrides)
+        let configuration = try Settings.file(overrides: settings.fromVariables.merging(overrides) { $1 })
         guard !directory.hasIdentity else { throw StorageError.identityExists(path: directory.identityPath) }
         // A directory without an identity is not a node yet. So the settings are written first: if the process is
         // killed before it writes the identity, no node can run with the wrong settings.

@@ -25,6 +25,15 @@ extension Settings {
         return ([head] + sections).joined(separator: "\n\n") + "\n"
     }
 
+    /// What variables have set, by the keys of `node.yaml`. `notify` is left out: a variable keeps its password out of that file.
+    var fromVariables: [String: String] {
+        Key.allCases.filter { !$0.isInFileOnly && $0 != Key.notify }.reduce(into: [:]) { values, key in
+            if let text = launchOptions.environment[key.environmentVariable], !text.isEmpty {
+                values[key.rawValue] = text
+            }
+        }
+    }
+
     static func wrapped(_ text: String, width: Int) -> [String] {
         text.split(separator: " ").reduce(into: [""]) { lines, word in
             let last = lines[lines.count - 1]
