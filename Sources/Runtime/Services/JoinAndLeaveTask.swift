@@ -2,6 +2,7 @@ import Logging
 public import Operations
 import Primitives
 import ServiceLifecycle
+import Storage
 import Transport
 
 /// What `join` asks of a node.
@@ -42,7 +43,7 @@ struct JoinAndLeaveTask: Service {
         if let goal {
             // If the node is told to stop meanwhile, it is still in its old network or already in the new one. Either
             // state is valid, so nothing is reported.
-            guard try await onceAddressIsKnown({ try await pursue(goal) }) != nil else { return }
+            guard try await onceAddressIsKnown({ try await pursueOrGoOn(goal) }) != nil else { return }
         }
         logger.info(
             "Ready.", metadata: ["node": "\(card.identity.nodeID)", "url": "\(card.url)", "data": "\(data)"])
@@ -50,6 +51,20 @@ struct JoinAndLeaveTask: Service {
             // Joining cancels an unfinished departure, even if the node joins the same network that it was leaving.
             if let unfinished, goal == nil { await goOnLeaving(until: unfinished) }
             for await _ in leaver.leaving.left {}
+        }
+    }
+
+    /// A container has one command for all its starts, and must serve while its friends are down.
+    private func pursueOrGoOn(_ start: JoinAtStart) async throws {
+        let wasReached =
+            switch start.goal {
+            case .join(let peer): (try? Invite(peer))?.network == joiner.currentNetwork.membership.founder
+            case .support(let offer): support.hasMade(offer)
+            case .ask: false
+            }
+        do { try await pursue(start) } catch  where wasReached && !Task.isCancelled {
+            start.joined()
+            logger.warning("This node has joined before, and goes on as it is. The new attempt has failed: \(error)")
         }
     }
 

@@ -32,6 +32,11 @@ struct SupportOffers: SupportOperations {
 
     func copies(of file: FileID) -> [OutsideCopyView] { desk.roster.copies(of: file) }
 
+    func hasMade(_ offer: SupportOffer) -> Bool {
+        let inviter = (try? Invite(offer.link))?.inviter
+        return publishers.all.contains { $0.node.id == inviter || (offer.link + "/").hasPrefix($0.address.url + "/") }
+    }
+
     func offer(_ offer: SupportOffer) async throws -> SupportedView {
         let (message, invite) = try (ApplicationSender.checked(offer.message), Self.invite(in: offer.link))
         guard publishers.all.count(where: \.isPartner) < SupportedPublishers.limit else {

@@ -20,7 +20,8 @@ struct JoinCommand: AsyncParsableCommand {
             your allowance. Give a link of that account or node, or an invite for supporters.
 
             If your node is running, it joins at once. Otherwise this command starts it in the foreground, and creates it \
-            first if there is none. Flags for settings are saved in its node.yaml.
+            first if there is none. Flags for settings are saved in its node.yaml. You can start it with the same invite \
+            each time, also while the other nodes are down.
 
             Other users of this machine can see the arguments of commands. To hide an invite from them, omit <peer> and \
             put the invite into the variable NODE_INVITE, or give - as <peer> and write the invite to standard input. \
