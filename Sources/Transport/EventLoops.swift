@@ -1,9 +1,21 @@
+internal import Foundation
 public import NIOCore
 internal import NIOPosix
 
-/// The threads that all servers and datagram sockets of a process share, one for each core.
+/// The threads that all servers and datagram sockets of a process share, one for each core that it may use.
 public enum EventLoops {
     public static var shared: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
+
+    /// Shared hosts show dozens of cores, and allow only about a hundred threads.
+    private static let threadLimit = 8
+
+    /// Call this once, before anything uses the loops or the threads that read files.
+    public static func limitThreads() {
+        // The first count follows the control group, and the second the affinity.
+        let count = max(1, min(System.coreCount, ProcessInfo.processInfo.activeProcessorCount, threadLimit))
+        NIOSingletons.groupLoopCountSuggestion = count
+        NIOSingletons.blockingPoolThreadCountSuggestion = count
+    }
 }
 
 /// Extracts the system's error number (`errno`) from a socket error.

@@ -4,6 +4,7 @@ import Glibc
 import Operations
 import Primitives
 import Runtime
+import Transport
 
 /// Runs a command. The exit status is 0 on success. Otherwise, one sentence on standard error says what to do.
 @main
@@ -11,6 +12,7 @@ enum Main {
     static func main() async {
         prepareStreams()
         CrashReport.begin()
+        EventLoops.limitThreads()
         do {
             let arguments = DashCorrection.read(Array(CommandLine.arguments.dropFirst()))
             if let complaint = CommandError(aboutTopicOf: arguments) { throw complaint }
