@@ -102,7 +102,7 @@ struct PeriodicTasks: Service {
                 let reading = trusted.read(
                     SystemClock.wallTime, witnesses, at: clock.now, isSynchronised: SystemClock.isSynchronised)
                 update(by: reading, state, &bytesInBoth, after: earlier)
-                checkDisk()
+                checkDisk(isFirst: isFirst)
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)
                 Self.check(allowance, limits.current, alerts, at: SystemClock.wallTime)
@@ -171,9 +171,9 @@ struct PeriodicTasks: Service {
         }
     }
 
-    private func checkDisk() {
+    private func checkDisk(isFirst: Bool) {
         do throws(StorageError) {
-            try folder.probe()
+            try folder.probe(isDoubted: isFirst || alerts.diskAlert != nil || alerts.databaseAlert != nil)
             for kind in [Alert.Kind.diskFull, .diskReadOnly, .diskNotMounted] { alerts.clear(kind, after: Self.quiet) }
             for kind in [Alert.Kind.diskFailing, .descriptors] { alerts.clear(kind, after: Self.longQuiet) }
         } catch {

@@ -182,8 +182,10 @@ public struct PieceFolder: LocalFileOpener {
     public static let reserve = ByteCount.mebibytes(16)
 
     /// Checks that the folder can be written to; leaves no files behind.
-    public func probe() throws(StorageError) {
+    /// - Parameter isDoubted: if not, it writes only if the folder looks read-only or full, so that an idle disk can sleep.
+    public func probe(isDoubted: Bool) throws(StorageError) {
         try checkMounted()
+        if !isDoubted, access(incomingPath, W_OK) == 0, try freeDisk() > .zero { return }
         let path = incomingPath + "/probe"
         let file = try OpenFile(path, O_WRONLY | O_CREAT)
         defer { unlink(path) }
