@@ -79,6 +79,7 @@ struct NetworkChange: Sendable {
         desk.beginSettling()
         joiner.inbox.post([.file(.circles(earlier.circles(with: own))), .file(.arriving(members + [own]))])
         do {
+            try await waitUntilFilesAreConfined()
             try await joiner.enter(entry) {
                 desk.state.withLock { $0 = MoveDesk.State(votes: [], earlier: earlier, settlesAt: $0.settlesAt) }
             }
@@ -87,6 +88,14 @@ struct NetworkChange: Sendable {
             throw error
         }
         logger.notice("Moved with the network.", metadata: ["from": "\(before.founder)", "network": "\(network)"])
+    }
+
+    /// Until then, the members of the other network could fetch private files.
+    private func waitUntilFilesAreConfined() async throws {
+        let patience = await joiner.inbox.ask { $0.catalogue.catchUpPatience } ?? .zero
+        guard await joiner.inbox.wait(atMost: patience + .seconds(60), until: { !$0.catalogue.isCatchingUp }) else {
+            throw AdminError(.failed, "This node is too busy with its files to move now; try again later.")
+        }
     }
 
     /// - Parameter areForAll: whether this node also signs the bans of others that it follows. After a merge, the old founder
