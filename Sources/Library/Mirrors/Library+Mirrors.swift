@@ -38,7 +38,7 @@ extension Library {
         let name = StableName(
             account: String(path.prefix { $0 != "/" }), name: String(path.drop { $0 != "/" }.dropFirst()))
         guard let tree = read({ $0.index.byName[name] == nil ? $0.trees[name.account] : nil }) else { return since }
-        return tree.endedLengths?.contains(length) == true ? .max : 0
+        return tree.mayHaveEnded(length) ? .max : 0
     }
 
     /// Whether an account or a source has this name.

@@ -123,7 +123,7 @@ extension Library {
         let more = try new.count - change.endStaging(of: Set(tree.files.values), by: name)
         if !new.isEmpty { try checkRoom(of: account, forRecords: more, change.records, snapshot) }
         summary.records += more
-        summary.note(ended: replaced + (tree.deletes ? unlisted : []), beside: new)
+        summary.note(ended: (replaced + (tree.deletes ? unlisted : [])).map(\.length))
         change.records.trees.save(summary)
         if new.count + view.deleted > 0 {
             try database.changeTree(

@@ -16,18 +16,23 @@ public struct TreeSummary: StoredRecord {
     public var stored = ByteCount.zero
     /// Lets cached pages end.
     var changes = 0
-    /// Of the files that were replaced or deleted last. A mirror may still have one in place of a new file of that length.
-    private(set) var endedLengths: [ByteCount]?
+    /// The greatest lengths of files that were replaced or deleted, in ascending order.
+    private var endedLengths: [ByteCount]?
+    private static let endedLimit = 1000
+
+    init(account: String) { self.account = account }
 
     public var key: String { account }
 
-    mutating func note(ended: [TreeFile], beside new: [TreeFile]) {
+    mutating func note(ended lengths: [ByteCount]) {
         // Shorter files are always checked whole.
-        let (lengths, current) = (Set(ended.map(\.length).filter { $0 > .kibibytes(128) }), Set(new.map(\.length)))
-        guard !lengths.isEmpty else { return }
-        let earlier = (endedLengths ?? []).filter { !lengths.contains($0) }
-        endedLengths = (earlier + lengths.subtracting(current).sorted() + lengths.intersection(current).sorted())
-            .suffix(1000)
+        guard case let new = Set(lengths.filter { $0 > .kibibytes(128) }), !new.isEmpty else { return }
+        endedLengths = new.union(endedLengths ?? []).sorted().suffix(Self.endedLimit)
+    }
+
+    /// Whether a mirror may still have an earlier file in place of one with this length.
+    func mayHaveEnded(_ length: ByteCount) -> Bool {
+        endedLengths.map { $0.contains(length) || $0.count == Self.endedLimit && length < $0[0] } == true
     }
 
     /// Small files take little of a disk limit, but one account must not take all files that a node can offer.

@@ -9,12 +9,14 @@ public struct MirrorAmount: Sendable {
 
     public var limit: ByteCount?
     public private(set) var used: ByteCount
+    /// Whether it may have sent any amount since a backup. If so, nothing remains.
+    public var isUnknown = false
     private var byReader: [UInt64: ByteCount] = [:]
 
     public init(limit: ByteCount?, used: ByteCount = .zero) { (self.limit, self.used) = (limit, used) }
 
     var share: ByteCount { limit ?? Self.plenty }
-    public var remaining: ByteCount { limit.map { max(.zero, $0 - used) } ?? Self.plenty }
+    public var remaining: ByteCount { limit.map { isUnknown ? .zero : max(.zero, $0 - used) } ?? Self.plenty }
 
     /// A redirect costs its reader nothing, so a script in a loop would use up the amount within seconds.
     func hasHadItsPart(_ reader: UInt64?, ofFileWith length: ByteCount) -> Bool {
@@ -22,7 +24,7 @@ public struct MirrorAmount: Sendable {
     }
 
     /// Returns false, and counts nothing, if less is left.
-    mutating func take(_ size: ByteCount, for reader: UInt64? = nil) -> Bool {
+    public mutating func take(_ size: ByteCount, for reader: UInt64? = nil) -> Bool {
         guard size <= remaining else { return false }
         used = min(used + size, .max / 2)
         guard limit != nil, let reader else { return true }

@@ -3,6 +3,7 @@ import Catalogue
 public import Foundation
 import Glibc
 import Indexes
+import Library
 import Operations
 import Overlay
 public import Primitives
@@ -117,8 +118,11 @@ extension LocalNode {
         vault.settingsDigest = FileManager.default.contents(atPath: draft.configurationPath).map(VaultState.digest)
         try vault.save(in: database)
         let ledger = try count(used, beforeToday: beforeToday, in: database, settings)
-        // These may have become the only copies since the backup.
-        if case .backup = origin { try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted }) }
+        if case .backup = origin {
+            // These may have become the only copies since the backup.
+            try database.remove(remoteFiles: database.remoteFiles().filter { !$0.isWanted })
+            try MirrorLedger.noteRestoredBackup(in: database, periodStart: ledger.period.starts)
+        }
         try StoreKeeper.noteRestored(database)
         try database.checkpoint()
         for path in settings.filesToRead.map({ $0.replacing(draft.path, with: directory.path) })

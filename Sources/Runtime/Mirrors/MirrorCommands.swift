@@ -37,7 +37,7 @@ struct MirrorCommands: MirrorOperations {
         mirror.refusesReferrers =
             await trial.refusesReferrers(service.client(of: mirror, isProbe: true, fields: referrer)) ? true : nil
         let earlier = library.mirrors.first { $0.url == mirror.url }
-        try await roster.save { [mirror] mirrors in
+        try await roster.save(resuming: mirror.url) { [mirror] mirrors in
             mirrors = mirrors.filter { $0.url != mirror.url } + [mirror]
             guard mirrors.count <= MirrorSettings.limit else {
                 throw AdminError(
@@ -114,6 +114,10 @@ struct MirrorCommands: MirrorOperations {
                 .failing,
                 "is for “\(mirror.owner)”, which no longer exists. Delete the copies there, and run `\(program) mirror remove`."
             )
+        } else if known.amount.isUnknown {
+            view.problem =
+                "rests until the next period, since it may have sent its amount after the restored backup was made. "
+                + "To go on from the recorded \(known.amount.used), add it again with its --amount."
         } else if let reason = known.silence {
             (view.state, view.problem) = (
                 .silent, "does not answer (\(reason)), and gets no readers until it does. \(Self.advice)"

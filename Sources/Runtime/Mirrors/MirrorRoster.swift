@@ -19,13 +19,8 @@ final class MirrorRoster: Sendable {
         var unplaced: [NodeID] = []
         /// When a reader could last have used a member's mirror.
         fileprivate var foreignUse = Instant.zero
-        fileprivate var stored: Amounts
-    }
-
-    fileprivate struct Amounts: Codable, Equatable {
-        var periodStart: WallTime
-        /// By URL. Those with a limit are stored ahead of their use, so that a crash forgets no reader.
-        var used: [String: ByteCount] = [:]
+        fileprivate var ledger: MirrorLedger
+        fileprivate var storedBounds: MirrorLedger.Bounds?
     }
 
     private struct Check: Codable, Equatable {
@@ -45,19 +40,17 @@ final class MirrorRoster: Sendable {
     private let library: Library
     private let routing: Edge.RoutingTable
     private let writeQueue: DurableWriteQueue
-    private let limits: SendingLimits
+    private let inbox: Inbox
     private let ownCount = Atomic(0)
 
     init(of runner: NodeRunner) throws {
         (own, clock, library) = (runner.identity.nodeID, runner.clock, runner.library)
-        (routing, writeQueue, limits) = (runner.routing, runner.writeQueue, runner.limits)
-        let start = limits.current.period(containing: SystemClock.wallTime).starts
-        state = Watched(
-            State(stored: try runner.database.setting(decoding: .mirrorAmounts) ?? Amounts(periodStart: start)))
+        (routing, writeQueue, inbox) = (runner.routing, runner.writeQueue, runner.inbox)
+        let start = runner.overlay.initial.ledger.state.period.starts
+        state = Watched(State(ledger: try MirrorLedger(in: runner.database, periodStart: start)))
         try adopt(
             runner.database.setting(decoding: .mirrors) ?? [],
             checks: runner.database.setting(decoding: .mirrorChecks) ?? [:])
-        followPeriod()
     }
 
     var now: Instant { clock.now }
@@ -81,15 +74,23 @@ final class MirrorRoster: Sendable {
 
     // MARK: The lists
 
-    func save(_ change: @escaping @Sendable (inout [MirrorSettings]) throws -> Void) async throws {
-        // A mirror that is added again must not get its amount again.
-        try await saveAmounts(isExact: true)
+    /// - Parameter resumed: the URL of a mirror that goes on from its recorded count, even if that is from a backup.
+    func save(resuming resumed: String? = nil, _ change: @escaping @Sendable (inout [MirrorSettings]) throws -> Void)
+        async throws
+    {
         try await writeQueue.perform { [self] database in
             var mirrors = library.mirrors
             try change(&mirrors)
             try database.set(encoding: mirrors, for: .mirrors)
             adopt(mirrors, checks: [:])
         }
+        state.withLock { state in
+            guard let resumed else { return }
+            noteAmounts(in: &state)
+            state.ledger.set(isUnknown: false, for: resumed)
+            for (id, mirror) in state.settings where mirror.url == resumed { renewAmount(of: id, in: &state) }
+        }
+        try await saveAmounts()
     }
 
     /// Follows what a member's index says of one account or source.
@@ -111,7 +112,11 @@ final class MirrorRoster: Sendable {
     }
 
     private func adopt(_ mirrors: [MirrorSettings], checks: [String: [Check]]) {
-        state.withLock { replace(mirrors, by: own, checks: checks, in: &$0) { _ in true } }
+        state.withLock { state in
+            // A mirror that is added again must not get its amount again.
+            noteAmounts(in: &state)
+            replace(mirrors, by: own, checks: checks, in: &state) { _ in true }
+        }
         library.set(mirrors: mirrors)
         ownCount.store(mirrors.count, ordering: .relaxed)
         worker.wake()
@@ -130,7 +135,7 @@ final class MirrorRoster: Sendable {
             let id = id(of: mirror, by: publisher)
             guard state.settings[id] == nil else { continue }
             let known = OutsideHolder.Mirror(
-                MirrorAmount(limit: mirror.amount, used: state.stored.used[mirror.url] ?? .zero),
+                state.ledger.amount(of: mirror.url, limit: mirror.amount),
                 checked: (checks[mirror.url] ?? []).map { (MirrorCopy($0.file, of: $0.length, at: $0.path), $0.marks) })
             var entry = Mirrors.Entry(
                 OutsideHolder(id, known, at: now), of: mirror.folder, by: publisher,
@@ -160,30 +165,24 @@ final class MirrorRoster: Sendable {
     /// Returns when all that was counted against the mirror's limit is on the disk; false if that fails.
     func secureAmount(of id: NodeID) async -> Bool {
         let isStored = state.withLock { state in
-            guard let amount = state.machines[id]?.mirror?.amount, let url = state.settings[id]?.url else {
-                return true
-            }
-            return amount.limit == nil || amount.used <= state.stored.used[url] ?? .zero
+            guard state.settings[id]?.amount != nil else { return true }
+            noteAmounts(in: &state)
+            return state.ledger.bounds == state.storedBounds
         }
         if isStored { return true }
-        return (try? await saveAmounts(isExact: false)) != nil
+        return (try? await saveAmounts()) != nil
     }
 
-    func saveAmounts(isExact: Bool) async throws {
+    func saveAmounts(isFinal: Bool = false) async throws {
         try await writeQueue.perform { [self] database in
-            let amounts = state.withLock { state in
-                var amounts = state.stored
-                for (url, mirror) in ownMachines(in: state) {
-                    let ahead = isExact ? .zero : min((mirror.amount.limit ?? .zero) / 100, mirror.amount.remaining)
-                    amounts.used[url] = mirror.amount.used + ahead
-                    state.stored.used[url] = min(state.stored.used[url] ?? .zero, mirror.amount.used + ahead)
-                }
-                return amounts
+            let ledger = state.withLock { state in
+                noteAmounts(in: &state)
+                if isFinal { state.ledger.close() }
+                state.storedBounds = nil
+                return state.ledger
             }
-            if try database.setting(decoding: .mirrorAmounts) != amounts {
-                try database.set(encoding: amounts, for: .mirrorAmounts)
-            }
-            state.withLock { if $0.stored.periodStart == amounts.periodStart { $0.stored = amounts } }
+            try ledger.save(in: database)
+            state.withLock { if $0.ledger.bounds == ledger.bounds { $0.storedBounds = ledger.bounds } }
         }
     }
 
@@ -200,16 +199,27 @@ final class MirrorRoster: Sendable {
     }
 
     /// Renews the amounts when a later period has begun.
-    func followPeriod() {
-        let start = limits.current.period(containing: SystemClock.wallTime).starts
+    func followPeriod() async {
+        guard let period = await inbox.ask({ $0.ledger.state.period }) else { return }
         state.withLock { state in
-            guard start > exchange(&state.stored.periodStart, with: start) else { return }
-            state.stored.used = [:]
-            for (id, mirror) in state.settings {
-                state.machines.change(id) { $0.mirror?.amount = MirrorAmount(limit: mirror.amount) }
-                publish(id, state)
+            noteAmounts(in: &state)
+            if state.ledger.follow(periodStart: period.starts) {
+                state.storedBounds = nil
+                for id in state.settings.keys { renewAmount(of: id, in: &state) }
             }
+            if SystemClock.wallTime < period.ends { state.ledger.settle() }
         }
+    }
+
+    private func noteAmounts(in state: inout State) {
+        for (url, mirror) in ownMachines(in: state) { state.ledger.note(mirror.amount, of: url) }
+    }
+
+    private func renewAmount(of id: NodeID, in state: inout State) {
+        guard let mirror = state.settings[id] else { return }
+        let amount = state.ledger.amount(of: mirror.url, limit: mirror.amount)
+        state.machines.change(id) { $0.mirror?.amount = amount }
+        publish(id, state)
     }
 
     private func ownMachines(in state: State) -> [String: OutsideHolder.Mirror] {

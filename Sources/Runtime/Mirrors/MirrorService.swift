@@ -39,7 +39,7 @@ struct MirrorService: Service {
                     for (id, mirror, request) in nextRequests() {
                         group.addTask {
                             let answer =
-                                await roster.secureAmount(of: id) ? perform(request, at: mirror) : .inconclusive
+                                await roster.secureAmount(of: id) ? perform(request, at: mirror, id) : .inconclusive
                             roster.change(id) { $0.handle(.answered(request, answer), at: roster.now) }
                         }
                     }
@@ -47,7 +47,7 @@ struct MirrorService: Service {
                 }
             }
         }
-        await save()
+        await save(isFinal: true)
     }
 
     /// Waits for the name server.
@@ -83,7 +83,7 @@ struct MirrorService: Service {
         }
     }
 
-    private func perform(_ request: MirrorRequest, at mirror: MirrorSettings) async -> MirrorAnswer {
+    private func perform(_ request: MirrorRequest, at mirror: MirrorSettings, _ id: NodeID) async -> MirrorAnswer {
         let (copy, cost) = (request.copy, ByteCount(allowance.cost(ofFetching: request.size.bytes) + 1000))
         guard ![.sample, .blockAudit].contains(request.kind) || sampling.admit(cost, of: allowance, at: roster.now)
         else { return .inconclusive }
@@ -100,7 +100,10 @@ struct MirrorService: Service {
         case .wholeAudit:
             var audit = WholeAudit(of: copy.file, copy.length, at: mirror.url(of: copy.path), followsRedirects: true)
             audit.isOpenRange = seen.hasRanges && .random()
-            let outcome = await auditor.whole.perform(audit)
+            let outcome = await auditor.whole.perform(audit) {
+                guard roster.change(id, { $0.mirror?.amount.take(copy.length) == true }) == true else { return false }
+                return await roster.secureAmount(of: id)
+            }
             return outcome == .wrongBytes ? .fault(.different(mark: seen.mark)) : .inconclusive
         case .check, .wholeCheck:
             if request.kind == .check, allowance.paysForReceiving, seen.hasRanges, blocks.count > 2 * Self.sampledBlocks
@@ -136,7 +139,6 @@ struct MirrorService: Service {
 
     private func keepSaving() async {
         await Worker().run(after: Self.savePause) {
-            roster.followPeriod()
             roster.forgetUnusedOfMembers()
             await save()
             // The name server may have been away, or the location data new.
@@ -148,9 +150,10 @@ struct MirrorService: Service {
     }
 
     /// A failure loses nothing that matters: limits are stored ahead, and files can be checked again.
-    private func save() async {
+    private func save(isFinal: Bool = false) async {
+        await roster.followPeriod()
         guard roster.hasOwn else { return }
-        try? await roster.saveAmounts(isExact: true)
+        try? await roster.saveAmounts(isFinal: isFinal)
         try? await roster.saveChecks()
     }
 }

@@ -29,14 +29,14 @@ final class WholeAudits: WholeAuditBackend {
     }
 
     /// This node makes the audit itself if the member that it has drawn comes to no result.
-    func perform(_ audit: WholeAudit) async -> AuditOutcome {
+    /// - Parameter payAgain: returns whether the holder can afford that, since the member may have got most of the file.
+    func perform(_ audit: WholeAudit, payAgain: () async -> Bool = { true }) async -> AuditOutcome {
         let cards = await inbox.ask {
             $0.membership.members.filter { $0.isPresent && !$0.hasStopped }.map(\.card.value)
         }
-        if let card = cards?.randomElement(), case let outcome = await delegate(audit, to: card),
-            outcome != .inconclusive
-        {
-            return outcome
+        if let card = cards?.randomElement() {
+            let outcome = await delegate(audit, to: card)
+            guard outcome == .inconclusive, await payAgain() else { return outcome }
         }
         return await client.perform(audit)
     }

@@ -33,6 +33,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
 
     case bill, storeLosses
     case mirrorAmounts = "mirrors.amounts"
+    case mirrorBounds = "mirrors.bounds"
     case budgets = "files.budgets"
     case speeds = "lines.speeds"
     case ownDemand = "allowance.ownDemand"
@@ -74,7 +75,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
             .runningBoot, .readerCounts, .heldBlocks, .mirrorChecks:
             .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
-            .mirrors:
+            .mirrors, .mirrorBounds:
             .owner
         case .bill, .storeLosses, .budgets, .speeds, .ownDemand, .debts, .incompleteClaims, .doubtfulNetworkName,
             .withdrawnNames, .mirrorAmounts,

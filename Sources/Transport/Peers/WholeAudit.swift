@@ -8,7 +8,8 @@ public struct WholeAudit: Hashable, Sendable {
     public let file: FileID
     public let length: ByteCount
     public let url: String
-    /// A mirror may redirect. A supporter that does so sends the reader back.
+    /// A mirror may redirect. The audit then goes to any public host, as a reader would; otherwise a mirror could hide wrong bytes
+    /// behind an unlisted one. A supporter that redirects sends the reader back.
     public let followsRedirects: Bool
     /// Whether it asks for `bytes=0-`, as a player does.
     public var isOpenRange = false

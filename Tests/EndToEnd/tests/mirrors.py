@@ -16,8 +16,9 @@ from harness.scenes import Tier, named, separate
 from harness.source_scene import Reading, write
 from harness.visitors import account
 from tests.networks import TIMEOUT, Scene, setup
-from tests.recovery import start
+from tests.recovery import erase, restore, start, wait_until_saved
 from tests.supporters import READERS, download
+from tests.versions import add_account, roll_back, take_snapshot
 
 LENGTH = 1_000_000
 
@@ -180,6 +181,39 @@ def amounts(scene: Scene) -> None:
     scene.expect("twice as many readers as the share allows", set(project.read(100, at_once=2)), {project.here, reserve.name})
 
 
+def restored_amounts(scene: Scene) -> None:
+    """No backup, snapshot or vault gives a mirror its amount again."""
+    project = Project(scene)
+    node, mirror, backup = project.node, project.server(), str(scene.folder / "backup.tar")
+    project.add(mirror, "--amount", "100MB")
+    node.succeed("backup", backup)
+    project.wait_for(mirror)
+    erase(node)
+    node.succeed("restore", "--used", "0", backup)
+    start(node)
+    scene.expect("after a backup: readers; `status`", (project.read(4), "add it again" in node.succeed("status")), ({project.here: 4}, True))
+    project.add(mirror, "--amount", "100MB")
+    project.wait_for(mirror)
+
+    def counted() -> int:
+        return node.ask("mirror", "list")[0]["sent"]
+
+    member, key = scene.add("ben", node.succeed("invite")), node.succeed("recovery-key")
+    wait_until_saved(node, 1)
+    snapshot, before = take_snapshot(node, scene.folder / "snapshot"), counted()
+    project.read(30)
+    wait_until_saved(node, 1)
+    sent = counted()
+    roll_back(node, snapshot)
+    start(node)
+    add_account(node, "carl")
+    scene.expect("after a snapshot, the readers still count", before + 20 * LENGTH < sent <= counted(), True)
+    erase(node)
+    scene.expect("`restore`", restore(node, key, "--from", member.url).returncode, 0)
+    start(node)
+    scene.expect("so they do after a recovery", sent <= counted() <= sent + 5 * LENGTH, True)
+
+
 def resuming(scene: Scene) -> None:
     """Downloads go on where they have begun, and a guard against hotlinking refuses nobody."""
     project = Project(scene)
@@ -227,6 +261,6 @@ def many_files(scene: Scene) -> None:
 
 
 SCENES = [
-    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts, resuming, billed), "nginx"),
+    *separate(setup, named(failing, counting, staying_here, odd_servers, amounts, restored_amounts, resuming, billed), "nginx"),
     *separate(setup, named(many_files), "nginx", tier=Tier.LONG),
 ]
