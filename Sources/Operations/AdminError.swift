@@ -21,8 +21,11 @@ public struct AdminError: Error, Equatable, Sendable, CustomStringConvertible {
     public var sentence: String
     /// The field of a form that has caused the error.
     public var field: String?
+    /// Whether another node could not be reached, and so has refused nothing.
+    public var isUnanswered: Bool
 
-    public init(_ kind: Kind, _ sentence: String, field: String? = nil) {
+    public init(_ kind: Kind, _ sentence: String, field: String? = nil, isUnanswered: Bool = false) {
+        self.isUnanswered = isUnanswered
         self.field = field
         self.kind = kind
         self.sentence = sentence

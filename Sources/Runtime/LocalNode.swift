@@ -81,17 +81,18 @@ public enum LocalNode {
 
     /// Runs the node of a data directory and makes it join a network. If the directory has no node, creates one. This
     /// new node is deleted again if the network does not admit it.
+    /// - Parameter isStanding: whether a node that has reached the goal before runs even if it is refused now.
     /// - Parameter joined: called once the node is a member, or has asked.
     /// - Throws: a sentence for the operator if the node cannot start or cannot join.
     public static func join(
-        _ goal: JoinGoal, _ settings: Settings, overrides: [String: String],
+        _ goal: JoinGoal, _ settings: Settings, overrides: [String: String], isStanding: Bool = false,
         joined: @escaping @Sendable () -> Void = {}
     ) async throws {
         let rollback = exists(in: settings.data) ? nil : InitRollback(at: settings.data)
         if rollback != nil { _ = try initialise(settings, overrides: overrides) }
         let hasJoined = Atomic(false)
         defer { if !hasJoined.load(ordering: .relaxed) { rollback?.erase() } }
-        let goal = JoinAtStart(goal: goal) {
+        let goal = JoinAtStart(goal: goal, isStanding: isStanding) {
             hasJoined.store(true, ordering: .relaxed)
             joined()
         }

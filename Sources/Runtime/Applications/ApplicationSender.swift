@@ -24,7 +24,8 @@ struct ApplicationSender: Sendable {
             throw AdminError(
                 .unusable, "“\(link.excerpt)” is not a link; give any link of the node, such as https://anna.example/.")
         }
-        var reason =
+        var refusal: String?
+        let silence =
             "no node of version 0.4 or later answers at \(ItemLookup.choice(of: urls)); check the link, or ask for an invite"
         for url in urls {
             do throws(JoinFailure) {
@@ -32,7 +33,7 @@ struct ApplicationSender: Sendable {
             } catch {
                 guard !error.isAboutAddress else { continue }
                 // An older node takes this request only from members, which name their receiver.
-                reason =
+                refusal =
                     if case .refused(status: 421, _) = error {
                         "the node at \(url) is older than version 0.4; ask its operator for an invite"
                     } else { "\(error)" }
@@ -40,7 +41,9 @@ struct ApplicationSender: Sendable {
             }
         }
         throw AdminError(
-            .failed, "This node could not \(application.support == nil ? "ask to join" : "offer its help"): \(reason).")
+            .failed,
+            "This node could not \(application.support == nil ? "ask to join" : "offer its help"): \(refusal ?? silence).",
+            isUnanswered: refusal == nil)
     }
 
     /// Where the node of a link may answer. Its path is not sent, since it may have a private file's key.

@@ -125,7 +125,7 @@ struct Joiner: Sendable {
             return try await client.join(door, reachedAt: advertised().addresses)
         } catch {
             guard error.isAboutAddress, let usual = door.atUsualPort, usual.url != card.url else {
-                throw AdminError(.failed, "This node could not join: \(error).")
+                throw AdminError(.failed, "This node could not join: \(error).", isUnanswered: error.isAboutAddress)
             }
             do {
                 return try await client.join(usual, reachedAt: advertised().addresses)
@@ -134,7 +134,7 @@ struct Joiner: Sendable {
                     error.isAboutAddress
                     ? "no node answers at \(door.url) or \(usual.url); ask its operator for the address with its port, "
                         + "or for an invite" : "\(error)"
-                throw AdminError(.failed, "This node could not join: \(reason).")
+                throw AdminError(.failed, "This node could not join: \(reason).", isUnanswered: error.isAboutAddress)
             }
         }
     }

@@ -16,6 +16,8 @@ public enum JoinGoal: Sendable {
 /// A request to join a network at startup.
 struct JoinAtStart: Sendable {
     let goal: JoinGoal
+    /// Whether it comes from a variable, which stays after its invite is used up.
+    let isStanding: Bool
     /// Called once the node is a member, or has asked.
     let joined: @Sendable () -> Void
 }
@@ -63,6 +65,7 @@ struct JoinAndLeaveTask: Service {
             case .ask: false
             }
         do { try await pursue(start) } catch  where wasReached && !Task.isCancelled {
+            guard start.isStanding || (error as? AdminError)?.isUnanswered == true else { throw error }
             start.joined()
             logger.warning("This node has joined before, and goes on as it is. The new attempt has failed: \(error)")
         }

@@ -20,7 +20,7 @@ struct JoinCommand: AsyncParsableCommand {
             your allowance. Give a link of that account or node, or an invite for supporters.
 
             If your node is running, it joins at once. Otherwise this command starts it in the foreground, and creates it \
-            first if there is none. Flags for settings are saved in its node.yaml. You can start it with the same invite \
+            first if there is none. Flags for settings are saved in its node.yaml. You can start it with the same NODE_INVITE \
             each time, also while the other nodes are down.
 
             Other users of this machine can see the arguments of commands. To hide an invite from them, omit <peer> and \
@@ -118,7 +118,8 @@ struct JoinCommand: AsyncParsableCommand {
             // The flags are saved only for an existing node. A new node gets a node.yaml that already contains them.
             let saved = LocalNode.exists(in: settings.data) ? overrides : [:]
             return try await options.data.addingOptionToErrors {
-                try await LocalNode.join(goal, settings, overrides: overrides) { [terms] in
+                try await LocalNode.join(goal, settings, overrides: overrides, isStanding: self.peer == nil) {
+                    [terms] in
                     if let terms { Terminal.remark(terms) }
                     if case .join = goal { Task { await Self.checkLinks(through: daemon) } }
                     guard !saved.isEmpty else { return }
