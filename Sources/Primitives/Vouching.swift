@@ -9,14 +9,16 @@ public enum Vouching {
     private static let endings = words(
         """
         asc b2 b3 cer cert crt digest digests gpg key keyring md5 meta4 metalink minisig p7s pem pgp pub sfv sha sha1 sha224 sha256 \
-        sha384 sha512 sig sign sigstore torrent zsync bash bat cmd fish flatpakref flatpakrepo list pl ps1 py rb repo sh sources zsh
+        sha384 sha512 sig sign torrent zsync att bundle php bash bat cmd fish flatpakref flatpakrepo list pl ps1 py rb repo sh sources zsh
         """)
     /// These may be anywhere in a name.
-    private static let checksumWords = words(
+    private static let tellingWords = words(
         """
         b2sums b3sums checksum checksums hashes keyring md5sum md5sums sha1sum sha1sums sha256sum sha256sums sha512sum sha512sums \
-        shasums shasums256
+        shasums shasums256 attestation intoto provenance pubkey sigstore
         """)
+    /// Titles have these too, so they count only for very short texts.
+    private static let keyWords = words("gpg key keys pgp signature signatures")
     /// Those of apt, dnf, apk, conda, Helm, Maven and of updaters.
     private static let indexNames = words(
         """
@@ -47,10 +49,10 @@ public enum Vouching {
         if isIndex(parts) { return .max }
         if isLikelyIndex(parts) { return likelyIndexLimit }
         let words = name.utf8.split(whereSeparator: "._- ".utf8.contains).lazy.map(Substring.init)
-        if endings.contains(ending) || name.hasPrefix("rpm-gpg-key") || words.contains(where: checksumWords.contains) {
+        if endings.contains(ending) || name.hasPrefix("rpm-gpg-key") || words.contains(where: tellingWords.contains) {
             return smallLimit
         }
-        return hasEnding ? nil : .kibibytes(64)
+        return hasEnding && !(name.hasSuffix(".txt") && words.contains(where: keyWords.contains)) ? nil : .kibibytes(64)
     }
 
     private static func isIndex(_ parts: [Substring]) -> Bool {

@@ -16,7 +16,8 @@ struct VouchingTests {
 
     @Test(arguments: [
         "Release.gpg", "Packages.diff/Index", "repomd.xml.asc", "RPM-GPG-KEY-app-9.1", "core.db.sig", "app.sources",
-        "1.0/install", "data.db", hash,
+        "1.0/install", "data.db", hash, "app.sigstore.json", "app.bundle", "app.intoto.jsonl", "pubkey.txt",
+        "signing_key.txt", "installer.php",
     ])
     func `applies to other names only if the file is small`(name: String) {
         #expect(Vouching.applies(toName: name, length: .kibibytes(9)))

@@ -15,6 +15,7 @@ extension Connection {
                 after: pause,
                 "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
         }
+        if yieldToFirstCopy(request) { return }
         if request.resource.isSentHere {
             do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
         }

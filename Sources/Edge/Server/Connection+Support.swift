@@ -1,14 +1,19 @@
+import Allowance
 import Catalogue
 import NIOCore
 public import Primitives
 public import Routing
 import Transport
 
+/// Whether a file can get its first useful copy at a supporter.
+public enum CopyProspect: Sendable { case none, possible, coming }
+
 /// This node's supporters, and the publishers that it supports. All but `answer` is called on the event loop.
 public protocol SupportBackend: Sendable {
     func isSupporter(_ node: NodeID) -> Bool
     /// Whether this node has offered the file to this supporter.
     func mayCopy(_ file: FileID, to supporter: NodeID) -> Bool
+    func prospect(ofCopying file: RoutingFile) -> CopyProspect
     /// Nil unless this node holds the file as a supporter, or did so lately.
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile?
     /// Carries out a `SupportOrder`.
@@ -60,6 +65,38 @@ extension Connection {
         current.heldTimes += 1
         ask {
             _ = try? await Task.sleep(for: pause)
+        } then: { connection, _ in
+            connection.answer()
+        }
+        return true
+    }
+
+    /// A few readers of a large file can take all that its first copy needs, and then nobody else is served. So the reader who would
+    /// do that waits a few seconds, and is asked to come back if the copy is still under way. Returns false if the reader may go on.
+    func yieldToFirstCopy(_ request: FileRequest) -> Bool {
+        let file = request.file
+        guard file.holders.isEmpty, file.length > .mebibytes(4), file.publisher == services.own, head.method == .get,
+            ByteCount(request.bytes.count) > file.length / 2, !file.id.isPrivate, file.permittedServers == .network,
+            !file.vouchesForOthers, current.mirrors?.exist != true, !currentReader.isCrawler
+        else { return false }
+        let (usage, cost) = (services.allowance.usage, file.length.percent(112))
+        // Up to a twentieth is kept for checksums.
+        guard file.length > usage.limits.most / 50, usage.remaining < cost * 2 + usage.limits.most / 20,
+            let prospect = services.support?.prospect(ofCopying: file), prospect != .none,
+            prospect == .coming || current.waitsForCopy > 0 || usage.remaining >= cost
+        else { return false }
+        guard current.waitsForCopy < 10 else {
+            guard prospect == .coming else { return false }
+            askToRetry(after: .unreachablePause, "This file is being copied to another node; try again in a moment.")
+            return true
+        }
+        current.waitsForCopy += 1
+        if prospect == .possible {
+            services.routing.traffic.turnedAway(from: file.id)
+            request.resource.path?.note(.refused)
+        }
+        ask {
+            _ = try? await Task.sleep(for: .milliseconds(500))
         } then: { connection, _ in
             connection.answer()
         }

@@ -17,6 +17,9 @@ extension NodeSnapshot {
             view.readers = SentReadersView(
                 sent: sum.sent + more.sent, arrived: sum.arrived + more.arrived, finished: sum.finished + more.finished)
         }
+        for node in facts.support.supporters.map(\.node) {
+            if let gaps = gaps(of: node.id) { view.members.append(.init(node: node, cannotServe: gaps)) }
+        }
         view.failingFrom = overlay.membersWithFailingReaders(at: facts.now).map(name(of:))
         return view == ReachView() ? nil : view
     }

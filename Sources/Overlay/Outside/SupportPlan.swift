@@ -65,6 +65,8 @@ struct SupportPlan {
 
     /// A first copy can pay from so many downloads on.
     private static let leastReads = 2.0
+    /// Chance alone hardly gives so many to a file of an archive. Measured with a hundred equally popular files.
+    private static let crowdReads = 8.0
     /// A publisher that is running out provides for a crowd that takes so many times what it has taken. The number is a guess.
     private static let crowdGrowth = 32.0
     /// Anybody can begin downloads, so they count for at most so many times the bytes that were really sent.
@@ -153,13 +155,13 @@ struct SupportPlan {
         if reads >= paying || file.areReadersWaiting, let (_, reason, least) = need.forReaders {
             purposes.append((reason == .nearness ? .nearness : .allowance, least / length))
         }
-        if isRunningOut, need.taken / length * Constants.copyPart >= Double(holders.count + 1),
+        if isRunningOut, reads >= paying, need.taken / length * Constants.copyPart >= Double(holders.count + 1),
             need.lent < need.taken * Self.crowdGrowth
         {
             purposes.append((.allowance, Constants.worthwhileDownloads))
         }
         guard able < posting.replicas, need.coming == 0 else { return purposes }
-        if reads >= paying + Double(holders.count) / Constants.copyPart {
+        if reads >= max(paying, min(paying, 1 / Constants.copyPart) + Double(holders.count) / Constants.copyPart) {
             purposes.append((.replica, Constants.leastDownloads))
         } else if canAfford(unread: file, isFirst: able == 0) {
             purposes.append((able == 0 && isLarge(file) && file.isNew ? .replica : .unread, Constants.leastDownloads))
@@ -171,7 +173,7 @@ struct SupportPlan {
     /// readers cannot use, and from what supporters have saved.
     private func payingReads(of file: File) -> Double {
         let isCovered = Double((means.copied + file.own.posting.length - means.onlyForCopies).bytes) <= saved
-        return isCovered || isLarge(file) ? Self.leastReads : 1 / Constants.copyPart
+        return isCovered || isLarge(file) ? Self.leastReads : Self.crowdReads
     }
 
     private func need(of file: File, at holders: [Supporter]) -> CopyNeed {

@@ -176,7 +176,8 @@ extension NodeRunner {
             datagrams: network.datagrams, client: client, calls: CallBatcher(inbox: inbox, send: client.call),
             fileStore: fileStore,
             fetcher: Fetcher(
-                inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts),
+                inbox: inbox, client: client, folder: folder, fileStore: fileStore, alerts: alerts,
+                supported: supportedCopies),
             auditor: auditor(client, network.buckets), routing: routing,
             peerRequests: network.peerRequests, writeQueue: writeQueue,
             leaving: leaving, memberURLs: network.memberURLs, library: library, alerts: alerts,

@@ -12,6 +12,7 @@ struct Fetcher: Sendable {
     let folder: PieceFolder
     let fileStore: FileStore
     let alerts: ActiveAlerts
+    let supported: SupportedCopies
 
     /// Posts `.stored` to the inbox for each range of pieces that became durable, and `.fetchEnded` at the end.
     func fetch(_ id: PieceFetchID, _ file: FileID, pieces: Range<Int>, from card: ContactCard?) {
@@ -38,6 +39,12 @@ struct Fetcher: Sendable {
         } catch {
             alerts.raise(error)
             return .unwritable
+        }
+        if supported.posting(of: manifest.file) != nil {
+            await supported.read(manifest.geometry.bytes(of: pieces), of: manifest.file) { writer.write($0) }
+            if case .whole = await writer.finish() { return .finished }
+            await supported.drop { $0.file == manifest.file }
+            return .failed
         }
         let transfer = await client.fetch(
             manifest.file, bytes: manifest.geometry.bytes(of: pieces), of: manifest.geometry.length, from: card,

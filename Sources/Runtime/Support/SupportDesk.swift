@@ -33,6 +33,10 @@ struct SupportDesk: Sendable {
     /// For questions to the publishers.
     let asking = Worker()
 
+    /// When this node has joined a publisher's network, its copies stay so long. `Fetcher` reads from them, since the publisher may
+    /// not be able to afford sending them again.
+    private static let handoverTime = Duration.seconds(3600)
+
     init(of runner: NodeRunner, _ client: PeerClient) {
         self.client = client
         (roster, publishers, copies) = (runner.roster, runner.supportedPublishers, runner.supportedCopies)
@@ -55,14 +59,25 @@ struct SupportDesk: Sendable {
     func end(_ publisher: NodeID, as state: SupportedView.State) async throws {
         // A supporter that has become a member goes on helping as that.
         let isMember = await inbox.ask { $0.membership[publisher]?.isPresent == true } == true
+        for posting in copies.postings where isMember && posting.publisher == publisher {
+            copies.keep(posting.file, until: clock.now + Self.handoverTime)
+        }
         try await publishers.change(publisher) { if isMember { $0 = nil } else { $0?.state = state } }
-        await copies.drop { $0.publisher == publisher }
+        if !isMember { await copies.drop { $0.publisher == publisher } }
     }
 
     /// Deletes the copies that this node may no longer hold, and the oldest files for which it has no room.
     func tidy() async {
-        guard !publishers.all.isEmpty, let held = await inbox.ask({ $0.catalogue.heldForOthers }) else { return }
-        await copies.drop { !mayHold($0) }
+        guard copies.size > .zero,
+            let (held, membership) = await inbox.ask({ ($0.catalogue.heldForOthers, $0.membership) })
+        else { return }
+        let kept = copies.kept(at: clock.now)
+        await copies.drop { posting in
+            let isSupported = publishers[posting.publisher] != nil
+            guard membership[posting.publisher]?.isPresent == true else { return !isSupported || !mayHold(posting) }
+            return !isSupported && !kept.contains(posting.file) || routing.file(posting.file)?.own == .complete
+                || routing.absence(of: posting.file) != nil
+        }
         var (room, excess) = (room(beside: held), Set<FileID>())
         for posting in copies.postings.sorted(by: { $0.postedAt < $1.postedAt }) where room < .zero {
             room += posting.length
@@ -101,6 +116,13 @@ extension SupportDesk: SupportBackend {
     func mayCopy(_ file: FileID, to supporter: NodeID) -> Bool {
         isSupporter(supporter)
             && roster.contact(with: supporter)?.holder?.copies.offered.contains { $0.file == file } == true
+    }
+
+    func prospect(ofCopying file: RoutingFile) -> CopyProspect {
+        let able = roster.holders.values.filter { $0.report?.lendable ?? .zero >= file.length * 2 }
+        if able.contains(where: { $0.served.contains(file.id) }) { return .none }
+        if able.contains(where: { $0.copies.offered.contains { $0.file == file.id } }) { return .coming }
+        return able.isEmpty ? .none : .possible
     }
 
     func supported(_ file: FileID, isSecure: Bool) -> SupportedFile? {
@@ -157,8 +179,10 @@ extension SupportDesk: SupportBackend {
     /// Whether the publisher would send this node too few readers, or more than its line can take.
     func hasNews(for contact: SupportedPublishers.Contact) async -> Bool {
         guard let reported = contact.reported, let kept = await inbox.ask({ $0.kept }) else { return false }
-        return lendable(beside: kept) / 2 > reported.lendable + .mebibytes(1)
-            || routing.ownLine.map { $0.speed.expected.bitsPerSecond < reported.speed.bitsPerSecond / 2 } == true
+        let (old, new) = (
+            reported.speed.bitsPerSecond, (routing.ownLine?.speed.expected ?? reported.speed).bitsPerSecond
+        )
+        return lendable(beside: kept) / 2 > reported.lendable + .mebibytes(1) || min(old, new) < max(old, new) / 2
     }
 
     /// The first order is also the news that the operator has accepted.

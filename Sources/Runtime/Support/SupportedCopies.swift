@@ -54,6 +54,15 @@ final class SupportedCopies: Sendable {
         state.withLock { if $0.postings[file] != nil { $0.kept[file] = end } }
     }
 
+    func kept(at now: Instant) -> Set<FileID> { state.withLock { Set($0.kept.filter { now < $1 }.keys) } }
+
+    /// Stops at a failure, or when the sink returns false.
+    func read(_ bytes: Range<Int64>, of file: FileID, into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool)
+        async
+    {
+        await disk.perform { [folder] in try? folder.read(bytes, of: file, into: sink) }
+    }
+
     func space(of publisher: NodeID, beside others: [NodeID], free: ByteCount, at now: Instant) -> SupportedSpace {
         let state = state.withLock(\.self)
         func held(for id: NodeID) -> [Posting] { state.shelves[id]?.files.compactMap { state.postings[$0] } ?? [] }

@@ -49,6 +49,17 @@ public struct SupportedFolder: Sendable {
 
     public func open(_ file: FileID) throws(StorageError) -> Int32 { try files.open(file) }
 
+    /// The bytes are not verified. Stops when the sink returns false.
+    public func read(_ bytes: Range<Int64>, of file: FileID, into sink: (UnsafeRawBufferPointer) -> Bool)
+        throws(StorageError)
+    {
+        let (opened, step) = (try OpenFile(files.path(of: file), O_RDONLY), 1 << 20)
+        for offset in stride(from: bytes.lowerBound, to: bytes.upperBound, by: step) {
+            let part = try opened.read(atMost: min(step, Int(bytes.upperBound - offset)), at: offset)
+            guard part.withUnsafeBytes(sink) else { return }
+        }
+    }
+
     /// Nil if it is missing or damaged.
     public func manifest(of file: FileID) -> Manifest? {
         guard let opened = try? OpenFile(manifestPath(of: file), O_RDONLY), let length = try? opened.length(),

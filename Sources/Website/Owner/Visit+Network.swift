@@ -12,7 +12,7 @@ extension Visit {
 
     /// - Parameter invite: an invite that was just made. It is shown only once.
     func networkPage(invite: String? = nil, result: Markup? = nil) async throws -> WebResponse {
-        let snapshot = try await site.node.recent()
+        let snapshot = try await site.node.current()
         let url = URL(web: snapshot.facts.url)
         let reach =
             url?.isPrivate != true

@@ -51,9 +51,8 @@ struct RequestsCommand: AsyncParsableCommand {
             // An accepted supporter leaves the list at once, while accepted members stay until they have joined.
             let listed = Set(view.requests.map(\.id))
             if before?.requests.contains(where: { $0.support != nil && !listed.contains($0.id) }) == true {
-                return Terminal.print(
-                    "The supporter is accepted; `\(program) supporters\(option)` shows what it holds.\n\(SupportTerms.risk)"
-                )
+                Terminal.print("The supporter is accepted; `\(program) supporters\(option)` shows what it holds.")
+                return Terminal.print(SupportTerms.risk)
             }
             Terminal.print(
                 view.isOn

@@ -63,7 +63,10 @@ struct ShowCommand: AsyncParsableCommand {
     static func copies(_ detail: FileDetailView, option: String = "") -> String {
         let file = detail.file
         let returning = MissingCopiesForecast.returning(detail).map { "; \($0)" } ?? ""
-        let copies = "\(file.replicas) of \(file.replicasWanted) wanted" + returning
+        let outside = (detail.outsideCopies ?? []).count { $0.state == .complete }
+        let copies =
+            (outside > 0 ? "\(outside) at supporters or mirrors; at members, " : "")
+            + "\(file.replicas) of \(file.replicasWanted) wanted" + returning
         switch MissingCopiesForecast(detail) {
         case .complete: return "\(copies) besides the publisher's own"
         case .everywhere: return "\(copies); more as members join"

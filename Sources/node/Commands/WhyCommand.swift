@@ -2,6 +2,7 @@ import ArgumentParser
 import Operations
 import Overlay
 import Primitives
+import Routing
 
 struct WhyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -125,7 +126,9 @@ struct WhyCommand: AsyncParsableCommand {
                 candidate.node.shown + (candidate.isThisNode ? " (this node)" : ""), time, speed, downloads,
                 HumanReadable.milliseconds(candidate.roundTripMilliseconds),
                 candidate.distanceKilometres.map { "\(Int($0.rounded())) km" } ?? "–",
-                candidate.remaining == MirrorAmount.plenty ? "–" : candidate.remaining.shown(isExact: false),
+                candidate.remaining == MirrorAmount.plenty
+                    || candidate.remaining.map(LendingSignal.lent) != candidate.remaining
+                    ? "–" : candidate.remaining.shown(isExact: false),
                 "\(Int((candidate.spent * 100).rounded())) %",
             ]
         }

@@ -6,6 +6,7 @@ import signal
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
@@ -289,6 +290,22 @@ def rushing(scene: Scene) -> None:
     scene.expect("40 readers of 120 MB, with a share of 60 MB", read(link, content, 40)[0], {"right"})
 
 
+def large_release(scene: Scene) -> None:
+    """Four readers would leave nothing for a copy. Later the supporter becomes a member, and no second copy can be paid for."""
+    [anna] = scene.network("anna")
+    content = write(path := scene.folder / "source/app.iso", 14_000_000)
+    anna.succeed("source", "add", "downloads", str(path.parent))
+    anna.succeed("allowance", "--share", "80MB")
+    ben, link = scene.add("ben", anna.succeed("invite", "--supporter")), f"{anna.url}/downloads/app.iso"
+    until(TIMEOUT, lambda: supporter_of(anna).get("state") == "serving", "the supporter answers")
+    with ThreadPoolExecutor(10) as threads:
+        list(threads.map(download, [link] * 10))
+    until(TIMEOUT, lambda: serves(ben, link, content), "the supporter serves the file")
+    ben.succeed("join", anna.succeed("invite"))
+    until(TIMEOUT, lambda: anna.ask("show", "downloads/app.iso")["file"]["replicas"] == 1, "it has the file as a member")
+    scene.expect("readers", read(link, content, 4)[0], {"right"})
+
+
 def sharing(scene: Scene) -> None:
     """One publisher has filled a supporter's disk when a second one comes."""
     [anna], [carl] = scene.network("anna"), scene.network("carl")
@@ -427,4 +444,4 @@ def trespassing(scene: Scene) -> None:
     scene.expect("the same request by a member", Messenger(key_of(ben), anna).status_of("GET", f"/f/{files[0]}/copy"), 200)
 
 
-SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, sharing, keeping_last_copies, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
+SCENES = separate(setup, named(helping, accepting, failing, changing, renaming, vouching, restoring, forgetting, rescuing, rushing, large_release, sharing, keeping_last_copies, lying, lying_later, lying_in_whole_files, audited_by_member, trespassing))
