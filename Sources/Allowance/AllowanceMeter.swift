@@ -46,8 +46,8 @@ public struct AllowanceMeter: Sendable {
     private var mostSpent: ClassTotals
     /// Whether the limits were lowered so far that they no longer cover the bytes reserved for responses in progress.
     private var isOverbooked = false
-    /// The value of `isSuspended` in the last renewal.
-    private var wasSuspended = false
+    /// As they were in the last renewal.
+    private var reported = (isSuspended: false, diskDelay: DiskDelay.none)
     /// Whether `handOver` has kept bytes with which responses fetch their files.
     private var isFetching = false
     private var phase = Phase.fresh
@@ -61,14 +61,15 @@ public struct AllowanceMeter: Sendable {
     /// last leases cover it. The bytes kept for error responses can then be used.
     public var cannotLease = false
     /// Whether serving is suspended: clients get no files, however much allowance is left, and serving gets no lease.
-    /// Suspension is necessary if another process spends the same allowance, or if it is uncertain whether the next
-    /// period has begun. Each change of this value immediately causes a renewal, which passes the value to the ledger.
+    /// Suspension is necessary if another process spends the same allowance.
+    /// Each change of this value immediately causes a renewal, which passes the value to the ledger.
     public var isSuspended = false
     /// Whether the period has ended according to the clock, and `begin` has not been called for the next one. While
     /// this is true, nothing is spent, even if `end` has not been called yet.
     public var isOver = false
     /// How much of the period is still to come, from 1 to 0. Requests between nodes leave enough for its pulses.
     public var partOfPeriodLeft = 0.0
+    public var diskDelay = DiskDelay.none
 
     /// Increases when a new period begins, when a new day with a limit begins, and when a daily limit is introduced.
     /// Debited bytes that were not sent are given back only if the number has not changed since the debit.
@@ -284,7 +285,8 @@ public struct AllowanceMeter: Sendable {
         for kind in TrafficClass.allCases {
             let sent = max(.zero, spent[kind] - reviewed[kind])
             let perSecond = ByteCount(Int64(Double(sent.bytes) / max(1, Double(elapsed.wholeMilliseconds) / 1000)))
-            let enough = max(perSecond, wanted[kind], Ledger.smallestLease) + Ledger.errorReserve(of: kind)
+            let usual = diskDelay.lease(insteadOf: max(perSecond, Ledger.smallestLease), for: kind)
+            let enough = max(usual, wanted[kind]) + Ledger.errorReserve(of: kind)
             guard durable[kind] - spent[kind] > enough * 2 else { continue }
             durable[kind] = spent[kind] + enough
             isLower = true
@@ -311,21 +313,21 @@ public struct AllowanceMeter: Sendable {
         phase = .ended
     }
 
-    /// Begins a new period with nothing spent. Responses in progress keep their reservations, which then count towards
+    /// Begins a new period. Responses in progress keep their reservations, which then count towards
     /// the new period.
-    public mutating func begin(limits: AllowanceLimits, durable: ClassTotals) {
+    public mutating func begin(limits: AllowanceLimits, spent: ClassTotals = .zero, durable: ClassTotals) {
         guard !isClosed else { return }
         var limits = limits
         if let day = self.limits.day, let older = limits.day, older.period.starts < day.period.starts {
             // A call of `amend` has already set a newer day than the one in `limits`. The newer day stays.
             limits.day = LedgerDay(day.period, before: .zero)
         }
-        var next = AllowanceMeter(limits: limits, spent: .zero, durable: durable)
+        var next = AllowanceMeter(limits: limits, spent: spent, durable: durable)
         next.reserved = reserved
-        next.isOverbooked = isOverbooked || limits.bill.caps != nil
+        next.isOverbooked = isOverbooked || limits.bill.caps != nil || spent != .zero
         next.cannotLease = cannotLease
         next.isSuspended = isSuspended
-        next.wasSuspended = wasSuspended
+        (next.reported, next.diskDelay) = (reported, diskDelay)
         next.periodNumber = periodNumber &+ 1
         self = next
     }
@@ -381,7 +383,7 @@ public struct AllowanceMeter: Sendable {
         AllowanceSnapshot(
             limits: limits, spent: spent, reserved: reserved, durable: durable, wanted: wanted,
             periodNumber: periodNumber,
-            cannotLease: cannotLease, isSuspended: isSuspended, mostSpent: mostSpent.max(spent))
+            cannotLease: cannotLease, isSuspended: isSuspended, mostSpent: mostSpent.max(spent), diskDelay: diskDelay)
     }
 
     // MARK: -
@@ -405,7 +407,7 @@ public struct AllowanceMeter: Sendable {
         asked = spent
         largestAskedAnswer = wanted.answers
         wanted = .zero
-        wasSuspended = isSuspended
+        reported = (isSuspended, diskDelay)
         return usage
     }
 
@@ -438,7 +440,7 @@ public struct AllowanceMeter: Sendable {
         case .renewing, .ended, .handedOver, .closed: return false
         case .granted: break
         }
-        if isSuspended != wasSuspended { return true }
+        if reported != (isSuspended, diskDelay) { return true }
         for kind in TrafficClass.allCases {
             let left = left(of: kind)
             let lease = granted[kind] - kept(of: kind)

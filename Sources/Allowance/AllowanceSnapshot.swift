@@ -22,12 +22,15 @@ public struct AllowanceSnapshot: Hashable, Sendable {
     public let cannotLease: Bool
     /// Whether clients get no files, however much allowance is left.
     public let isSuspended: Bool
+    let diskDelay: DiskDelay
 
     public init(
         limits: AllowanceLimits, spent: ClassTotals, reserved: ClassTotals, durable: ClassTotals, wanted: ClassTotals,
         periodNumber: UInt32,
-        cannotLease: Bool = false, isSuspended: Bool = false, mostSpent: ClassTotals? = nil
+        cannotLease: Bool = false, isSuspended: Bool = false, mostSpent: ClassTotals? = nil,
+        diskDelay: DiskDelay = .none
     ) {
+        self.diskDelay = diskDelay
         self.limits = limits
         self.spent = spent
         self.reserved = reserved

@@ -38,6 +38,8 @@ public struct Ledger: Sendable {
         /// The calendar's current day, and the usage when the day began or a little earlier. If a new period begins
         /// with the day, the period must be reported first.
         case day(Period, AllowanceSnapshot)
+        /// The usage when the next period or day may have begun; nil once it is certain that it has not.
+        case overlap(AllowanceSnapshot?)
         case limits(AllowanceLimits)
         /// The result of `AllowanceMeter.close`: nothing is sent after it.
         case stop(AllowanceSnapshot)
@@ -49,7 +51,7 @@ public struct Ledger: Sendable {
         case extend(ClassTotals)
         /// `AllowanceMeter.end`
         case end
-        /// `AllowanceMeter.begin`
+        /// `AllowanceMeter.begin`, with the bytes that count as spent already.
         case begin(AllowanceLimits, ClassTotals)
         /// `AllowanceMeter.amend`: new limits, or a new day.
         case amend(AllowanceLimits)
@@ -81,6 +83,7 @@ public struct Ledger: Sendable {
         case .period(let period): turn(to: period, into: &actions)
         case .periodMoved(let ends): move(endTo: ends, into: &actions)
         case .day(let day, let usage): begin(day, after: usage, into: &actions)
+        case .overlap(let usage): noteOverlap(after: usage, into: &actions)
         case .limits(let limits): amend(limits, into: &actions)
         case .stop(let usage): settle(usage, into: &actions)
         }
@@ -112,9 +115,17 @@ public struct Ledger: Sendable {
         limits.bill.caps = limits.bill.nextCaps
         limits.day = state.day
         periodNumber &+= 1
-        throughput.spent = .zero
+        throughput.spent = state.leased
         // The old period ends at once: from now on, the hosting provider counts all bytes towards the next one.
-        actions += [.end, .persist(state, then: [.begin(limits, .zero)])]
+        actions += [.end, .persist(state, then: [.begin(limits, state.leased)])]
+    }
+
+    private mutating func noteOverlap(after usage: AllowanceSnapshot?, into actions: inout [Action]) {
+        guard (usage == nil) != (state.settled == nil), usage?.periodNumber ?? periodNumber == periodNumber else {
+            return
+        }
+        state.settled = usage?.spent
+        actions.append(.persist(state, then: []))
     }
 
     private mutating func move(endTo ends: WallTime, into actions: inout [Action]) {
@@ -125,7 +136,7 @@ public struct Ledger: Sendable {
 
     /// The part of `spent` that was spent before this day; zero if the day began with the period or earlier.
     private func spent(before day: Period, _ spent: ClassTotals) -> ClassTotals {
-        day.starts <= state.period.starts ? .zero : spent
+        day.starts <= state.period.starts ? .zero : spent - (spent - (state.settled ?? spent)).max(.zero)
     }
 
     /// Begins a day. Bytes sent earlier count towards the period, but not towards this day. Does nothing if the day
@@ -166,8 +177,7 @@ public struct Ledger: Sendable {
     /// Computes each class's new lease, which covers more bytes than the class has spent. Bytes that the class has
     /// already reserved can always be leased. More bytes are leased only if the allowance has room for them in addition
     /// to the leases of the other classes. While the allowance is suspended, clients get no files, so the class
-    /// `serving` gets no lease. The allowance is suspended if another process spends it too, or while it is uncertain
-    /// whether the next period has begun.
+    /// `serving` gets no lease. The allowance is suspended if another process spends it too.
     private func grant(to usage: AllowanceSnapshot) -> ClassTotals {
         var leased = usage.durable
         let claims = usage.spent + usage.reserved
@@ -179,7 +189,8 @@ public struct Ledger: Sendable {
             // Answers rarely exceed their guarantee, so a crash should waste only a part of that.
             let most = kind == .answers ? limits.most.percent(AllowanceLimits.answersPercent) : .max
             let remainder = min(most, limits.room(for: kind, beside: usage.spent))
-            let asked = throughput.lease[kind] + Self.errorReserve(of: kind)
+            let asked =
+                usage.diskDelay.lease(insteadOf: throughput.lease[kind], for: kind) + Self.errorReserve(of: kind)
             let lease = min(asked, max(remainder / Self.leasesInRemainder, Self.finalLease))
             let target = usage.spent[kind] + max(lease, usage.wanted[kind])
             var others = leased.max(claims)

@@ -53,6 +53,8 @@ public struct LedgerState: Hashable, Sendable {
     public var leased: ClassTotals
     /// Nil until the current day is known.
     public var day: LedgerDay?
+    /// Set while the next period or day may have begun. Only so much of `leased` is certain to be from before; the rest counts in both.
+    public var settled: ClassTotals?
 
     public init(period: Period, leased: ClassTotals, day: LedgerDay? = nil) {
         self.period = period
@@ -63,9 +65,12 @@ public struct LedgerState: Hashable, Sendable {
     /// The record of the next period. Bytes sent today still count towards the day, unless the day and the next period
     /// begin together.
     func next(_ period: Period) -> LedgerState {
+        let carried = (leased - (settled ?? leased)).max(.zero)
         let day = day.map { day in
-            LedgerDay(day.period, before: day.period.starts >= period.starts ? .zero : day.before - leased)
+            LedgerDay(day.period, before: day.period.starts >= period.starts ? .zero : day.before - leased + carried)
         }
-        return LedgerState(period: period, leased: .zero, day: day)
+        var next = LedgerState(period: period, leased: carried, day: day)
+        next.settled = settled == nil ? nil : .zero
+        return next
     }
 }

@@ -18,6 +18,9 @@ public final class Library: Sendable {
     public let background: BackgroundWork
     public let now: @Sendable () -> WallTime
 
+    /// See `KnownTime`, by which things are deleted, and `TrustedClock`, by which they are released.
+    public let checkedTimes: @Sendable () -> (known: WallTime, believed: WallTime)
+
     let own: NodeID
     let appealSource = Mutex<@Sendable () -> Appeal?>({ nil })
     let store: RecordStore
@@ -42,9 +45,11 @@ public final class Library: Sendable {
         of own: NodeID, reading database: Database, through access: any DatabaseAccess,
         denials: [DenyRule: DenialReason],
         uploads folder: UploadFolder, now: @escaping @Sendable () -> WallTime,
+        checkedTimes: (@Sendable () -> (known: WallTime, believed: WallTime))? = nil,
         report: @escaping @Sendable (String?) -> Void
     ) throws {
         (self.own, self.now) = (own, now)
+        self.checkedTimes = checkedTimes ?? { (now(), now()) }
         sources = SourceRegistry(clock: .real(wallTime: now))
         names = NetworkNames(own: own)
         background = BackgroundWork(report: report)
@@ -115,7 +120,9 @@ public final class Library: Sendable {
         beginKeepingMemberCopies()
         await releaseScheduled()
         if !gate.defersDeletions {
-            await background.attempt("delete replaced files of folders") { try await expireTreeFiles(at: now()) }
+            await background.attempt("delete replaced files of folders") {
+                try await expireTreeFiles(at: checkedTimes().known)
+            }
         }
         await background.attempt("read the durations of episodes") { try await examineRemaining() }
     }
@@ -125,7 +132,7 @@ public final class Library: Sendable {
 
     /// Removes what has ended. Readers notice nothing of it, so it may run rarely.
     public func tidy() async throws {
-        let now = now()
+        let now = checkedTimes().known
         try await change { records in
             records.removeExpired(at: now)
             records.deniedContents.removeAll { !self.isDenied($0.file) }

@@ -20,6 +20,8 @@ extension OverlayNode {
         case period(Period)
         /// See `MembershipProtocol.Event.timeWanted`.
         case timeWanted
+        /// See `Ledger.Event.overlap`.
+        case overlap(AllowanceSnapshot?)
         /// See `Ledger.Event.periodMoved`.
         case periodMoved(ends: WallTime)
         /// The current day, which may have its own limit, and the usage when the day began. Reported after `.period`.

@@ -26,6 +26,7 @@ struct Lending: Sendable {
     static let vouchingPercent: Int64 = 5
     static let agingInterval = Duration.seconds(600)
     /// A crash loses what was learned in this time, or a hundredth of the share if readers take that sooner.
+    /// Without readers, it is a day, so that the disk can sleep.
     static let savingInterval = Duration.seconds(3600)
     /// Further files are not remembered until a refusal is older than `refusalMemory`.
     static let refusalLimit = 256
@@ -133,7 +134,7 @@ extension OverlayNode {
         }
         let growth = max(
             lending.demand.taken - saved.demand.taken, lending.debts.borrowers.taken - saved.debts.borrowers.taken)
-        if growth > ledger.limits.share / 100 || now - saved.at >= Lending.savingInterval {
+        if growth > ledger.limits.share / 100 || now - saved.at >= Lending.savingInterval * (growth > .zero ? 1 : 24) {
             saveDemand(at: now, into: &actions)
         }
     }

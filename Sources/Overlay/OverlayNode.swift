@@ -127,6 +127,8 @@ public struct OverlayNode: Sendable {
             membership.handle(.timeWanted, at: now, into: &membershipActions)
         case .period(let period):
             ledger.handle(.period(period), at: now, into: &ledgerActions)
+        case .overlap(let usage):
+            ledger.handle(.overlap(usage), at: now, into: &ledgerActions)
         case .periodMoved(let ends):
             ledger.handle(.periodMoved(ends: ends), at: now, into: &ledgerActions)
         case .day(let day, let usage):

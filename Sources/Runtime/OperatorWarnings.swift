@@ -36,7 +36,7 @@ extension TrustedClock.Reading {
     /// up to `lead`.
     var sentenceOfWaiting: String {
         "A new allowance period is due, but this machine's clock is not synchronised and may be \(lead.inWords) "
-            + "ahead. The period begins within that time, and clients get no files until then. Wait, or synchronise "
+            + "ahead. The period begins within that time, and until then readers get what is left of the last one. Wait, or synchronise "
             + "the clock with NTP."
     }
 }
@@ -47,11 +47,11 @@ extension TrustedClock.Doubt {
         switch self {
         case .unheard:
             "By this machine's clock, a new allowance period is due. It begins when neighbours confirm the time, or "
-                + "after \(StartupClockCheck.patience.inWords), and clients get no files until then. Wait, or "
+                + "after \(StartupClockCheck.patience.inWords), and until then readers get what is left of the last one. Wait, or "
                 + "synchronise the machine's clock with NTP."
         case .neighbours(let gap, let count):
             "The clock is \(gap.inWords) \(gap > .zero ? "ahead of" : "behind") what \(count) "
-                + "\(count == 1 ? "neighbour says" : "neighbours say"), so no new allowance period begins; correct the "
+                + "\(count == 1 ? "neighbour says" : "neighbours say"), so allowance periods follow the earlier time; correct the "
                 + "clock."
         case .jump(let gap):
             "The clock was set \(gap > .zero ? "ahead" : "back") by \(gap.inWords) while the node ran, so the node "

@@ -14,7 +14,7 @@ extension VirtualNetwork {
         deliver(.start(reading.time, isConfirmed: reading.isConfirmed), to: run)
         guard let state = nodes[run.node].process?.overlay.ledger.state else { return }
         let status = status(of: state, at: reading, run.node)
-        suspend(status == .uncertain, at: run)
+        if status == .uncertain || nodes[run.node].clockError != .zero { followOverlap(at: reading, run) }
         apply(status, to: run)
         renewIfLow(run)
         schedule(.tick(run), after: TrustedClock.troubledInterval)
@@ -26,7 +26,7 @@ extension VirtualNetwork {
         let reading = process.clock.read(
             wallTime(of: run.node), peerClocks, at: now, isSynchronised: nodes[run.node].clockError == .zero)
         let status = status(of: process.overlay.ledger.state, at: reading, run.node)
-        suspend(status == .uncertain, at: run)
+        followOverlap(at: reading, run)
         deliver(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead), to: run)
         apply(status, to: run)
         if status != .uncertain, let certain = reading.certain {
@@ -52,22 +52,18 @@ extension VirtualNetwork {
         PeriodState(of: state, at: reading) { (period(at: $0, of: index), day: nil) }
     }
 
-    /// Sets the end of the allowance period. While it is uncertain whether a new period has begun, sent bytes count
-    /// towards the old period and also towards the new one.
-    private func apply(_ status: PeriodState, to run: Run) {
-        guard let process = nodes[run.node].process else { return }
-        process.publicServer.end(at: status.remaining.map { now + $0 })
-        let usage = process.publicServer.meter.usage
-        guard let owed = process.turn.update(status, usage) else { return }
-        for kind in TrafficClass.allCases {
-            _ = process.publicServer.meter.record(owed[kind], for: kind, in: usage.periodNumber)
-        }
+    /// Sets the end of the allowance period.
+    private mutating func apply(_ status: PeriodState, to run: Run) {
+        nodes[run.node].process?.publicServer.end(at: status.remaining.map { [now] in now + $0 })
+        if status == .uncertain { payWaiting(run) }
     }
 
-    private mutating func suspend(_ isSuspended: Bool, at run: Run) {
-        guard nodes[run.node].process?.publicServer.meter.isSuspended != isSuspended else { return }
-        nodes[run.node].process?.publicServer.meter.isSuspended = isSuspended
-        payWaiting(run)
+    private mutating func followOverlap(at reading: TrustedClock.Reading, _ run: Run) {
+        guard let process = nodes[run.node].process, case let state = process.overlay.ledger.state,
+            let overlaps = PeriodState.overlaps(state, at: reading, by: { (period(at: $0, of: run.node), day: nil) }),
+            overlaps != (state.settled != nil)
+        else { return }
+        deliver(.overlap(overlaps ? process.publicServer.meter.usage : nil), to: run)
     }
 
     private mutating func measure(_ run: Run) {

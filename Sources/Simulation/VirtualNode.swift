@@ -26,7 +26,6 @@ final class VirtualNode {
         /// The nodes whose requests this node refuses.
         var banned: Set<NodeID> = []
         var clock: TrustedClock
-        var turn = BytesAtPeriodChange()
         /// When the node last checked whether it has leased more bytes than it needs (see `CrashWaste`).
         var reviewed: Instant
         var wakeAt: Instant?

@@ -11,24 +11,11 @@ internal import Synchronization
 /// Callbacks run outside the lock. `onLow` is called once for each lease, when the lease has to be renewed. The waiting
 /// callers are called back after the lease was extended or a new period began, and then try again.
 public final class LockedAllowance: Sendable {
-    /// Why this node sends nothing to clients, even if allowance is left.
-    public enum SuspensionReason: Sendable {
-        /// Another process runs with this node's identity, and spends the same allowance.
-        case twin
-        /// By the clock, the next month or day of the allowance has begun. But the clock may be ahead, so it is not
-        /// known whether sent bytes would count towards the old or the new allowance.
-        case clock
-    }
-
     private struct State {
         var meter: AllowanceMeter
         /// The callbacks that wait for the next lease, oldest first, so that each gets its turn. Each response has at
         /// most one callback, so their number is bounded by the servers' connection limits.
         var waiters: [@Sendable () -> Void] = []
-        /// The current reasons to send nothing to clients.
-        var suspensions: Set<SuspensionReason> = [] {
-            didSet { meter.isSuspended = !suspensions.isEmpty }
-        }
         /// Returns whether the period has ended. Nil while the end of the period is not known.
         var isOver: (@Sendable () -> Bool)?
         /// The bytes of copies and uploads since `takeReceived`.
@@ -60,20 +47,18 @@ public final class LockedAllowance: Sendable {
         resuming { $0.meter.cannotLease = cannotLease }
     }
 
-    /// Whether sending to clients is suspended.
-    public var isSuspended: Bool { state.withLock { $0.meter.isSuspended } }
+    public func set(_ delay: DiskDelay) { renewing { $0.meter.diskDelay = delay } }
 
-    public func isSuspended(for reason: SuspensionReason) -> Bool { state.withLock { $0.suspensions.contains(reason) } }
+    /// Whether sending to clients is suspended, because another process runs with this node's identity.
+    public var isSuspended: Bool { state.withLock { $0.meter.isSuspended } }
 
     /// Suspends or resumes sending to clients. While suspended, no response to a client begins, and those in progress
     /// stop. All callers that wait for a lease are called back, so that they can try again or give up. The ledger,
     /// which grants the leases, learns of the change from the next renewal. This renewal is requested at once, or after
     /// the one in progress.
-    public func suspend(_ reason: SuspensionReason, _ isSuspended: Bool) {
-        guard isSuspended != self.isSuspended(for: reason) else { return }
-        resuming { state in
-            if isSuspended { state.suspensions.insert(reason) } else { state.suspensions.remove(reason) }
-        }
+    public func suspend(_ isSuspended: Bool) {
+        guard isSuspended != self.isSuspended else { return }
+        resuming { $0.meter.isSuspended = isSuspended }
     }
 
     /// The number of the current period (a month or day of the allowance), counted since the node started. Read the
@@ -277,10 +262,10 @@ public final class LockedAllowance: Sendable {
     }
 
     /// Begins a new period.
-    public func begin(limits: AllowanceLimits, durable: ClassTotals) {
+    public func begin(limits: AllowanceLimits, spent: ClassTotals = .zero, durable: ClassTotals) {
         resuming { state in
             state.isOver = nil
-            state.meter.begin(limits: limits, durable: durable)
+            state.meter.begin(limits: limits, spent: spent, durable: durable)
         }
     }
 

@@ -48,13 +48,13 @@ extension Website {
     /// Saves what is only in memory.
     public func stop() async {
         await stopImports()
-        await library.background.attempt(Self.saving) { try await save(withTraffic: true) }
+        await library.background.attempt(Self.saving) { try await save(withTraffic: true, isFinal: true) }
         oldHosts.withLock { $0 = nil }
     }
 
     /// - Parameter withTraffic: the traffic changes all the time, so saving it at each turn would keep an idle node's
     ///   disk busy.
-    private func save(withTraffic: Bool) async throws {
+    private func save(withTraffic: Bool, isFinal: Bool = false) async throws {
         try await saveDownloads()
         guard library.gate.isOpen else { return }
         let snapshot = try await node.current()
@@ -62,7 +62,9 @@ extension Website {
         let sample = withTraffic ? TrafficSample(snapshot.allowance()) : nil
         try await library.change { records in
             for account in usage { records.usage.save(account) }
-            if let sample { records.traffic.save(sample) }
+            if let sample, isFinal || sample.isWorthSaving(after: records.traffic[sample.key]) {
+                records.traffic.save(sample)
+            }
         }
         if exchanged.withLock({ $0.nextReading <= .now }) { try await periodExchange(snapshot) }
     }
@@ -86,7 +88,7 @@ extension Website {
     }
 
     private func tidy() async throws {
-        let now = now()
+        let now = library.checkedTimes().known
         try await library.tidy()
         try await library.database.perform {
             try $0.deleteDownloads(ofOthersBefore: now.day - DownloadReport.days, ownBefore: now.day - Self.keptDays)

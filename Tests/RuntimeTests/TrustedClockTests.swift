@@ -25,10 +25,13 @@ import Transport
                 && clock.isStarting)
         #expect(!waiting.isConfirmed)
         let ahead = clock.read(truth + month, witnesses(truth), at: at(4), isSynchronised: false)
-        #expect(ahead == .init(time: truth, doubt: .neighbours(gap: month, count: 3)) && ahead.certain == nil)
+        #expect(
+            ahead == .init(time: truth, doubt: .neighbours(gap: month, count: 3))
+                && ahead.certain == truth + ahead.lead * -1)
         #expect(ahead.isConfirmed, "by what neighbours say, which is earlier")
         let behind = clock.read(truth + month * -1, witnesses(truth), at: at(5), isSynchronised: false)
-        #expect(behind.time == truth + month * -1 && behind.certain == nil && clock.isStarting)
+        #expect(
+            behind.time == truth + month * -1 && behind.certain == behind.time + behind.lead * -1 && clock.isStarting)
         let right = clock.read(truth, witnesses(truth), at: at(6), isSynchronised: false)
         #expect(
             right == .init(time: truth) && right.certain == truth + StartupClockCheck.tolerance * -1
@@ -116,62 +119,21 @@ import Transport
     @Test func `each doubt is told in one sentence that says what to do`() {
         #expect(
             TrustedClock.Doubt.neighbours(gap: month, count: 3).sentence
-                == "The clock is 31 days ahead of what 3 neighbours say, so no new allowance period begins; correct "
+                == "The clock is 31 days ahead of what 3 neighbours say, so allowance periods follow the earlier time; correct "
                 + "the clock.")
         #expect(
             TrustedClock.Doubt.neighbours(gap: month * -1, count: 1).sentence
-                == "The clock is 31 days behind what 1 neighbour says, so no new allowance period begins; correct the "
+                == "The clock is 31 days behind what 1 neighbour says, so allowance periods follow the earlier time; correct the "
                 + "clock.")
         #expect(
             TrustedClock.Doubt.unheard.sentence
                 == "By this machine's clock, a new allowance period is due. It begins when neighbours confirm the "
-                + "time, or after 10 minutes, and clients get no files until then. Wait, or synchronise the machine's "
+                + "time, or after 10 minutes, and until then readers get what is left of the last one. Wait, or synchronise the machine's "
                 + "clock with NTP.")
         #expect(
             TrustedClock.Reading(time: WallTime(milliseconds: 0)).sentenceOfWaiting
                 == "A new allowance period is due, but this machine's clock is not synchronised and may be 3 minutes "
-                + "ahead. The period begins within that time, and clients get no files until then. Wait, or "
+                + "ahead. The period begins within that time, and until then readers get what is left of the last one. Wait, or "
                 + "synchronise the clock with NTP.")
-    }
-
-    @Test func `what is sent while a new period waits is counted to it too, once it begins`() {
-        let allowance = allowance()
-        allowance.suspend(.clock, true)
-        allowance.extend(to: lease)
-        #expect(allowance.spend(.kibibytes(7), for: .overlay))
-        var bytesInBoth = BytesAtPeriodChange()
-        allowance.settle(&bytesInBoth, .uncertain)
-        #expect(allowance.spend(.kibibytes(4), for: .overlay) && allowance.spend(.kibibytes(2), for: .answers))
-        #expect(!allowance.spend(.kibibytes(1), for: .serving))
-        allowance.settle(&bytesInBoth, .uncertain)
-        allowance.end(by: .over)
-        allowance.settle(&bytesInBoth, .over)
-        #expect(!allowance.spend(.kibibytes(1), for: .overlay), "it waits for the new period")
-        #expect(allowance.usage.spent.overlay == .kibibytes(11))
-        allowance.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
-        allowance.settle(&bytesInBoth, .running(nil))
-        #expect(allowance.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
-        allowance.settle(&bytesInBoth, .running(nil))
-        #expect(allowance.usage.spent == ClassTotals(overlay: .kibibytes(4), answers: .kibibytes(2)))
-    }
-
-    @Test func `where no period begins after all, nothing is counted twice`() {
-        let allowance = allowance()
-        var bytesInBoth = BytesAtPeriodChange()
-        allowance.settle(&bytesInBoth, .uncertain)
-        #expect(allowance.spend(.kibibytes(4), for: .overlay))
-        allowance.settle(&bytesInBoth, .running(nil))
-        allowance.begin(limits: AllowanceLimits(share: .gigabytes(8)), durable: lease)
-        allowance.settle(&bytesInBoth, .over)
-        #expect(allowance.usage.spent == .zero)
-    }
-
-    private let lease = ClassTotals(
-        serving: .megabytes(10), replication: .megabytes(10), overlay: .megabytes(10), answers: .megabytes(10))
-
-    private func allowance() -> LockedAllowance {
-        LockedAllowance(
-            AllowanceMeter(limits: AllowanceLimits(share: .gigabytes(8)), spent: .zero, durable: lease), onLow: { _ in }
-        )
     }
 }

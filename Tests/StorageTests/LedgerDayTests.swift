@@ -35,6 +35,17 @@ private typealias Database = Storage::Database
         #expect(try Database(at: path).load().ledger == state)
     }
 
+    @Test(arguments: [false, true], [false, true]) func `settled bytes are kept in both places`(
+        hasDay: Bool, isAside: Bool
+    ) throws {
+        var state = hasDay ? state : ledger(90)
+        state.settled = ClassTotals(serving: ByteCount(70 as Int64))
+        let database = try Database(at: path)
+        try database.write([.ledger(isAside ? ledger(80) : state)])
+        if isAside { try database.writeAside(state) }
+        #expect(try Database(at: path).load().ledger == state)
+    }
+
     @Test func `is refused when it is damaged`() throws {
         let database = try Database(at: path)
         try database.write([.ledger(state)])

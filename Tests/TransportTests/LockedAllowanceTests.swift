@@ -42,7 +42,7 @@ import Testing
         let allowance = allowance(leased: true)
         let calls = Mutex(0)
         #expect(allowance.reserve(.kibibytes(8), for: .serving))
-        allowance.suspend(.twin, true)
+        allowance.suspend(true)
         #expect(allowance.remaining == .zero)
         #expect(!allowance.reserve(.kibibytes(1), for: .serving) && !allowance.spend(.kibibytes(1), for: .serving))
         #expect(!allowance.debit(.kibibytes(1), from: .serving) { calls.withLock { $0 += 1 } })
@@ -50,9 +50,9 @@ import Testing
             #expect(allowance.spend(.kibibytes(1), for: traffic))
         }
         #expect(calls.withLock { $0 } == 0 && allowance.usage.spent.serving == .zero)
-        allowance.suspend(.twin, true)
+        allowance.suspend(true)
         #expect(calls.withLock { $0 } == 0)
-        allowance.suspend(.twin, false)
+        allowance.suspend(false)
         #expect(calls.withLock { $0 } == 1)
         #expect(allowance.debit(.kibibytes(8), from: .serving) {} && allowance.remaining > .zero)
     }
@@ -66,12 +66,11 @@ import Testing
         }
         allowance.renew()
         allowance.extend(to: allowance.usage.durable)
-        allowance.suspend(.twin, true)
+        allowance.suspend(true)
         #expect(reports.withLock { $0 } == [false, true])
-        // A second reason is not reported separately. An end during a renewal is reported after it.
-        allowance.suspend(.clock, true)
-        allowance.suspend(.twin, false)
-        allowance.suspend(.clock, false)
+        // A repetition is not reported separately. An end during a renewal is reported after it.
+        allowance.suspend(true)
+        allowance.suspend(false)
         #expect(reports.withLock { $0 } == [false, true])
         allowance.extend(to: allowance.usage.durable)
         #expect(reports.withLock { $0 } == [false, true, false])

@@ -15,6 +15,13 @@ public struct BillLimits: Hashable, Sendable {
     public var lendingCap: ByteCount?
 
     public init() {}
+
+    /// What is spent beyond `settled` may belong to the next period, and has to fit its caps too.
+    public mutating func respectNextPeriod(after settled: ByteCount) {
+        guard var both = nextCaps else { return }
+        for kind in TrafficClass.allCases { both[kind] = min(both[kind] + settled, caps?[kind] ?? .max) }
+        caps = both
+    }
 }
 
 extension Bill {

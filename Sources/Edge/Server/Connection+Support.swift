@@ -77,7 +77,7 @@ extension Connection {
         let file = request.file
         guard file.holders.isEmpty, file.length > .mebibytes(4), file.publisher == services.own, head.method == .get,
             ByteCount(request.bytes.count) > file.length / 2, !file.id.isPrivate, file.permittedServers == .network,
-            !file.vouchesForOthers, current.mirrors?.exist != true, !currentReader.isCrawler
+            !file.vouchesForOthers, current.mirrors?.links.isEmpty != false, !currentReader.isCrawler
         else { return false }
         let (usage, cost) = (services.allowance.usage, file.length.percent(112))
         // Up to a twentieth is kept for checksums.

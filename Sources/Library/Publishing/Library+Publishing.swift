@@ -87,7 +87,7 @@ extension Library {
 
     /// Lists the scheduled publications whose time has come. One whose file was lost waits until that is back.
     public func releaseScheduled() async {
-        let now = now()
+        let now = checkedTimes().believed
         await background.attempt("release scheduled episodes") {
             guard read({ $0.index.nextRelease <= now }) else { return }
             let snapshot = try await node.recent()

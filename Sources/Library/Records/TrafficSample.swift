@@ -20,6 +20,11 @@ public struct TrafficSample: StoredRecord {
 
     public var key: String { String(day) }
     public var total: ByteCount { sent.values.reduce(.zero, +) }
+
+    /// Less than a megabyte does not wake the disk, and may be shown for the next day.
+    public func isWorthSaving(after saved: TrafficSample?) -> Bool {
+        saved.map { $0.periodStarts != periodStarts || !(.zero ..< .megabytes(1)).contains(total - $0.total) } ?? true
+    }
 }
 
 extension Records {

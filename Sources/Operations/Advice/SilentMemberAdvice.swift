@@ -13,6 +13,7 @@ struct SilentMemberAdvice {
         [
             Problem("silentMembers", split ?? absence, end: "No member is missing any more."),
             Problem("membersWithoutHTTP", withoutHTTP, end: "The members answer over HTTP again."),
+            Problem("clocks", status.clocks?.first?.sentence, end: "The clocks of the nodes agree again."),
         ].compactMap(\.self)
     }
 

@@ -78,6 +78,10 @@ public struct NodeFacts: Equatable, Sendable {
     public var applications = ApplicationsView(isOn: false, requests: [])
     public var ownApplication: OwnApplicationView?
     public var unusualReaders: [UnusualReadersView] = []
+    /// The worst first.
+    public var clocks: [ClockDifferenceView] = []
+    /// See `PeerView.refusal`.
+    public var refusals: [ShortID: String] = [:]
     public var support = SupportView()
     /// See `Router.gaps`.
     public var gaps: [NodeID: [ReaderGap]] = [:]

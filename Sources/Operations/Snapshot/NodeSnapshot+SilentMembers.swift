@@ -41,7 +41,8 @@ extension NodeSnapshot {
     func silenceOverHTTP(_ member: Member) -> UnansweredURL? {
         guard answers(member), let silence = overlay.urlSilence(of: member.id) else { return nil }
         let isHeard = member.heard.map { $0 > silence.since } ?? false
-        return isHeard || silence.leadsElsewhere || facts.now - silence.since >= Self.patience ? silence : nil
+        return isHeard || silence.leadsElsewhere || facts.refusals[member.id.short] != nil
+            || facts.now - silence.since >= Self.patience ? silence : nil
     }
 
     /// Whether the member answers, as far as this node knows. A member that has announced its shutdown counts as not

@@ -35,7 +35,8 @@ public struct NodeSnapshot: Sendable {
             needsDeputy: needsDeputy ? true : nil,
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
             support: facts.support == SupportView() ? nil : facts.support, reach: reach,
-            unusualReaders: facts.unusualReaders.isEmpty ? nil : facts.unusualReaders)
+            unusualReaders: facts.unusualReaders.isEmpty ? nil : facts.unusualReaders,
+            clocks: facts.clocks.isEmpty ? nil : Array(facts.clocks.prefix(32)))
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer
@@ -139,6 +140,8 @@ public struct NodeSnapshot: Sendable {
             answersHTTP: answersHTTP(member),
             roomForOthers: isThisNode ? roomForOthers : status?.freeDisk.byteCount, silentSince: silentSince(member),
             leadsElsewhere: silenceOverHTTP(member)?.leadsElsewhere == true ? true : nil,
+            refusal: silenceOverHTTP(member) == nil ? nil : facts.refusals[card.nodeID.short],
+            clock: facts.clocks.first { $0.node.id == card.nodeID },
             invitedBy: card.certificate.map { name(of: $0.issuer) }, ban: ban(of: card.nodeID),
             speed: SpeedView(overlay.speed(of: card.nodeID)), cannotServe: gaps(of: card.nodeID),
             readers: readers(sentTo: card.nodeID))

@@ -11,6 +11,8 @@ public struct Alert: Codable, Hashable, Sendable {
         case diskReadOnly
         /// Reading or writing fails because of a fault of the disk.
         case diskFailing
+        /// Small writes to the database take a fifth of a second or more.
+        case diskSlow
         /// The disk with the stored files is not mounted.
         case diskNotMounted
         /// The database is damaged or has lost data.
@@ -133,6 +135,7 @@ extension Alert.Kind {
         switch self {
         case .diskFull: "There is room on the disk again."
         case .diskReadOnly: "The data directory can be written again."
+        case .diskSlow: "The disk is fast again."
         case .diskFailing: "The disk works again."
         case .database: "The database is in order again."
         case .ledger: "The allowance record can be written again."

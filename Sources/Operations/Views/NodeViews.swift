@@ -74,6 +74,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var support: SupportView?
     public var reach: ReachView?
     public var unusualReaders: [UnusualReadersView]?
+    /// At most 32, the worst first.
+    public var clocks: [ClockDifferenceView]?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.
@@ -228,6 +230,9 @@ public struct PeerView: Codable, Equatable, Sendable {
     public var silentSince: WallTime?
     /// Whether another server answers at the member's URL.
     public var leadsElsewhere: Bool?
+    /// Why it does not answer over HTTP, if that is known. It follows the member's name in a sentence.
+    public var refusal: String?
+    public var clock: ClockDifferenceView?
     /// The member that made the node's invite or, in an open network, accepted its request to join. Nil for the
     /// founder.
     public var invitedBy: NodeReference?

@@ -11,8 +11,7 @@ public enum PeriodState: Equatable, Sendable {
     /// The period is certainly over. Nothing is sent until the node has begun the next period.
     case over
     /// According to the clock, the next period has begun. But the clock may be ahead of the true time, so the node
-    /// still waits. Clients get no files in this state, because it is unknown which period's allowance the bytes would
-    /// use.
+    /// still waits. What it sends meanwhile counts in both periods.
     case uncertain
 
     /// - Parameter calendar: returns the period that contains a given time, and also the day if days have a limit.
@@ -36,6 +35,18 @@ public enum PeriodState: Equatable, Sendable {
             self = .uncertain
         } else {
             self = .running(end(at: reading.time).map { $0 - reading.time })
+        }
+    }
+
+    /// Whether bytes that are sent from now on may belong to the next period or day; nil if that has certainly begun.
+    public static func overlaps(
+        _ state: LedgerState, at reading: TrustedClock.Reading,
+        by calendar: (WallTime) -> (period: Period, day: Period?)
+    ) -> Bool? {
+        switch PeriodState(of: state, at: reading, by: calendar) {
+        case .over: nil
+        case .uncertain: true
+        case .running(let remaining): reading.lag.map { lag in remaining.map { $0 < lag } == true } ?? true
         }
     }
 

@@ -27,9 +27,11 @@ public struct StartupClockCheck: Sendable {
     }
 
     private let began: Instant
+    private let isPlausible: Bool
 
-    public init(at now: Instant) {
-        began = now
+    /// - Parameter isPlausible: if false, even a node without neighbours waits, since NTP may be about to correct the clock.
+    public init(at now: Instant, isPlausible: Bool = true) {
+        (began, self.isPlausible) = (now, isPlausible)
     }
 
     static func believesAtOnce(isSynchronised: Bool, hasNeighbours: Bool) -> Bool { isSynchronised || !hasNeighbours }
@@ -37,7 +39,7 @@ public struct StartupClockCheck: Sendable {
     public func read(_ wall: WallTime, _ peerClocks: PeerClockReadings, at now: Instant, isSynchronised: Bool)
         -> Finding
     {
-        if Self.believesAtOnce(isSynchronised: isSynchronised, hasNeighbours: peerClocks.possible > 0) {
+        if Self.believesAtOnce(isSynchronised: isSynchronised, hasNeighbours: peerClocks.possible > 0 || !isPlausible) {
             return .believed
         }
         let isOver = now - began >= Self.patience

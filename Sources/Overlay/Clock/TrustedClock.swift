@@ -35,11 +35,15 @@ public struct TrustedClock: Sendable {
         /// The earliest possible true time; nil if it is not known. A new period of the allowance begins only when this
         /// time has reached the period's start. A jump of the wall clock does not make this value less reliable,
         /// because `time` never exceeds the last believed reading plus the elapsed uptime.
-        public var certain: WallTime? {
-            switch doubt {
-            case nil, .jump: isConfirmed ? time + (.zero - lead) : nil
-            case .unheard, .neighbours: nil
-            }
+        public var certain: WallTime? { isConfirmed ? time + (.zero - lead) : nil }
+
+        /// How far the true time can be ahead of `time` before the next reading; nil if it is not known. One neighbour with a wrong
+        /// year must not make a whole period count twice, so neighbours add at most an hour.
+        var lag: Duration? {
+            guard isConfirmed else { return nil }
+            let gap: Duration =
+                if case .neighbours(let gap, _) = doubt { min(max(gap, .zero - gap), .seconds(3600)) } else { .zero }
+            return lead == .zero ? .zero : lead + gap + TrustedClock.interval
         }
     }
 
@@ -54,8 +58,9 @@ public struct TrustedClock: Sendable {
     private var startup: StartupClockCheck?
     private var uptime: ClockJumpCheck
 
-    public init(wall: WallTime, at now: Instant) {
-        startup = StartupClockCheck(at: now)
+    /// - Parameter isPlausible: see `KnownTime.isPlausible`.
+    public init(wall: WallTime, at now: Instant, isPlausible: Bool = true) {
+        startup = StartupClockCheck(at: now, isPlausible: isPlausible)
         uptime = ClockJumpCheck(wall: wall, at: now)
     }
 

@@ -216,12 +216,17 @@ extension LocalNode {
 
     /// Counts as spent what a vault says may have been.
     static func raiseSpent(to bound: SpendingBound, in database: Database, _ limits: Settings) throws {
-        let now = SystemClock.wallTime
+        var now = SystemClock.wallTime
+        let stored = try database.load(withHoldings: false).ledger
+        if !SystemClock.isSynchronised {
+            // After a power cut, the clock may show anything. Only `TrustedClock` begins a period then.
+            let last = max(stored?.period.ends ?? bound.periodEnds, bound.periodEnds) + .milliseconds(-1)
+            now = min(max(now, limits.period(containing: last).starts), last)
+        }
         let most = min(
             bound.spent(inPeriodUntil: limits.period(containing: now).ends, of: limits.strictestLimit), limits.share)
-        let stored = try database.load(withHoldings: false).ledger
         guard Ledger(limits, stored, at: now, lead: .zero).state.leased.sum < most else { return }
-        _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits)
+        _ = try count(most, beforeToday: bound.spent(beforeDayOf: now), in: database, limits, at: now)
     }
 
     /// Leaves the rest of the ledger as it is, since this happens after each crash.
@@ -235,9 +240,9 @@ extension LocalNode {
 
     /// Records how much was sent in the current period.
     private static func count(
-        _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings
+        _ used: ByteCount?, beforeToday: ByteCount = .zero, in database: Database, _ limits: Settings,
+        at now: WallTime = SystemClock.wallTime
     ) throws -> LedgerState {
-        let now = SystemClock.wallTime
         let (current, stored) = (limits.period(containing: now), try database.load(withHoldings: false).ledger)
         let last = Ledger(limits, stored, at: now, lead: .zero).state
         let (period, recorded) = last.period.ends == current.ends ? (last.period, last.leased) : (current, .zero)
@@ -246,8 +251,9 @@ extension LocalNode {
         leased[.serving] += max(.zero, (used ?? most) - recorded.sum)
         // Bytes whose day is not known count for today.
         let before = ClassTotals(serving: min(beforeToday, leased[.serving]))
-        let state = LedgerState(
+        var state = LedgerState(
             period: period, leased: leased, day: LedgerDay(limits.day(containing: now), before: before))
+        state.settled = period == last.period ? last.settled : nil
         try database.write([.ledger(state)])
         return state
     }

@@ -13,6 +13,8 @@ final class BillService: Service {
     private static let savingInterval = Duration.seconds(600)
     private static let unsavedPart: Int64 = 1000
 
+    private typealias Saved = (bill: Bill, served: ByteCount, at: ContinuousClock.Instant)
+
     private struct State {
         var bill: Bill
         /// The last reading of the clock that the node believed. A clock that jumps ahead must not grant hours.
@@ -48,12 +50,12 @@ final class BillService: Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
-            var saved: (bill: Bill, at: ContinuousClock.Instant)?
+            var saved: Saved?
             await Worker().run {
                 await self.update()
-                guard saved.map({ self.isWorthSaving(after: $0.bill) || .now - $0.at > Self.savingInterval }) ?? true
+                guard saved.map(self.isWorthSaving) ?? true
                 else { return Self.interval }
-                saved = (self.bill, .now)
+                saved = (self.bill, self.allowance.usage.spent.serving, .now)
                 // The disk has its own checks and alerts.
                 try? await self.save()
                 return Self.interval
@@ -85,14 +87,20 @@ final class BillService: Service {
                     connections: connections(), at: now)
                 alerts.update(.bill, state.bill.advice(settings, settings.terms(for: period, at: now), at: now))
             }
-            let new = state.bill.limits(settings, in: period, at: now)
+            var new = state.bill.limits(settings, in: period, at: now)
+            if let settled = ledger.state.settled, now >= period.ends { new.bill.respectNextPeriod(after: settled.sum) }
             if isForced || !isTurning && new.bill != ledger.limits.bill { inbox.post(.limitsChanged(new)) }
         }
     }
 
-    private func isWorthSaving(after saved: Bill) -> Bool {
-        let bill = bill
-        return bill.periodStarts != saved.periodStarts || bill.cards != saved.cards
+    private func isWorthSaving(after last: Saved) -> Bool {
+        let (bill, saved) = (bill, last.bill)
+        // The ledger has all that an idle node sends, so its disk can sleep.
+        let isIdle =
+            !bill.isMetering && bill.received == saved.received
+            && allowance.usage.spent.serving - last.served < .megabytes(1)
+        return .now - last.at > (isIdle ? .seconds(86_400) : Self.savingInterval)
+            || bill.periodStarts != saved.periodStarts || bill.cards != saved.cards
             || bill.total(.both) - saved.total(.both) > limits.current.allowance.limit / Self.unsavedPart
     }
 

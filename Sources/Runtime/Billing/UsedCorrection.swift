@@ -27,6 +27,8 @@ struct UsedCorrection: Codable {
             ledger.period.ends.milliseconds == correction.periodEnds
         {
             ledger.leased[.serving] = max(.zero, ledger.leased[.serving] + ByteCount(correction.difference))
+            let settled = (ledger.settled?.serving ?? .zero) + ByteCount(correction.difference)
+            ledger.settled?[.serving] = max(.zero, settled)
             if let day = ledger.day {
                 var before = day.before
                 before[.serving] = min(before[.serving], ledger.leased[.serving])

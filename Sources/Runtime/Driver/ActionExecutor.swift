@@ -86,7 +86,7 @@ struct ActionExecutor: Sendable {
         case .endPeriod:
             allowance.end()
         case .beginPeriod(let limits, let durable):
-            allowance.begin(limits: limits, durable: durable)
+            allowance.begin(limits: limits, spent: durable, durable: durable)
         case .changeLimits(let limits):
             allowance.amend(limits)
         case .route(let change):

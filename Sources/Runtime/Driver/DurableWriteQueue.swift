@@ -16,6 +16,14 @@ final class DurableWriteQueue: Sendable {
         var waiting = PendingWrites()
         var isWriting = false
         var isRefused = false
+        /// How long the last writes of leases have taken.
+        var delays = [Duration](repeating: .zero, count: 5)
+
+        /// Readers would wait too long for several writes of a very slow disk, so one of those decides.
+        mutating func note(delay: Duration) {
+            let weight = delay >= .milliseconds(400) ? 3 : 1
+            delays = Array(delays.dropFirst(weight)) + repeatElement(delay, count: weight)
+        }
     }
 
     /// The pause after a failed write.
@@ -38,6 +46,12 @@ final class DurableWriteQueue: Sendable {
 
     /// Whether the database refused the last write.
     var isRefused: Bool { state.withLock(\.isRefused) }
+
+    /// How long the write of a lease takes lately.
+    var delay: Duration { state.withLock { $0.delays.sorted()[$0.delays.count / 2] } }
+
+    /// Whether the operator should know. A single stall is not enough for that.
+    var isSlow: Bool { state.withLock { $0.delays.count { $0 >= .milliseconds(200) } > 3 } }
 
     /// Calls the closure on this object's queue once the records are durable.
     /// - Parameter isReply: whether the closure only sends answers to other nodes. Such a closure is dropped if too
@@ -77,10 +91,15 @@ final class DurableWriteQueue: Sendable {
     private func write() {
         while let batch = next() {
             do {
-                let records = batch.records
+                let (records, began) = (batch.records, ContinuousClock.now)
                 try database.write(records)
                 if records.contains(where: { $0.ledgerState != nil }) { onStuck(false) }
-                state.withLock { $0.isRefused = false }
+                state.withLock { state in
+                    state.isRefused = false
+                    if records.count <= 32, records.contains(where: { $0.ledgerState != nil }) {
+                        state.note(delay: .now - began)
+                    }
+                }
                 for entry in batch.entries { entry.then?() }
             } catch {
                 alerts.raise(error)

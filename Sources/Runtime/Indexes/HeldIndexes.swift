@@ -1,4 +1,5 @@
 import Indexes
+import Library
 import Membership
 import Primitives
 import Transport
@@ -29,7 +30,8 @@ struct HeldIndexes: Sendable {
         let (member, isAdmitted) = (membership[key.publisher], context.statementVerifier.isAdmitted(key.publisher))
         if member?.condition == .left { return true }
         guard key.kind == .vault else { return !isAdmitted }
-        let isOld = member == nil && versions.heads.allSatisfy { SystemClock.wallTime - $0.time > Self.memory }
+        let isOld =
+            member == nil && versions.heads.allSatisfy { context.library.checkedTimes().known - $0.time > Self.memory }
         // A dead node cannot follow its network into another one, and needs its vault most.
         return isOld || membership.rules.isRevoked(key.publisher) || !isAdmitted && !moves.hasMoved
     }

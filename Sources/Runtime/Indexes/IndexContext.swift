@@ -50,7 +50,7 @@ final class IndexContext: Sendable {
 
     var own: NodeID { identity.nodeID }
     /// Whether another copy of this node runs. It may have given members its indexes, so these are made again.
-    var hasTwin: Bool { allowance.isSuspended(for: .twin) }
+    var hasTwin: Bool { allowance.isSuspended }
     /// The indexes that are complete here.
     var versions: [IndexPointer.Key: KeptVersions] { pointers.withLock(\.self) }
     /// Their current versions.

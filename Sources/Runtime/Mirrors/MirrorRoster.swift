@@ -200,14 +200,15 @@ final class MirrorRoster: Sendable {
 
     /// Renews the amounts when a later period has begun.
     func followPeriod() async {
-        guard let period = await inbox.ask({ $0.ledger.state.period }) else { return }
+        guard let (period, overlaps) = await inbox.ask({ ($0.ledger.state.period, $0.ledger.state.settled != nil) })
+        else { return }
         state.withLock { state in
             noteAmounts(in: &state)
             if state.ledger.follow(periodStart: period.starts) {
                 state.storedBounds = nil
                 for id in state.settings.keys { renewAmount(of: id, in: &state) }
             }
-            if SystemClock.wallTime < period.ends { state.ledger.settle() }
+            if !overlaps, SystemClock.wallTime < period.ends { state.ledger.settle() }
         }
     }
 

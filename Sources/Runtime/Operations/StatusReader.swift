@@ -92,7 +92,21 @@ struct StatusReader: StatusOperations {
         facts.unusualReaders = readers.unusual.withLock { $0 }
         (facts.move, facts.support) = (moves.view(of: overlay.membership), support.view)
         if case let views = mirrors.views(), !views.isEmpty { facts.support.mirrors = views }
+        addReceivers(among: overlay.membership, to: &facts)
         return NodeSnapshot(facts: facts, overlay: overlay, usage: usage())
+    }
+
+    private func addReceivers(among membership: MembershipProtocol, to facts: inout NodeFacts) {
+        guard case let troubled = currentNetwork.receivers.troubled, !troubled.isEmpty else { return }
+        let partners = facts.support.supporters.map(\.node) + facts.support.supported.map(\.node)
+        let isSynchronised = SystemClock.isSynchronised
+        facts.refusals = troubled.compactMapValues(\.refusal)
+        facts.clocks = (membership.members.filter(\.isPresent).map { NodeReference($0) } + partners).compactMap {
+            node in
+            guard let receiver = troubled[node.id.short], let lead = receiver.lead else { return nil }
+            return ClockDifferenceView(
+                node, lead: lead, isBridged: receiver.isLeadBridged, isSynchronisedHere: isSynchronised)
+        }.sorted { abs($0.leadSeconds) > abs($1.leadSeconds) }
     }
 
     func usage() -> AllowanceSnapshot { allowance.usage }

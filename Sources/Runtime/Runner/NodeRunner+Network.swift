@@ -56,7 +56,7 @@ extension NodeRunner {
             httpClient: httpClient, fileClient: try HTTPClient(), identity: identity,
             statementVerifier: statementVerifier, allowance: allowance,
             refusesPrivate: !settings.isPrivate, authority: settings.tlsAuthority, now: { SystemClock.wallTime })
-        client.hasProof = inbox.hasProof
+        (client.hasProof, client.receivers) = (inbox.hasProof, receivers)
         let dialBack = DialBackService(client: client)
         let peerRequests = PeerRequestService(
             inbox: inbox, identity: identity, statementVerifier: statementVerifier, currentNetwork: currentNetwork,

@@ -25,6 +25,8 @@ struct NodeRunner {
     let data: DataDirectory
     let logger: Logger
     let clock = SystemClock()
+    let checkedClock: CheckedClock
+    let receivers = KnownReceivers()
     let database: Database
     let indexes: IndexStore
     let vaultState: VaultState
@@ -133,7 +135,8 @@ struct NodeRunner {
         let isOpen =
             try membership.certificate == nil ? settings.isOpen : database.setting(.joinedOpenNetwork) != nil
         currentNetwork = CurrentNetwork(
-            membership, isOpen: isOpen, seenAs: try database.setting(.seenAs).flatMap { IPAddress($0) })
+            membership, isOpen: isOpen, seenAs: try database.setting(.seenAs).flatMap { IPAddress($0) },
+            receivers: receivers)
 
         statementVerifier = Transport.StatementVerifier(founder: membership.founder)
         // Certificates of an earlier network stay, and its cards may have been on their way to the disk during the move.
@@ -150,7 +153,8 @@ struct NodeRunner {
         let knowsOthers = news.contains {
             if case .card(let card) = $0.value { card.nodeID != own.value.nodeID } else { false }
         }
-        let lead = SystemClock.lead(hasNeighbours: knowsOthers || goal != nil)
+        checkedClock = try CheckedClock(clock, in: database, restored.ledger)
+        let lead = SystemClock.lead(hasNeighbours: knowsOthers || goal != nil || !checkedClock.isPlausible)
         var ledger = Ledger(settings, restored.ledger, at: now, lead: lead)
         bill = try Bill(in: database, limiting: &ledger, settings, at: now) { [alerts] in alerts.raise(.database, $0) }
         if let sentence = ledger.state.period.warning(at: now) { alerts.raise(.clock, sentence) }
@@ -186,6 +190,7 @@ struct NodeRunner {
         library = try Library(
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,
             uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime },
+            checkedTimes: { [checkedClock] in (checkedClock.known, checkedClock.believed) },
             report: { [alerts] in alerts.update(.background, $0) })
         fileStore = FileStore(
             folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,
@@ -223,7 +228,12 @@ struct NodeRunner {
         network.httpClient.stop()
         network.client.fileClient?.stop()
         network.buckets.close()
-        try? await writeQueue.perform { try $0.set(nil, for: .runningBoot) }
+        try? await writeQueue.perform { [checkedClock] database in
+            try database.atomically {
+                try database.set(nil, for: .runningBoot)
+                try checkedClock.save(in: database)
+            }
+        }
         let settings = network.liveSettings.current
         if let next = try await finish(with: settings) { return next }
         return innerRestart.isWanted ? await restart(after: settings) : nil
@@ -270,6 +280,7 @@ struct NodeRunner {
         let tasks = PeriodicTasks(
             inbox: inbox, folder: folder, allowance: allowance, settings: settings, limits: limits,
             alerts: alerts, writeQueue: writeQueue, routing: routing, bill: network.bill, clock: clock,
+            checkedClock: checkedClock,
             suspensions: suspensions, supported: supportedCopies)
         let (opening, opened) = AsyncStream.makeStream(of: Void.self)
         let console = try AdminServer(

@@ -30,7 +30,8 @@ struct Auditor: Sendable {
     func audit(_ request: AuditRequest, at card: ContactCard?) {
         guard let card else { return inbox.post(.audited(.inconclusive)) }
         // An audit must look like a reader's request. Most readers were redirected, so their URLs have a `via` token.
-        let via = currentNetwork.via.token(for: request.posting.file, tried: [own.short], at: SystemClock.wallTime)
+        let via = currentNetwork.via.token(
+            for: request.posting.file, tried: [own.short], receiver: card.nodeID.short, at: SystemClock.wallTime)
         Task { inbox.post(.audited(await client.audit(request, at: card, via: via))) }
     }
 

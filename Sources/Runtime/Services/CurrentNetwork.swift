@@ -13,13 +13,18 @@ final class CurrentNetwork: Sendable {
         var seenAs: IPAddress?
     }
 
+    let receivers: KnownReceivers
     private let state: Mutex<State>
 
     /// - Parameter isOpen: whether nodes are admitted without an invite.
-    init(_ membership: NetworkMembership, isOpen: Bool, seenAs: IPAddress?) {
+    init(
+        _ membership: NetworkMembership, isOpen: Bool, seenAs: IPAddress?, receivers: KnownReceivers = KnownReceivers()
+    ) {
+        self.receivers = receivers
         state = Mutex(
             State(
-                membership: membership, isOpen: isOpen, via: RedirectHistoryTokens(networkKey: membership.networkKey),
+                membership: membership, isOpen: isOpen,
+                via: RedirectHistoryTokens(networkKey: membership.networkKey, receivers: receivers),
                 seenAs: seenAs))
     }
 
@@ -48,7 +53,8 @@ final class CurrentNetwork: Sendable {
     func enter(_ membership: NetworkMembership, isOpen: Bool, seenAs: IPAddress?) {
         state.withLock {
             $0 = State(
-                membership: membership, isOpen: isOpen, via: RedirectHistoryTokens(networkKey: membership.networkKey),
+                membership: membership, isOpen: isOpen,
+                via: RedirectHistoryTokens(networkKey: membership.networkKey, receivers: receivers),
                 seenAs: seenAs)
         }
     }

@@ -54,7 +54,7 @@ struct DuplicateIdentityDetector: Service {
     }
 
     private func tell(_ evidence: DuplicateIdentityEvidence) {
-        allowance.suspend(.twin, evidence.twin != nil)
+        allowance.suspend(evidence.twin != nil)
         guard let twin = evidence.twin else { return alerts.clear(.twin) }
         let outlook =
             evidence.remaining(at: clock.now).map {

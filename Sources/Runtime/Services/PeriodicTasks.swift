@@ -23,6 +23,7 @@ struct PeriodicTasks: Service {
     let routing: Edge.RoutingTable
     let bill: BillService
     let clock: SystemClock
+    let checkedClock: CheckedClock
     let suspensions: SuspensionWatch
     let supported: SupportedCopies
 
@@ -32,7 +33,7 @@ struct PeriodicTasks: Service {
         .portBlocked, .datagramsBlocked, .twin, .network, .address, .locations, .settings, .certificate,
         .networkNameCertificate, .networkName, .strangers, .accessLog, .readersRefused, .budget, .systemCalls,
         .ignoredSettings, .readersLimited, .proxyChain, .bill, .notify, .background, .endedSinceBackup, .links,
-        .membersWithoutHTTPS, .supporterSilent,
+        .membersWithoutHTTPS, .supporterSilent, .diskSlow,
     ]
     /// How long an alert about a full or read-only disk stays after it was last raised. The alert then ends as soon as
     /// a small test write succeeds.
@@ -51,13 +52,15 @@ struct PeriodicTasks: Service {
         Self.check(folder, alerts)
         measure(held: overlay.catalogue.heldForOthers)
         // This time is unconfirmed. The first reading of `TrustedClock` will show whether it is right.
-        let hasNeighbours = overlay.membership.peerClocks(at: clock.now).possible > 0
+        let hasNeighbours = overlay.membership.peerClocks(at: clock.now).possible > 0 || !checkedClock.isPlausible
         let reading = TrustedClock.Reading(
             time: SystemClock.wallTime, doubt: hasNeighbours ? .unheard : nil, isConfirmed: false)
         inbox.post(.start(reading.time, isConfirmed: reading.isConfirmed))
         inbox.post(.line(.bound(settings.speedBound)))
         let status = status(of: overlay.ledger.state, at: reading)
-        suspendIfUncertain(status, reading)
+        if status == .uncertain || !SystemClock.isSynchronised {
+            followOverlap(overlay.ledger.state, at: reading, status)
+        }
         if status == .uncertain { warn(of: reading, overlay.ledger.state, status) }
         allowance.end(by: status)
         allowance.renew()
@@ -67,15 +70,15 @@ struct PeriodicTasks: Service {
         await cancelWhenGracefulShutdown {
             var reviewed = ContinuousClock.now
             var next = reviewed + TrustedClock.troubledInterval
-            var trusted = TrustedClock(wall: SystemClock.wallTime, at: clock.now)
-            var bytesInBoth = BytesAtPeriodChange()
-            if allowance.isSuspended(for: .clock) { allowance.settle(&bytesInBoth, .uncertain) }
+            var trusted = TrustedClock(wall: SystemClock.wallTime, at: clock.now, isPlausible: checkedClock.isPlausible)
+            var savedDay: Period?
             var dropped: UInt64 = 0
             var isFirst = true
             var usage = allowance.usage
             while (try? await Task.sleep(for: min(Self.reviewInterval, next - .now))) != nil {
                 let moment = ContinuousClock.now
                 suspensions.look(at: clock.now)
+                followDiskDelay()
                 allowance.review(after: moment - reviewed)
                 let busy = routing.takeBusy(at: clock.now)
                 if !busy.isEmpty { inbox.post(.redirected(busy)) }
@@ -92,16 +95,19 @@ struct PeriodicTasks: Service {
                 usage = allowance.usage
                 guard moment >= next else { continue }
                 next = moment + pause(trusted)
-                let heard = await inbox.ask { [clock, isStarting = trusted.isStarting] overlay in
+                let heard = await inbox.ask { [clock, needsPeers = !SystemClock.isSynchronised] overlay in
                     (
                         overlay.catalogue.heldForOthers, overlay.ledger.state,
-                        isStarting ? overlay.membership.peerClocks(at: clock.now) : .none
+                        needsPeers ? overlay.membership.peerClocks(at: clock.now) : .none
                     )
                 }
                 guard let (held, state, witnesses) = heard else { return }
                 let reading = trusted.read(
                     SystemClock.wallTime, witnesses, at: clock.now, isSynchronised: SystemClock.isSynchronised)
-                update(by: reading, state, &bytesInBoth, after: earlier)
+                update(by: reading, state, witnesses, after: earlier)
+                if exchange(&savedDay, with: state.day?.period) != savedDay || isFirst {
+                    Task { try? await writeQueue.perform { try checkedClock.save(in: $0) } }
+                }
                 checkDisk(isFirst: isFirst)
                 Self.check(folder, alerts)
                 Self.check(inbox, &dropped, alerts)
@@ -124,25 +130,27 @@ struct PeriodicTasks: Service {
     }
 
     private func status(of state: LedgerState, at reading: TrustedClock.Reading) -> PeriodState {
+        PeriodState(of: state, at: reading, by: calendar)
+    }
+
+    private func calendar(at time: WallTime) -> (period: Period, day: Period?) {
         let limits = limits.current
-        return PeriodState(of: state, at: reading) {
-            (limits.period(containing: $0), limits.daily == nil ? nil : limits.day(containing: $0))
-        }
+        return (limits.period(containing: time), limits.daily == nil ? nil : limits.day(containing: time))
     }
 
     /// Applies a reading of the wall clock.
     /// - Parameter earlier: the usage one second ago.
     private func update(
-        by reading: TrustedClock.Reading, _ state: LedgerState, _ bytesInBoth: inout BytesAtPeriodChange,
+        by reading: TrustedClock.Reading, _ state: LedgerState, _ witnesses: PeerClockReadings,
         after earlier: AllowanceSnapshot
     ) {
         let status = status(of: state, at: reading)
         bill.trust(reading.time)
         warn(of: reading, state, status)
-        suspendIfUncertain(status, reading)
-        inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: reading.lead))
+        followOverlap(state, at: reading, status)
+        let lead = checkedClock.follow(reading, witnesses)
+        inbox.post(.wallClock(reading.time, isConfirmed: reading.isConfirmed, lead: lead))
         allowance.end(by: status)
-        allowance.settle(&bytesInBoth, status)
         allowance.setPartOfPeriodLeft(state.period.partLeft(at: reading.time))
         guard status != .uncertain, let certain = reading.certain else { return }
         let limits = limits.current
@@ -150,18 +158,21 @@ struct PeriodicTasks: Service {
         inbox.post(.day(limits.day(containing: certain), limits.daily == nil ? earlier : allowance.usage))
     }
 
-    /// Serves no files while it is unknown which period they would count towards. If the neighbours' clocks can end this
-    /// wait, they are asked at once.
-    private func suspendIfUncertain(_ status: PeriodState, _ reading: TrustedClock.Reading) {
-        allowance.suspend(.clock, status == .uncertain)
+    /// Lets bytes count twice while their period is unknown. If the neighbours' clocks can end a wait for the next one, they are
+    /// asked at once.
+    private func followOverlap(_ state: LedgerState, at reading: TrustedClock.Reading, _ status: PeriodState) {
+        if let overlaps = PeriodState.overlaps(state, at: reading, by: calendar) {
+            inbox.post(.overlap(overlaps ? allowance.usage : nil))
+        }
         if status == .uncertain, reading.doubt == .unheard { inbox.post(.timeWanted) }
     }
 
     private func warn(of reading: TrustedClock.Reading, _ state: LedgerState, _ status: PeriodState) {
+        let isShort = allowance.remaining < allowance.usage.limits.most / 10
         switch reading.doubt {
         case .unheard where status != .uncertain: break
         case .some(let doubt): alerts.raise(.clock, doubt.sentence)
-        case nil where status == .uncertain: alerts.raise(.clock, reading.sentenceOfWaiting)
+        case nil where status == .uncertain && isShort: alerts.raise(.clock, reading.sentenceOfWaiting)
         case nil:
             if let sentence = state.period.warning(at: reading.time) {
                 alerts.raise(.clock, sentence)
@@ -169,6 +180,18 @@ struct PeriodicTasks: Service {
                 alerts.clear(.clock)
             }
         }
+    }
+
+    private func followDiskDelay() {
+        let delay = writeQueue.delay
+        allowance.set(DiskDelay(delay))
+        guard delay >= .milliseconds(100) else { return alerts.clear(.diskSlow) }
+        guard writeQueue.isSlow else { return }
+        alerts.raise(
+            .diskSlow,
+            "The disk of \(settings.data) is slow: a small write takes up to \(DiskDelay(delay).duration.wholeMilliseconds) ms. Posts and copies "
+                + "wait for it, and a crash can waste a sixtieth of what is left of the share; check the disk, and what else uses it."
+        )
     }
 
     private func checkDisk(isFirst: Bool) {
@@ -248,16 +271,5 @@ extension LockedAllowance {
         guard let remaining = status.remaining else { return end(when: nil) }
         let (clock, end) = (SystemClock(), Instant.zero + min(remaining, .month * 1200))
         self.end { clock.now >= end }
-    }
-
-    /// Counts the bytes that were sent while a new allowance period was due but could not begin yet. The hosting
-    /// provider might count them in either period. So they count in the old one, and also in the new one once it has
-    /// begun.
-    func settle(_ bytesInBoth: inout BytesAtPeriodChange, _ status: PeriodState) {
-        let usage = usage
-        guard let owed = bytesInBoth.update(status, usage) else { return }
-        for kind in TrafficClass.allCases {
-            _ = record(owed[kind], likely: .zero, for: kind, in: usage.periodNumber)
-        }
     }
 }

@@ -50,8 +50,8 @@ struct SupportDesk: Sendable {
     func isPartner(_ node: NodeID) -> Bool { isSupporter(node) || publishers[node]?.isPartner == true }
 
     /// Whether this node may hold a file. One that it knows from its own network is served as that network says.
-    func mayHold(_ posting: Posting) -> Bool {
-        posting.isForSupporters && posting.expires ?? .latest > SystemClock.wallTime
+    func mayHold(_ posting: Posting, at time: WallTime = SystemClock.wallTime) -> Bool {
+        posting.isForSupporters && posting.expires ?? .latest > time
             && routing.file(posting.file) == nil
             && !isDenied(posting.file)
     }
@@ -74,7 +74,9 @@ struct SupportDesk: Sendable {
         let kept = copies.kept(at: clock.now)
         await copies.drop { posting in
             let isSupported = publishers[posting.publisher] != nil
-            guard membership[posting.publisher]?.isPresent == true else { return !isSupported || !mayHold(posting) }
+            guard membership[posting.publisher]?.isPresent == true else {
+                return !isSupported || !mayHold(posting, at: library.checkedTimes().known)
+            }
             return !isSupported && !kept.contains(posting.file) || routing.file(posting.file)?.own == .complete
                 || routing.absence(of: posting.file) != nil
         }
@@ -132,7 +134,7 @@ extension SupportDesk: SupportBackend {
         }
         if posting != nil { copies.noteRequest(for: file, at: clock.now) }
         // It has to be deleted, and the publisher has to learn that.
-        if copies.posting(of: file).map(mayHold) == false { fetching.wake() }
+        if copies.posting(of: file).map({ mayHold($0) }) == false { fetching.wake() }
         return SupportedFile(
             posting.map(RoutingFile.init(supporting:)), home: (isSecure ? address.secureURL : nil) ?? address.url)
     }
@@ -201,7 +203,7 @@ extension SupportDesk: SupportBackend {
             }
         }
         let isOver: @Sendable (Posting) -> Bool = {
-            $0.publisher == id && (dropped.contains($0.file) || $0.expires ?? .latest <= now)
+            $0.publisher == id && (dropped.contains($0.file) || $0.expires ?? .latest <= library.checkedTimes().known)
         }
         if !dropped.isEmpty || copies.postings.contains(where: isOver) { await copies.drop(where: isOver) }
         publishers.contacts.withLock { contacts in

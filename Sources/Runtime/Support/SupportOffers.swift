@@ -131,7 +131,7 @@ struct SupportOffers: SupportOperations {
     }
 
     private func ask(_ publisher: SupportedPublisher) async throws {
-        let (id, now) = (publisher.node.id, SystemClock.wallTime)
+        let (id, now) = (publisher.node.id, desk.library.checkedTimes().known)
         var problem: String?
         defer { publishers.contacts.withLock { $0[id]?.problem = problem } }
         do throws(JoinFailure) {

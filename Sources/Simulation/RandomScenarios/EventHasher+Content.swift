@@ -225,7 +225,7 @@ extension WireWriter {
             tag(3, isConfirmed ? (lead == .zero ? 1 : 2) : 0) { $0.write(time) }
         case .period(let period): tag(4) { $0.write(period) }
         // These events do not happen in a simulation.
-        case .day, .limitsChanged, .periodMoved, .timeWanted: break
+        case .day, .limitsChanged, .overlap, .periodMoved, .timeWanted: break
         case .leaseLow(let usage): tag(5) { $0.write(usage) }
         case .remaining(let size): tag(6) { $0.write(size) }
         case .canAnswer(let canAnswer): tag(40, canAnswer ? 1 : 0)

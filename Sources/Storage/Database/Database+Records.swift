@@ -201,6 +201,7 @@ extension GRDB::Database {
 
     fileprivate func write(_ entry: LedgerBackup.Entry) throws {
         try upsert(.ledger, StatementArguments([1] + entry.state.ledgerNumbers + [entry.number]))
+        try set(entry.state.settledNumbers?.map(\.description).joined(separator: " "), for: .settledSpending)
         if let day = entry.state.dayNumbers {
             try upsert(.ledgerDay, StatementArguments([1] + day))
         } else {
@@ -214,9 +215,10 @@ extension GRDB::Database {
         let day = try onlyRow(of: .ledgerDay, name)
         // The first column is the ID.
         func numbers(_ row: Row) -> [Int64] { (1...LedgerState.columns.count).map { row[$0] } }
-        guard let state = LedgerState(ledger: numbers(ledger), day: day.map(numbers)) else {
+        guard var state = LedgerState(ledger: numbers(ledger), day: day.map(numbers)) else {
             throw UnrecoverableRecord(name: name)
         }
+        state.settledNumbers = try setting(.settledSpending)?.split(separator: " ").compactMap { Int64($0) }
         return LedgerBackup.Entry(number: ledger["number"], state: state)
     }
 

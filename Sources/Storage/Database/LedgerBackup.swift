@@ -23,10 +23,9 @@ final class LedgerBackup: Sendable {
     static let slotStride: Int64 = 4096
     static let slots: Int64 = 2
     static let length = ByteCount(slots * slotStride)
-    private static let title: [UInt8] = Array("potluck account 1\n".utf8)
-    /// The header that replaces `title` in entries that also contain the current day and the bytes spent before that
-    /// day. It must have the same length as `title`.
-    private static let titleWithDay: [UInt8] = Array("potluck account 2\n".utf8)
+    /// An entry begins with one of these. The lower bit of its index says that the entry has a day, and the higher one that it has
+    /// settled bytes.
+    private static let titles = (1...4).map { Array("potluck account \($0)\n".utf8) }
     private static let checksumLength = 8
 
     private let file: OpenFile
@@ -99,17 +98,18 @@ final class LedgerBackup: Sendable {
 
     private static func bytes(of entry: Entry) -> [UInt8] {
         var writer = WireWriter()
-        writer.write(raw: entry.state.day == nil ? title : titleWithDay)
-        for number in [entry.number] + entry.state.ledgerNumbers + (entry.state.dayNumbers ?? []) {
+        writer.write(raw: titles[(entry.state.day == nil ? 0 : 1) + (entry.state.settled == nil ? 0 : 2)])
+        let parts = [[entry.number], entry.state.ledgerNumbers, entry.state.dayNumbers, entry.state.settledNumbers]
+        for number in parts.compactMap(\.self).joined() {
             writer.write(UInt64(bitPattern: number))
         }
         return writer.bytes + checksum(of: writer.bytes)
     }
 
     private static func entry(in bytes: [UInt8]) -> Entry? {
-        let hasDay = bytes.starts(with: titleWithDay)
-        guard hasDay || bytes.starts(with: title) else { return nil }
-        let count = 1 + LedgerState.columns.count * (hasDay ? 2 : 1)
+        guard let kind = titles.firstIndex(where: { bytes.starts(with: $0) }) else { return nil }
+        let (title, width) = (titles[kind], LedgerState.columns.count)
+        let count = 1 + width * (1 + kind.nonzeroBitCount)
         let content = Array(bytes.prefix(title.count + count * 8))
         guard bytes.dropFirst(content.count).prefix(checksumLength).elementsEqual(checksum(of: content)) else {
             return nil
@@ -117,10 +117,10 @@ final class LedgerBackup: Sendable {
         var reader = WireReader(content.dropFirst(title.count))
         var numbers: [Int64] = []
         while let number = try? reader.uint64() { numbers.append(Int64(bitPattern: number)) }
-        let ledgerEnd = 1 + LedgerState.columns.count
-        return LedgerState(
-            ledger: Array(numbers[1..<ledgerEnd]), day: hasDay ? Array(numbers[ledgerEnd...]) : nil
-        ).map { Entry(number: numbers[0], state: $0) }
+        var state = LedgerState(
+            ledger: Array(numbers[1...width]), day: kind & 1 == 0 ? nil : Array(numbers[(width + 1)...].prefix(width)))
+        state?.settledNumbers = kind & 2 == 0 ? nil : Array(numbers.suffix(width))
+        return state.map { Entry(number: numbers[0], state: $0) }
     }
 
     private static func checksum(of content: [UInt8]) -> [UInt8] {

@@ -11,6 +11,16 @@ extension LedgerState {
     var ledgerNumbers: [Int64] { Self.numbers(of: period, leased) }
     var dayNumbers: [Int64]? { day.map { Self.numbers(of: $0.period, $0.before) } }
 
+    /// Like `ledgerNumbers`. If they are damaged, nothing is settled.
+    var settledNumbers: [Int64]? {
+        get { settled.map { Self.numbers(of: period, $0) } }
+        set {
+            settled = newValue.map {
+                ($0.count == Self.columns.count ? Self.totals(from: $0)?.1.max(.zero) : nil) ?? .zero
+            }
+        }
+    }
+
     /// Returns nil if the numbers are invalid: the period or the day does not end after it starts, or a number of
     /// leased bytes is negative.
     init?(ledger: [Int64], day: [Int64]?) {

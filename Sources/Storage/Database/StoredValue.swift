@@ -16,6 +16,8 @@ public enum StoredValue: String, CaseIterable, Sendable {
     case diskScan, storeKeeper, notified, vault, heldWithdrawals, usedCorrection, census
     /// The kernel's name for the boot in which the node has started. A proper stop deletes it.
     case runningBoot
+    /// See `LedgerState.settled` and `KnownTime`.
+    case settledSpending, knownTime
     case readerCounts = "readers.counts"
     /// Those of other publishers.
     case heldBlocks = "readers.heldBlocks"
@@ -72,7 +74,7 @@ public enum StoredValue: String, CaseIterable, Sendable {
     public var scope: Scope {
         switch self {
         case .folderMark, .diskScan, .storeKeeper, .notified, .vault, .heldWithdrawals, .usedCorrection, .census,
-            .runningBoot, .readerCounts, .heldBlocks, .mirrorChecks:
+            .runningBoot, .settledSpending, .knownTime, .readerCounts, .heldBlocks, .mirrorChecks:
             .disk
         case .store, .shownRecoveryKey, .nameSeniority, .supporters, .supportedPublishers, .takesRequests, .blocks,
             .mirrors, .mirrorBounds:

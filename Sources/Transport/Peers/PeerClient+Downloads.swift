@@ -71,11 +71,12 @@ extension PeerClient {
         within limit: Duration? = nil,
         slowest: HTTPClientRequest.Pace, into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async -> Result<Void, FetchFailure> {
-        await signingAgain(for: node) { run in
+        await signingAgain(for: node) { run, time in
             let fields = RequestSigner(identity: identity).fields(
-                method: "GET", target: path, body: nil, receiver: node, run: run, at: now())
-            return await download(
+                method: "GET", target: path, body: nil, receiver: node, run: run, at: time)
+            let (outcome, answer) = await download(
                 path, expectation, at: url, fields: fields, within: limit, slowest: slowest, into: sink)
+            return (outcome, answer, [])
         }
     }
 

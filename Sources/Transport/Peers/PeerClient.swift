@@ -30,7 +30,7 @@ public struct PeerClient: Sendable {
     /// The path of a PEM file with certificate authorities to trust in addition to the system's.
     let authority: String?
     let now: @Sendable () -> WallTime
-    private let runs = KnownRunIDs()
+    public var receivers = KnownReceivers()
 
     /// - Parameter refusesPrivate: whether to send nothing to private addresses.
     public init(
@@ -153,6 +153,7 @@ public struct PeerClient: Sendable {
             else { return (.someoneElse, nil) }
             return (.answered, answer.head)
         case .failure(.refused(status: 429)), .failure(.refused(status: 503)): return (.busy, nil)
+        case .failure(.refused) where receivers[member.short].refusal != nil: return (.silent, nil)
         case .failure(.malformed), .failure(.olderNode), .failure(.refused): return (.someoneElse, nil)
         case .failure(.untried): return (.untried, nil)
         case .failure(.unreachable), .failure(.timedOut): return (.silent, nil)
@@ -171,46 +172,48 @@ public struct PeerClient: Sendable {
         _ body: [UInt8], as kind: PeerRequestKind, to receiver: NodeID?, at url: String, paying traffic: TrafficClass,
         adjust: (inout HTTPClientRequest) -> Void
     ) async -> Result<HTTPClientResponse, HTTPClientError> {
-        await signingAgain(for: receiver) { run in
+        await signingAgain(for: receiver) { run, time in
             let metering =
                 !paysForRequests
                 ? nil
                 : await RequestMetering.paying(
                     for: Self.headSize + ByteCount(body.count), answer: Self.usualAnswerSize, from: traffic,
                     of: allowance)
-            guard metering != nil || !paysForRequests else { return (.failure(.unaffordable), nil) }
+            guard metering != nil || !paysForRequests else { return (.failure(.unaffordable), nil, []) }
             defer { metering?.settle() }
             let (signer, path, rules) = (RequestSigner(identity: identity), kind.path, kind.rules)
             var request = HTTPClientRequest(
                 "POST", url + path,
                 fields: [HeaderField(name: "Content-Type", value: PeerProtocol.mediaType)]
-                    + signer.fields(method: "POST", target: path, body: body, receiver: receiver, run: run, at: now()),
+                    + signer.fields(method: "POST", target: path, body: body, receiver: receiver, run: run, at: time),
                 body: body)
             (request.metering, request.authority, request.refusesPrivate) = (metering, authority, refusesPrivate)
             (request.timeLimit, request.answerLimit) = (rules.timeLimit, rules.answerLimit)
             adjust(&request)
             do throws(HTTPClientError) {
                 let answer = try await httpClient.send(request)
-                return (.success(answer), answer.head)
+                return (.success(answer), answer.head, answer.body)
             } catch {
-                return (.failure(error), nil)
+                return (.failure(error), nil, [])
             }
         }
     }
 
-    /// Calls `send` with the name of the receiver's current run (`RunID`), or with nil if that name is unknown. The
-    /// name changes at each start. If the receiver was restarted, its answer contains the new name, and the request is
-    /// signed and sent again.
+    /// Calls `send` with the name of the receiver's run and with its time, as far as these are known. If the answer corrects one of
+    /// them, the request is signed and sent again.
     func signingAgain<Outcome>(
-        for receiver: NodeID?, _ send: (_ run: String?) async -> (outcome: Outcome, answer: AnswerHead?)
+        for node: NodeID?,
+        _ send: (_ run: String?, WallTime) async -> (outcome: Outcome, answer: AnswerHead?, body: [UInt8])
     ) async -> Outcome {
-        let run = receiver.flatMap { runs[$0] }
-        let (outcome, answer) = await send(run)
-        guard let answer, answer.status == RequestRefusal.anotherRun(byMember: true).status,
-            let named = answer.fields.value(of: RequestSignatureFormat.runField), named != run, RunID.isName(named)
-        else { return outcome }
-        if let receiver { runs.learn(named, of: receiver) }
-        return await send(named).outcome
+        var (receiver, corrections) = (node.map { receivers[$0.short] } ?? Receiver(), 0)
+        while true {
+            let (before, began) = (receiver, now())
+            let (outcome, answer, body) = await send(receiver.run, receiver.time(at: began))
+            let isCorrected = receiver.learn(from: answer, body: body, at: began)
+            if let node, receiver != before { receivers.set(receiver, of: node.short) }
+            guard isCorrected, corrections < 2 else { return outcome }
+            corrections += 1
+        }
     }
 
     // MARK: Other servers

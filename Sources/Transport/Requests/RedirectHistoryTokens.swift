@@ -9,7 +9,7 @@ import Synchronization
 public final class RedirectHistoryTokens: Sendable {
     /// The maximum number of nodes in a token. No download is redirected more often than this.
     public static let limit = 2
-    /// How long a token is valid. This is also the tolerated clock difference, as with signed requests.
+    /// How long a token is valid. Like a signed request, it is dated by its receiver's clock.
     public static let lifetime: Duration = .seconds(60)
 
     private static let version: UInt8 = 1
@@ -30,7 +30,10 @@ public final class RedirectHistoryTokens: Sendable {
     private static let recentLimit = 8_192
     private static let reuseMilliseconds: Int64 = 5_000
 
-    public init(networkKey: Bytes32) {
+    private let receivers: KnownReceivers
+
+    public init(networkKey: Bytes32, receivers: KnownReceivers = KnownReceivers()) {
+        self.receivers = receivers
         let key = HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: networkKey.array), info: Array("potluck via 1".utf8),
             outputByteCount: 32)
@@ -39,7 +42,9 @@ public final class RedirectHistoryTokens: Sendable {
 
     /// Returns a token for the `via` parameter: at most 60 lower-case letters and digits. The token lists only the last
     /// two nodes of `tried`.
-    public func token(for file: FileID, tried: [ShortID], at now: WallTime) -> String {
+    /// - Parameter receiver: the last of `tried`, unless it is given.
+    public func token(for file: FileID, tried: [ShortID], receiver: ShortID? = nil, at now: WallTime) -> String {
+        let now = (receiver ?? tried.last).map { receivers[$0].time(at: now) } ?? now
         var writer = WireWriter(capacity: 24)
         writer.write(Self.version)
         writer.write(UInt32(truncatingIfNeeded: now.milliseconds / 1000))

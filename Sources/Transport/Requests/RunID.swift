@@ -1,5 +1,4 @@
 public import Primitives
-internal import Synchronization
 
 /// Identifies one run of a node, from its start to its end. For some time after the start, signed requests to the node
 /// have to name this run.
@@ -32,23 +31,5 @@ public struct RunID: Hashable, Sendable {
     /// them from getting arbitrary text signed.
     static func isName(_ text: String) -> Bool {
         text.utf8.count == nameLength && Base32.decode(text) != nil
-    }
-}
-
-/// Remembers the latest run name of each other node, so that requests to that node can contain the name.
-final class KnownRunIDs: Sendable {
-    /// The most names remembered: as many as there are members in the largest network. If one more name would exceed
-    /// the limit, all names are forgotten and learnt again.
-    static let limit = 10_000
-
-    private let names = Mutex<[NodeID: String]>([:])
-
-    subscript(node: NodeID) -> String? { names.withLock { $0[node] } }
-
-    func learn(_ name: String, of node: NodeID) {
-        names.withLock { names in
-            if names.count >= Self.limit, names[node] == nil { names = [:] }
-            names[node] = name
-        }
     }
 }

@@ -37,7 +37,9 @@ struct PeersCommand: AsyncParsableCommand {
         let option = try commonOptions.data.option()
         try await commonOptions.show(AdminAPI.Path.peers) { (peers: [PeerView]) in
             Terminal.print(invitedBy ? Self.inviters(peers) : Self.table(peers))
-            for line in Self.unreached(peers) + Self.readers(peers) + Self.remarks(peers, option: option) {
+            for line in peers.compactMap(\.clock?.sentence) + Self.unreached(peers) + Self.readers(peers)
+                + Self.remarks(peers, option: option)
+            {
                 Terminal.print(line)
             }
         }
@@ -45,8 +47,9 @@ struct PeersCommand: AsyncParsableCommand {
 
     /// One sentence for each member that does not answer over HTTP.
     static func unreached(_ peers: [PeerView]) -> [String] {
-        peers.filter { $0.answersHTTP == false && $0.condition == .alive }.map { peer in
+        peers.filter { $0.answersHTTP == false && $0.condition == .alive && $0.clock?.isBridged != false }.map { peer in
             let name = "\(peer.name.printable) (\(peer.id.short))"
+            if let refusal = peer.refusal { return "\(name) gets no readers, since it \(refusal.printable)" }
             return peer.leadsElsewhere == true
                 ? "\(peer.url) leads to a different server, not to \(name), so no reader is sent there. Its operator should correct "
                     + "the router or web server, so that this address leads to the node."

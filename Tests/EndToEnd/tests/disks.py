@@ -1,0 +1,71 @@
+"""Disks that are slow, or want to sleep."""
+
+import re
+import time
+from pathlib import Path
+
+from harness.fast_clock import FastClock
+from harness.lan import must
+from harness.network import Node, until
+from harness.scenes import Tier, named, separate
+from harness.source_scene import write
+from tests.networks import TIMEOUT, Scene, alive, setup
+from tests.supporters import download
+
+SLOW_DISK = """
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int file) {
+    do usleep(450000); while (access(getenv("DISK_HANGS"), F_OK) == 0);
+    return syscall(SYS_fdatasync, file);
+}
+"""
+
+
+def slow(scene: Scene) -> None:
+    """Downloads wait for no write: they end even while the disk hangs."""
+    [node] = scene.network("anna")
+    source, library, hangs = (scene.folder / name for name in ("slow.c", "slow.so", "hangs"))
+    source.write_text(SLOW_DISK)
+    must("cc", "-shared", "-fPIC", "-o", str(library), str(source))
+    content = write(path := scene.folder / "tree/film.bin", 30_000_000)
+    links = [node.succeed("post", str(path)).split()[-1], f"{node.url}/project/film.bin"]
+    node.succeed("post", "--as", "project/", str(path.parent))
+    node.stop()
+    node.launch(["env", f"LD_PRELOAD={library}", f"DISK_HANGS={hangs}", node.program, "run"], None)
+    until(TIMEOUT, lambda: node.is_up() and bool(node.troubles("diskSlow")), "`status` names the disk")
+    until(TIMEOUT, lambda: max(each["leased"] for each in node.ask("allowance")["classes"]) > 100_000_000, "a lease is ready")
+    hangs.touch()
+    try:
+        scene.expect("two downloads of 30 MB", [download(link).outcome(content) for link in links], ["right"] * 2)
+    finally:
+        hangs.unlink()
+
+
+def written(node: Node) -> int:
+    return int(re.findall(r"\nwrite_bytes: (\d+)", Path(f"/proc/{node.process.pid}/io").read_text())[0])
+
+
+def idle(scene: Scene) -> None:
+    """Two members and a lone node have a file each, and no reader for a day."""
+    nodes, speed = scene.network("anna", "ben", kind=Node) + scene.network("carl", kind=Node), 100
+    for node in nodes:
+        scene.post(node, f"{node.name}.mp3")
+    for node in nodes:
+        node.stop()
+    clock = FastClock(scene.folder, speed).after(0)
+    for node in nodes:
+        node.launch([*clock, node.program, "run"], None)
+    time.sleep(3600 / speed)
+    counts = [[written(node) for node in nodes]]
+    for _ in range(144):
+        time.sleep(600 / speed)
+        counts.append([written(node) for node in nodes])
+    for node, own in zip(nodes, zip(*counts, strict=True), strict=True):
+        size = own[-1] - own[0]
+        scene.expect(f"{node.name} writes {size / 1e6:.1f} MB, in {len(set(own)) - 1} of 144 ten minutes; at most 20 MB", 0 < size <= 20e6, True)
+    scene.expect("the members that answer", [alive(node) for node in nodes], [1, 1, 0])
+
+
+SCENES = [*separate(setup, named(slow)), *separate(setup, named(idle), tier=Tier.LONG)]
