@@ -22,7 +22,8 @@ extension FileCatalogue {
     func mayKeepCopy(_ entry: FileEntry) -> Bool { entry.postings.contains { mayHold($0.value) && !isOver($0.value) } }
 
     mutating func read(_ wall: WallTime, isConfirmed: Bool, lead: Duration) {
-        let isNew = isConfirmed && (!clock.isConfirmed || lead < clock.lead)
+        let wasSetBack = self.wall.map { $0 - wall > .seconds(60) } == true
+        let isNew = wasSetBack || isConfirmed && (!clock.isConfirmed || lead < clock.lead)
         clock.read(wall, isConfirmed: isConfirmed, lead: lead, at: now)
         if isNew {
             // Deletes the files that have expired according to the confirmed clock. Files that only seemed to have

@@ -211,7 +211,7 @@ public struct PeerClient: Sendable {
             let (outcome, answer, body) = await send(receiver.run, receiver.time(at: began))
             let isCorrected = receiver.learn(from: answer, body: body, at: began)
             if let node, receiver != before { receivers.set(receiver, of: node.short) }
-            guard isCorrected, corrections < 2 else { return outcome }
+            guard isCorrected, corrections < (receiver.run == before.run ? 2 : 1) else { return outcome }
             corrections += 1
         }
     }
