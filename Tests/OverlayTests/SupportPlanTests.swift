@@ -65,6 +65,11 @@ import Testing
         #expect(plan(files, [supporter(lendable: 19)]) == [[], []])
     }
 
+    @Test func `a new release may take a tenth of the share, and a new archive only what readers cannot use`() throws {
+        #expect(try [20, 50].map { plan(try (1...$0).map { try file($0, isNew: true) })[0].count } == [10, 5])
+        #expect(try [7, 8].map { plan([try file(1, reads: $0)], copied: 100)[0] } == [[], [1]])
+    }
+
     @Test func `a large file gets its first copy before its readers, within a budget of its own`() throws {
         let new = try (1...3).map { try file($0, 200, isNew: true) }
         #expect(plan(new, [supporter(), supporter(2, holding: [3], room: 0)], lendable: 0) == [[2], []])

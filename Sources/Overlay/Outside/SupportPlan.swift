@@ -84,6 +84,8 @@ struct SupportPlan {
     private let now: Instant
     private let permits: SupportNeeds.Permission
     private let lookUp: (FileID) -> File?
+    /// Whether too much is new to guess which of it will be read.
+    private var isArchiveNew = false
     /// Nil until space is needed.
     private var replaceable: [ReplaceableCopy]?
 
@@ -106,6 +108,8 @@ struct SupportPlan {
                 rank: (read / Double(copies + 1), -copies, isLarge(file) ? 1 : 0, posting.postedAt, posting.file)
             )
         }
+        isArchiveNew =
+            files.reduce(.zero) { $0 + ($1.file.isNew ? $1.file.own.posting.length : .zero) } > means.share / 3
         let isRunningOut = files.reduce(0) { $0 + $1.file.own.taken } >= Double(means.lendable.bytes) / 2
         for (file, _) in files.sorted(by: { $0.rank > $1.rank }) where file.own.posting.length <= means.forCopies {
             _ = purposes(of: file, isRunningOut: isRunningOut).contains { place(file, for: $0, leastDownloads: $1) }
@@ -201,7 +205,7 @@ struct SupportPlan {
         let length = file.own.posting.length
         let (total, isSpare) = (means.copied + length, length <= means.lendable)
         guard isFirst, isLarge(file), file.isNew || file.own.lent.isEmpty else {
-            return isSpare && total <= (isFirst && file.isNew ? means.guaranteed : means.onlyForCopies)
+            return isSpare && total <= (isFirst && file.isNew && !isArchiveNew ? means.guaranteed : means.onlyForCopies)
         }
         return file.isNew ? (isSpare ? means.copied : total) <= means.share / 3 : isSpare && total <= means.share / 4
     }

@@ -47,7 +47,8 @@ public struct Receiver: Equatable, Sendable {
         let text = String(decoding: body.prefix(400).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
         let isFromNode =
             namesRun
-            || status == 403 && ["The request is signed", "Your node is banned"].contains(where: text.hasPrefix)
+            || status == 403
+                && ["The request ", "This node does not", "Your node is banned"].contains(where: text.hasPrefix)
         return isFromNode && !text.isEmpty ? "refuses this node: “\(text.printable)”" : nil
     }
 }
