@@ -6,13 +6,13 @@ internal import NIOPosix
 public enum EventLoops {
     public static var shared: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 
-    /// Shared hosts show dozens of cores, and allow only about a hundred threads.
+    /// Shared hosts show dozens of cores, and allow only about a hundred threads. `CLinux/cores.c` limits Dispatch.
     private static let threadLimit = 8
 
     /// Call this once, before anything uses the loops or the threads that read files.
     public static func limitThreads() {
-        // The first count follows the control group, and the second the affinity.
-        let count = max(1, min(System.coreCount, ProcessInfo.processInfo.activeProcessorCount, threadLimit))
+        let (quota, affinity) = (ControlGroups().cores ?? .max, ProcessInfo.processInfo.activeProcessorCount)
+        let count = max(1, min(System.coreCount, quota, affinity, threadLimit))
         NIOSingletons.groupLoopCountSuggestion = count
         NIOSingletons.blockingPoolThreadCountSuggestion = count
     }

@@ -1,6 +1,16 @@
 import Dispatch
+import Synchronization
 
-/// Runs work in sequence on its own thread, with state that nothing else touches.
+/// Dispatch starts a thread for each busy serial queue, however many there are. So the workers take turns on these.
+private enum SharedQueues {
+    /// Enough for four ingests.
+    private static let all = (0..<12).map { DispatchQueue(label: "potluck.worker.\($0)") }
+    private static let uses = Atomic(0)
+
+    static func next() -> DispatchQueue { all[uses.add(1, ordering: .relaxed).oldValue % all.count] }
+}
+
+/// Runs work in sequence on another thread, with state that nothing else touches. Work must not wait for another worker.
 ///
 /// `@unchecked Sendable`: only closures on the serial `queue` read and write `state`, and the queue also orders the
 /// memory accesses.
@@ -9,7 +19,7 @@ final class SerialWorker<State>: @unchecked Sendable {
     private var state: State
 
     init(_ label: String, _ state: sending State) {
-        queue = DispatchQueue(label: label)
+        queue = DispatchQueue(label: label, target: SharedQueues.next())
         self.state = state
     }
 
