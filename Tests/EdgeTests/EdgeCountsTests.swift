@@ -8,6 +8,6 @@ import Testing
             "connections", "connectionsOfPrefix", "displaced", "strangers", "malformed", "oversized", "signature",
             "method", "late", "slow", "requestsOfPrefix", "portion", "lookUps", "descriptors",
         ]
-        #expect(EdgeCounts.Reason.allCases.map(\.rawValue) == released + ["crawler", "blocked"])
+        #expect(EdgeCounts.Reason.allCases.map(\.rawValue) == released + ["crawler", "blocked", "memory"])
     }
 }

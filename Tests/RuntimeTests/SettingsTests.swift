@@ -103,7 +103,7 @@ private func complaint(
             "tlsKey": "/tls/a.key", "tlsAuthority": "/tls/ours.pem",
             "accessLog": "/var/log/access.log", "periodStarts": "fri", "counts": "In + Out", "accrues": "yes",
             "interface": "eth0", "notify": "logger -t 'a: b'", "torrents": "no", "standardPorts": "yes",
-            "crawlers": "refuse",
+            "crawlers": "refuse", "memory": "192 MiB",
         ]
         #expect(Set(values.keys) == Set(Settings.Key.allCases.filter { !$0.isInFileOnly }.map(\.rawValue)))
         let keyed = try values.map { name, text in (try #require(Settings.Key(rawValue: name)), text) }
@@ -116,7 +116,7 @@ private func complaint(
         #expect(settings.name == "Küche")
         #expect(settings.contact == "Anna <anna@example.org>" && settings.notice == "Küche, Weg 1: 'Hof'")
         #expect(settings.daily == .gigabytes(5) && settings.rate == BitRate(bitsPerSecond: 100_000_000))
-        #expect(settings.speedBound == .megabits(40))
+        #expect(settings.speedBound == .megabits(40) && settings.memory == .mebibytes(192))
         #expect(settings.keep == .gigabytes(2))
         #expect(settings.timeZone.identifier == "Europe/Berlin")
         #expect(settings.periodStarts == .weekday(6) && settings.counts == .both && settings.accrues)

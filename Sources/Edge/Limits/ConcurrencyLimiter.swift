@@ -35,10 +35,10 @@ final class ConcurrencyLimiter<Party: Hashable & Sendable>: Sendable {
         }
     }
 
-    /// Takes a slot beyond the limits, because another slot of the same party is about to be given back.
-    func takeBeyond(for party: Party) {
+    /// Takes a slot beyond the limits, because another slot is about to be given back, or has just been.
+    func takeBeyond(for party: Party?) {
         state.withLock { state in
-            state.byParty[party, default: 0] += 1
+            if let party { state.byParty[party, default: 0] += 1 }
             state.taken += 1
         }
     }

@@ -100,6 +100,8 @@ struct ConnectionLimiter<Connection> {
         var origin: Origin
         var kind: Class
         var pace: PaceLevel
+        /// Nil once a request has begun.
+        var opened: Instant?
     }
 
     /// Connections that may be closed to make room: a queue for each pace except `brisk`.
@@ -112,7 +114,8 @@ struct ConnectionLimiter<Connection> {
         }
 
         /// The connection to close first.
-        var first: Int? { self[.idle].longest ?? self[.still].longest ?? self[.slow].longest }
+        var first: Int? { self[.idle].longest ?? slowest }
+        var slowest: Int? { self[.still].longest ?? self[.slow].longest }
     }
 
     private struct OriginConnections {
@@ -129,6 +132,7 @@ struct ConnectionLimiter<Connection> {
     private var chainByKind = SlotQueues()
     private var origins: [Origin: OriginConnections] = [:]
     private var chainByOrigin = SlotQueues()
+    private var grace = HandshakeGrace()
 
     init(_ limits: Limits) {
         self.limits = limits
@@ -140,7 +144,7 @@ struct ConnectionLimiter<Connection> {
 
     // MARK: Coming and going
 
-    mutating func admit(_ connection: Connection, from origin: Origin) -> Admission {
+    mutating func admit(_ connection: Connection, from origin: Origin, at now: Instant = .zero) -> Admission {
         var instead: Connection?
         if case .prefix = origin, let presence = origins[origin], presence.count >= limits.perPrefix {
             guard let first = presence.queues.first else { return .prefixFull }
@@ -154,7 +158,28 @@ struct ConnectionLimiter<Connection> {
             guard let first = longest ?? queues[Class.stranger.rawValue].first else { return .full }
             instead = vacate(first)
         }
-        return .admitted(occupy(connection, origin, kind), instead: instead)
+        let ticket = occupy(connection, origin, kind)
+        slots[ticket.slot]?.opened = now
+        return .admitted(ticket, instead: instead)
+    }
+
+    enum Room {
+        case enough
+        /// The next connection to be closed is within its `HandshakeGrace`.
+        case soon
+        /// No stranger is idle, so that new connections may be on trial.
+        case busy
+    }
+
+    /// Removes idle connections of strangers until `wanted` more fit. The caller has to close them.
+    mutating func makeRoom(for wanted: Int, at now: Instant) -> (room: Room, removed: [Connection]) {
+        var removed: [Connection] = []
+        while count - min(memberCount, limits.reserve) + wanted > limits.connections - limits.reserve {
+            guard let longest = longestIdle(.stranger) else { return (.busy, removed) }
+            if let opened = slots[longest]?.opened, grace.spares(openedAt: opened, at: now) { return (.soon, removed) }
+            removed.append(vacate(longest))
+        }
+        return (.enough, removed)
     }
 
     private var hasStrangerSlot: Bool { count(.stranger) < limits.connections - limits.reserve }
@@ -184,6 +209,7 @@ struct ConnectionLimiter<Connection> {
     mutating func setPace(_ pace: PaceLevel, of ticket: Ticket) -> Bool {
         guard holds(ticket) else { return false }
         setPace(pace, ticket.slot)
+        slots[ticket.slot]?.opened = nil
         return true
     }
 
@@ -210,9 +236,10 @@ struct ConnectionLimiter<Connection> {
 
     /// Removes and returns a slow connection of this prefix, if there is one.
     mutating func removeSlowConnection(of prefix: AddressRange) -> Connection? {
-        guard let queues = origins[.prefix(prefix)]?.queues else { return nil }
-        return (queues[.still].longest ?? queues[.slow].longest).map { vacate($0) }
+        origins[.prefix(prefix)]?.queues.slowest.map { vacate($0) }
     }
+
+    mutating func removeSlowStranger() -> Connection? { queues[Class.stranger.rawValue].slowest.map { vacate($0) } }
 
     /// Counts the connection as a member's, because the member has signed a request on it. If the member has reached
     /// its connection limit, the connection still counts as a stranger's.

@@ -5,10 +5,6 @@ import Primitives
 /// One response's turns on the `SharedLine`: takes a turn before each slice, and says how large the slice may be. Used
 /// only on the connection's event loop.
 struct ResponseTurns {
-    /// The most bytes that are encrypted at once. Together with the response head and the overhead of TLS, they fit
-    /// into the 128 KiB of memory that each slow connection may use.
-    private static let mostEncrypted: Int64 = 124 << 10
-
     private enum State {
         case none, awaited
         case granted(SharedLine.Turn)
@@ -41,8 +37,17 @@ struct ResponseTurns {
         }
         let granted = connection.shared.line.turn(for: &transfer, leaving: rest, on: connection.loop, orResume: resume)
         state = granted.map { .granted($0) } ?? .awaited
-        connection.socket.limitBuffer(granted?.size != .max)
+        sizeBuffers(for: rest, isRateLimited: granted?.size != .max)
         return granted != nil
+    }
+
+    private func sizeBuffers(for rest: ByteCount, isRateLimited: Bool) {
+        if !connection.buffers.areLarge, rest.bytes > connection.buffers.mostEncrypted {
+            connection.buffers.advance(to: connection.services.now())
+            connection.buffers.areLarge = connection.shared.takeLargeBuffers(isFast: connection.buffers.isFast)
+        }
+        let large = isRateLimited ? ClientSocketOptions.limitedBuffer : connection.settings.largeUnsent
+        connection.socket.limitBuffer(to: connection.buffers.areLarge ? large : SendBuffers.smallUnsent)
     }
 
     mutating func begin(_ turn: SharedLine.Turn) { state = .granted(turn) }
@@ -52,6 +57,7 @@ struct ResponseTurns {
         guard case .granted(let turn) = state else { return }
         state = .none
         connection.usage?.charge(sent)
+        connection.buffers.count(sent)
         line.end(turn, sent: sent)
     }
 
@@ -62,8 +68,8 @@ struct ResponseTurns {
     func largestSlice(at cost: PacketOverhead) -> Int64 {
         let payload = payloadOfTurn(at: cost)
         guard connection.isEncrypted else { return payload }
-        return min(
-            payload, cost.frame > 0 ? max(1, Self.mostEncrypted / cost.segment) * cost.segment : Self.mostEncrypted)
+        let most = connection.buffers.mostEncrypted
+        return min(payload, cost.frame > 0 ? max(1, most / cost.segment) * cost.segment : most)
     }
 
     private func payloadOfTurn(at cost: PacketOverhead) -> Int64 {

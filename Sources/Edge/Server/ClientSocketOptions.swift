@@ -7,12 +7,12 @@ import NIOPosix
 struct ClientSocketOptions {
     /// Limit for unsent bytes in the kernel while the node's sending rate is limited. When a client continues after a
     /// pause, the kernel can send all of these bytes at once, faster than the limited rate.
-    private static let limitedBuffer: CInt = 64 << 10
+    static let limitedBuffer = 64 << 10
 
     private let channel: any Channel
     /// Valid only while the channel is active. Asking the channel each time would take longer than the system calls.
     private let descriptor: NIOBSDSocket.Handle?
-    private var hasLimitedBuffer = false
+    private var bufferLimit: Int?
 
     init(_ channel: any Channel) {
         self.channel = channel
@@ -60,11 +60,11 @@ struct ClientSocketOptions {
     }
 
     /// Limits the unsent bytes in the kernel's buffer, or removes the limit.
-    mutating func limitBuffer(_ isLimited: Bool) {
-        guard isLimited != hasLimitedBuffer, let options = channel as? any SocketOptionProvider else { return }
-        hasLimitedBuffer = isLimited
+    mutating func limitBuffer(to limit: Int?) {
+        guard limit != bufferLimit, let options = channel as? any SocketOptionProvider else { return }
+        bufferLimit = limit
         let unsentLowWater = NIOBSDSocket.Option(rawValue: 25)
-        let size = isLimited ? Self.limitedBuffer : 0
+        let size = CInt(limit ?? 0)
         options.unsafeSetSocketOption(level: .tcp, name: unsentLowWater, value: size).whenComplete { _ in }
     }
 

@@ -296,6 +296,7 @@ extension Connection {
     func refuseMember(because failure: SendFailure) {
         switch failure {
         case .unreadable: refuseUnreadable()
+        case .noMemory: refuseWithoutMemory()
         case .overQuota(_, let pause, let sentence): askToRetry(.tooManyRequests, after: pause, sentence)
         case .unaffordable:
             if services.allowance.cannotLease { return refuseWithoutLease() }

@@ -53,9 +53,10 @@ extension Connection {
     ) {
         if let failure { noteFurtherProxy(after: failure) }
         switch (response, failure) {
-        case (.redirect, _), (.wait, .overQuota?), (_, nil), (_, .unaffordable?):
+        case (.redirect, _), (.wait, .overQuota?), (.wait, .noMemory?), (_, nil), (_, .unaffordable?):
             respond(response, to: request, query, notes)
         case (_, .unreadable?): refuseUnreadable()
+        case (_, .noMemory?): refuseWithoutMemory()
         case (_, .overQuota(let reason, let pause, let sentence)?):
             noteRefusal(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)

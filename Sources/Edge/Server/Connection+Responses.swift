@@ -131,6 +131,11 @@ extension Connection {
         askToRetry(after: .unreachablePause, "This node cannot save its allowance record now.")
     }
 
+    /// The pause is long, because a crowd that came back every few seconds would spend the allowance on handshakes.
+    func refuseWithoutMemory() {
+        askToRetry(after: .unreachablePause, "This node is serving as many readers as it can; try again in a moment.")
+    }
+
     /// The response while serving clients is suspended.
     func refuseSuspended() {
         askToRetry(after: .unreachablePause, "This node serves no files now. Its operator has been told why.")

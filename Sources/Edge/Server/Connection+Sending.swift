@@ -11,6 +11,8 @@ enum SendFailure: Error, Equatable {
     case unaffordable
     /// The file cannot be read.
     case unreadable
+    /// As many downloads are running as fit into the memory.
+    case noMemory
     /// The allowance has room, but the reader, its prefix, or a member's branch has reached a limit.
     case overQuota(EdgeCounts.Reason, pause: Duration, sentence: String)
 }
@@ -194,7 +196,15 @@ extension Connection {
     private func reserve(for request: FileRequest) throws(SendFailure) -> ClientReservation {
         if let member = request.signer { return try reserve(for: request, by: member) }
         let prefix = currentReader.prefix
-        guard shared.takeDownload(for: prefix) else {
+        switch shared.takeDownload(for: prefix, hasOtherHolder: mayRedirect(request)) {
+        case .taken: break
+        // The previous part of this response has just given its slot back.
+        case .noMemory where current.ranges?.isUnderWay == true: shared.downloads.takeBeyond(for: prefix)
+        case .noMemory:
+            // Others are waiting for the connection's slot.
+            if !request.isForWebSeed { (head.keepsAlive, skipsLingering) = (false, head.contentLength == 0) }
+            throw .noMemory
+        case .prefixFull:
             throw .overQuota(
                 .requestsOfPrefix, pause: .busyPause,
                 sentence: "This node is answering too many requests from your network; try again in a moment.")

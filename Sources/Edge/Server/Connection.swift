@@ -65,6 +65,7 @@ final class Connection: ChannelDuplexHandler {
     /// Nil until the connection has been admitted.
     var slot: ConnectionSlot?
     var socket: ClientSocketOptions
+    var buffers = SendBuffers()
     /// The connection's cost on the wire; nil if the settings say that only payload is counted.
     var usage: ConnectionUsage?
     /// Whether the connection can close without waiting for the client. It can if the client sends no further request
@@ -202,6 +203,7 @@ final class Connection: ChannelDuplexHandler {
         self.context = nil
         if let slot { shared.leave(channel, slot.ticket) }
         slot = nil
+        if exchange(&buffers.areLarge, with: false) { shared.giveBackLargeBuffers() }
     }
 
     // MARK: One request after the other

@@ -36,6 +36,8 @@ public struct EdgeCounts: Equatable, Sendable {
         case crawler
         /// The file's publisher has blocked the client.
         case blocked
+        /// Memory allows no further download. The reader was sent on or refused, or has replaced a slow one.
+        case memory
 
         init?(_ status: HTTPStatus) {
             switch status {

@@ -25,6 +25,17 @@ public struct EdgeSettings: Sendable {
     /// from members.
     public static let descriptorsElsewhere = 256
 
+    // MARK: Memory
+
+    /// The most simultaneous downloads of readers, if memory allows fewer than `connectionLimit`.
+    var downloadLimit: Int?
+    /// The most connections with large `SendBuffers`.
+    var largeBufferLimit = 2048
+    /// The most unsent bytes that the kernel holds for such a connection; nil leaves that to the kernel, which allows 4 MiB.
+    var largeUnsent: Int?
+    /// See `AcceptPacingHandler`.
+    var pacesAccepting = false
+
     // MARK: Time
 
     /// After this time, the server closes a connection that is idle or has sent only a part of a request head. For
@@ -107,4 +118,17 @@ public struct EdgeSettings: Sendable {
         prefixConnectionLimit = min(prefixConnectionLimit, connectionLimit / 2)
         prefixRequestLimit = min(prefixRequestLimit, connectionLimit / 2)
     }
+
+    /// Lowers the limits so that this much memory is enough for the process. Call this after `fit(descriptors:)`.
+    public mutating func fit(memory: ByteCount) {
+        let limits = MemoryLimits(memory)
+        if limits.largeBuffers < largeBufferLimit { (largeBufferLimit, largeUnsent) = (limits.largeBuffers, 256 << 10) }
+        if limits.downloads < connectionLimit { downloadLimit = limits.downloads }
+        guard limits.connections < connectionLimit else { return }
+        (connectionLimit, pacesAccepting) = (limits.connections, true)
+        memberReserve = min(memberReserve, limits.memberReserve)
+    }
+
+    /// Like `prefixRequestLimit`, but leaves a quarter of the `downloadLimit` to other prefixes.
+    var prefixDownloadLimit: Int { min(prefixRequestLimit, downloadLimit.map { $0 - $0 / 4 } ?? .max) }
 }

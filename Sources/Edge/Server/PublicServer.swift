@@ -32,6 +32,9 @@ public final class PublicServer: Sendable {
 
     public var counts: EdgeCounts { shared.counts }
 
+    /// Whether the limit of connections follows from the memory.
+    public var isLimitedByMemory: Bool { shared.settings.pacesAccepting }
+
     /// How long this client must wait until the per-reader limit lets it download the whole file; nil if the client
     /// need not wait. The result may be wrong for a client whose proxy is missing from `trustedProxies`, because the
     /// server counts such downloads under the proxy's address.
@@ -71,6 +74,8 @@ public final class PublicServer: Sendable {
         settings: EdgeSettings = EdgeSettings()
     ) async throws -> PublicServer {
         let shared = SharedServerState(services: services, settings: settings)
+        // SwiftNIO traps if it cannot start a thread, and at the first download other programs may have taken all tasks.
+        _ = SharedServerState.loaders
         let channel = try await listen(on: endpoint, group: group, shared: shared).get()
         let port = channel.localAddress?.port.flatMap { UInt16(exactly: $0) } ?? endpoint.port
         let server = PublicServer(
@@ -90,6 +95,7 @@ public final class PublicServer: Sendable {
         } catch {
             return group.next().makeFailedFuture(error)
         }
+        let batch = UInt(shared.settings.pacesAccepting ? AcceptPacingHandler.batch : 64)
         var bootstrap = ServerBootstrap(group: group)
         if address.protocol == .inet6 {
             // Some systems keep IPv4 away from such a socket by default.
@@ -100,12 +106,14 @@ public final class PublicServer: Sendable {
             bootstrap
             .serverChannelOption(.backlog, value: 4096)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .serverChannelOption(.maxMessagesPerRead, value: 64)
+            .serverChannelOption(.maxMessagesPerRead, value: batch)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler(shared: shared))
                     try channel.pipeline.syncOperations.addHandler(
                         DelayedAcknowledgementHandler(allowance: shared.services.allowance))
+                    guard shared.settings.pacesAccepting else { return }
+                    try channel.pipeline.syncOperations.addHandler(AcceptPacingHandler(shared: shared))
                 }
             }
             .childChannelInitializer { channel in

@@ -33,6 +33,9 @@ final class SharedServerState: Sendable {
     /// Threads that read from the disk, so that the event loops do not wait for it; one per core. Their queue is
     /// bounded, since each connection adds at most one task at a time.
     static let loaders = NIOThreadPool.singleton
+    /// So many connections get large `SendBuffers` before their speed is known.
+    private static let largeBuffersAtOnce = 64
+    private let largeBuffers = Mutex(0)
     private let state: Mutex<State>
 
     typealias Ticket = ConnectionLimiter<any Channel>.Ticket
@@ -42,6 +45,8 @@ final class SharedServerState: Sendable {
         var counts = EdgeCounts()
         /// Channels that are not closed yet, including those whose slot another connection has taken.
         var open: [ObjectIdentifier: any Channel] = [:]
+        /// Channels that are accepted, and on the way to their event loops.
+        var expected: Set<ObjectIdentifier> = []
         /// By their event loops.
         var rounds: [ObjectIdentifier: NIOLoopBound<RequestRounds>] = [:]
         var isStopping = false
@@ -67,7 +72,8 @@ final class SharedServerState: Sendable {
         bodies = ConcurrencyLimiter(settings.bodyLimit, each: settings.memberBodyLimit)
         joinBodies = ConcurrencyLimiter(settings.joinBodyLimit, each: settings.joinBodyLimit)
         lookUps = ConcurrencyLimiter(settings.lookUpLimit, each: settings.prefixLookUpLimit)
-        downloads = ConcurrencyLimiter(settings.connectionLimit, each: settings.prefixRequestLimit)
+        downloads = ConcurrencyLimiter(
+            settings.downloadLimit ?? settings.connectionLimit, each: settings.prefixDownloadLimit)
         let limits = ConnectionLimiter<any Channel>.Limits(
             connections: settings.connectionLimit, reserve: min(settings.memberReserve, settings.connectionLimit / 4),
             perPrefix: settings.prefixConnectionLimit, perMember: settings.memberConnectionLimit)
@@ -89,13 +95,35 @@ final class SharedServerState: Sendable {
 
     // MARK: Coming and going
 
+    /// Lets `makeRoom` count an accepted connection before it has entered.
+    func expect(_ channel: any Channel) {
+        state.withLock { _ = $0.expected.insert(ObjectIdentifier(channel)) }
+        channel.closeFuture.whenComplete { _ in
+            self.state.withLock { _ = $0.expected.remove(ObjectIdentifier(channel)) }
+        }
+    }
+
+    /// Closes idle connections until so many new ones fit. Returns false if these should not be accepted yet.
+    func makeRoom(for count: Int) -> Bool {
+        let now = services.now()
+        let (mayAccept, removed) = state.withLock { state in
+            let (room, removed) = state.limiter.makeRoom(for: count + state.expected.count, at: now)
+            if !removed.isEmpty { state.counts[.displaced] &+= removed.count }
+            return (room == .enough || room == .busy && state.expected.isEmpty, removed)
+        }
+        for channel in removed { Self.cut(channel) }
+        return mayAccept
+    }
+
     /// Takes a slot for a connection, and may close an idle or slow connection to free the slot. Returns nil when no
     /// slot is free.
     func enter(_ channel: any Channel, from address: IPAddress) -> Ticket? {
         let origin = settings.trustedProxies.contains(address) ? Origin.proxy : .prefix(address.sitePrefix)
+        let now = services.now()
         return displacing { state in
+            state.expected.remove(ObjectIdentifier(channel))
             guard !state.isStopping else { return (nil, nil) }
-            switch state.limiter.admit(channel, from: origin) {
+            switch state.limiter.admit(channel, from: origin, at: now) {
             case .admitted(let ticket, let instead):
                 state.open[ObjectIdentifier(channel)] = channel
                 return (ticket, instead)
@@ -171,20 +199,43 @@ final class SharedServerState: Sendable {
         state.withLock { $0.limiter.setPace(pace, of: ticket) }
     }
 
-    /// Takes a slot for a download by a client with this address prefix. If none is free, closes a slow download of
-    /// the same prefix and takes its slot. Returns false if there is no slow download either.
-    func takeDownload(for prefix: AddressRange?) -> Bool {
-        guard downloads.take(for: prefix) != .taken else { return true }
-        guard let prefix else { return false }
+    enum DownloadAnswer { case taken, prefixFull, noMemory }
+
+    /// Takes a slot for a download by a client with this address prefix. If none is free, closes a slow download and takes
+    /// its slot: one of the same prefix, or any if memory is full.
+    /// - Parameter hasOtherHolder: if so, no download is closed for lack of memory.
+    func takeDownload(for prefix: AddressRange?, hasOtherHolder: @autoclosure () -> Bool = false) -> DownloadAnswer {
+        let answer = downloads.take(for: prefix)
+        guard answer != .taken else { return .taken }
+        let isMemoryFull = answer == .full && settings.downloadLimit != nil
+        let lacksMemory = isMemoryFull || settings.prefixDownloadLimit < settings.prefixRequestLimit
+        if lacksMemory {
+            count(.memory)
+            if hasOtherHolder() { return .noMemory }
+        }
         let hasRoom = displacing { state in
-            let displaced = state.limiter.removeSlowConnection(of: prefix)
+            var displaced: (any Channel)?
+            if let prefix { displaced = state.limiter.removeSlowConnection(of: prefix) }
+            if displaced == nil, isMemoryFull { displaced = state.limiter.removeSlowStranger() }
             return (displaced != nil, displaced)
         }
-        guard hasRoom else { return false }
+        guard hasRoom else { return lacksMemory ? .noMemory : .prefixFull }
         // The closed connection gives its slot back a moment later, on its own event loop.
         downloads.takeBeyond(for: prefix)
-        return true
+        return .taken
     }
+
+    /// Whether a connection gets large `SendBuffers`. If so, it has to give them back when it ends.
+    func takeLargeBuffers(isFast: Bool) -> Bool {
+        let limit = isFast ? settings.largeBufferLimit : min(Self.largeBuffersAtOnce, settings.largeBufferLimit / 4)
+        return largeBuffers.withLock { count in
+            guard count < limit else { return false }
+            count += 1
+            return true
+        }
+    }
+
+    func giveBackLargeBuffers() { largeBuffers.withLock { $0 -= 1 } }
 
     func recognise(_ ticket: Ticket, as member: NodeID) {
         state.withLock { $0.limiter.recognise(ticket, as: member) }

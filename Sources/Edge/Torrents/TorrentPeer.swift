@@ -30,7 +30,7 @@ final class TorrentPeer {
         guard let info = services.torrents?.info(withHash: handshake.infoHash),
             let file = services.routing.file(info.file),
             connection.slot?.begin() == true, let slot = connection.slot, shared.servesStranger(slot.ticket),
-            shared.takeDownload(for: connection.peer.sitePrefix)
+            shared.takeDownload(for: connection.peer.sitePrefix) == .taken
         else { return nil }
         self.connection = connection
         isOwn = file.publisher == services.own
@@ -44,7 +44,7 @@ final class TorrentPeer {
         self.number = number
         session = SeedSession(info, answering: handshake, as: services.own, offering: offers ?? [])
         connection.usage?.measure(connection.socket)
-        connection.socket.limitBuffer(true)
+        connection.socket.limitBuffer(to: ClientSocketOptions.limitedBuffer)
         connection.expect(within: Self.tick)
     }
 

@@ -100,6 +100,7 @@ extension Connection {
         case .unreadable where request.resource.isUnposted:
             askToRetry(after: .busyPause, "This file has just changed at its source, or has not arrived from there.")
         case .unreadable: refuseUnreadable()
+        case .noMemory: refuseWithoutMemory()
         case .overQuota(let reason, let pause, let sentence):
             noteRefusal(reason)
             askToRetry(.tooManyRequests, after: pause, sentence)

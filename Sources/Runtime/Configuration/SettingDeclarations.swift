@@ -249,6 +249,14 @@ public struct SettingDeclarations: Sendable {
         .optional("bytes", { ByteCount($0) }, or: "is not an amount; write for example 8GB or 500MiB"),
         "How much disk the copies of other people's files may fill. Default: 10 % of what is free.")
 
+    public let memory: Setting<ByteCount?> = Setting(
+        "memory", example: "256MiB",
+        .optional(
+            "bytes", { ByteCount($0).flatMap { $0 >= .megabytes(128) ? $0 : nil } }, unless: "auto",
+            or: "is not an amount of at least 128MB; write for example 256MiB, or auto"),
+        "The memory that limits how many readers this node serves at once. Default: auto, the limit of its container or "
+            + "service, or three quarters of the machine's.")
+
     public let replicas: Setting<UInt8> = Setting(
         "replicas", example: "3",
         .value("n", { UInt8($0) }, or: "is not a number of copies; write a whole number from 0 to \(UInt8.max)"),

@@ -29,6 +29,7 @@ extension NodeRunner {
         limits.rate = settings.rate
         limits.idleLimit = TestTimeout.idleConnection.value ?? limits.idleLimit
         limits.fit(descriptors: Int(getdtablesize()))
+        limits.fit(memory: UsableMemory(setting: settings.memory).size)
         var services = EdgeServices(
             own: identity.nodeID, routing: routing, allowance: allowance,
             files: AllLocalFiles(folder: folder, supported: supportedCopies), backend: peerRequests,

@@ -23,6 +23,7 @@ struct MachineCheck: Service {
 
     func run() async throws {
         alerts.update(.systemCalls, Self.refusedCalls)
+        let usable = UsableMemory(setting: settings.current.memory)
         await cancelWhenGracefulShutdown {
             var (before, since) = (server.counts, ContinuousClock.now)
             await Worker().run {
@@ -31,7 +32,7 @@ struct MachineCheck: Service {
                     isFounder: currentNetwork.membership.certificate == nil, at: card.endpoints)
                 alerts.update(.ignoredSettings, ignored.isEmpty ? nil : ignored.joined(separator: " "))
                 let counts = server.counts
-                let sentence = Self.refusals { counts[$0] - before[$0] }
+                let sentence = refusals(with: usable) { counts[$0] - before[$0] }
                 if let sentence { alerts.raise(.readersLimited, sentence) }
                 if sentence != nil || .now - since > Self.memory { (before, since) = (counts, .now) }
                 for kind in [Alert.Kind.readersLimited, .proxyChain] { alerts.clear(kind, after: Self.memory) }
@@ -40,12 +41,14 @@ struct MachineCheck: Service {
         }
     }
 
-    static func refusals(_ count: (EdgeCounts.Reason) -> Int) -> String? {
-        if count(.connections) + count(.strangers) > 0 {
+    private func refusals(with usable: UsableMemory, _ count: (EdgeCounts.Reason) -> Int) -> String? {
+        let wasFull = count(.connections) + count(.strangers) > 0
+        if count(.memory) > 0 || wasFull && server.isLimitedByMemory { return usable.shortage }
+        if wasFull {
             return "Readers were turned away because the node had as many connections as it can keep; if its limit of "
                 + "\(getdtablesize()) open files is low, raise it (ulimit -n, LimitNOFILE=), or else invite more nodes."
         }
-        guard count(.connectionsOfPrefix) + count(.requestsOfPrefix) + count(.reservation) >= manyRefusals else {
+        guard count(.connectionsOfPrefix) + count(.requestsOfPrefix) + count(.reservation) >= Self.manyRefusals else {
             return nil
         }
         return "Many requests were turned away at the limits for one address or network; if readers come through a "
