@@ -21,6 +21,19 @@ import Testing
         }
     }
 
+    /// On arm64 there is none of those ways, and `FileHasher` hashes every leaf.
+    @Test(arguments: [2, 8, 16, 32])
+    func `the root is that of plain SHA-256 on every processor`(leafCount: Int) {
+        let bytes = bytes(leafCount * 16_384)
+        var level = (0..<leafCount).map { Array(SHA256.hash(data: bytes[$0 * 16_384..<($0 + 1) * 16_384])) }
+        while level.count > 1 {
+            level = stride(from: 0, to: level.count, by: 2).map { Array(SHA256.hash(data: level[$0] + level[$0 + 1])) }
+        }
+        var hasher = FileHasher()
+        bytes.withUnsafeBytes { hasher.update(leaves: $0) }
+        #expect(hasher.finish().piecesRoot.array == level[0])
+    }
+
     @Test(arguments: [0, 1, 16_384, 49_152, 16 * 16_384, 25 * 16_384 + 5])
     func `a file has the same digests as one leaf after the other`(length: Int) {
         let bytes = bytes(length)
