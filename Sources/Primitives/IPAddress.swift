@@ -108,7 +108,7 @@ extension IPAddress: LosslessStringConvertible {
         var best: Range<Int>?
         var start = 0
         while start < groups.count {
-            let end = groups[start...].firstIndex { $0 != 0 } ?? groups.count
+            let end: Int = groups[start...].firstIndex { $0 != 0 } ?? groups.count
             if end - start > max(1, best?.count ?? 0) { best = start..<end }
             start = max(end, start + 1)
         }

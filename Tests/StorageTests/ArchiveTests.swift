@@ -8,11 +8,11 @@ import Testing
 
 @Suite struct ArchiveTests {
     let scratch: Scratch
-    let database: Storage::Database
+    let database: Storage.Database
 
     init() throws {
         scratch = try Scratch()
-        database = try Storage::Database(at: scratch.path + "/potluck.sqlite")
+        database = try Storage.Database(at: scratch.path + "/potluck.sqlite")
     }
 
     private func file(_ number: UInt64) -> FileID { FileID(Bytes32(number, 0, 0, 0)) }

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Storage
 
-private typealias Database = Storage::Database
+private typealias Database = Storage.Database
 
 /// What a node finds after it was killed.
 @Suite struct CrashTests {

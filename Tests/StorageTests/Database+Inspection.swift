@@ -4,7 +4,7 @@ import Primitives
 
 @testable import Storage
 
-extension Storage::Database {
+extension Storage.Database {
     func write(_ certificates: [Verified<MembershipCertificate>]) throws {
         try transaction { database in
             for certificate in certificates { try database.keep(certificate.value) }

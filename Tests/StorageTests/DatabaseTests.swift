@@ -7,7 +7,7 @@ import Testing
 
 @testable import Storage
 
-private typealias Database = Storage::Database
+private typealias Database = Storage.Database
 
 @Suite struct DatabaseTests {
     let scratch: Scratch

@@ -5,14 +5,14 @@ import Testing
 
 @Suite struct InviteTests {
     let scratch: Scratch
-    let database: Storage::Database
+    let database: Storage.Database
     let now = WallTime(milliseconds: 1_000_000)
     let later = WallTime(milliseconds: 2_000_000)
     let secret = Bytes32(1, 1, 1, 1)
 
     init() throws {
         scratch = try Scratch()
-        database = try Storage::Database(at: scratch.path + "/potluck.sqlite")
+        database = try Storage.Database(at: scratch.path + "/potluck.sqlite")
     }
 
     @Test func `is good for as many nodes as it has uses`() throws {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Storage
 
-private typealias Database = Storage::Database
+private typealias Database = Storage.Database
 
 @Suite struct LedgerDayTests {
     private let scratch: Scratch

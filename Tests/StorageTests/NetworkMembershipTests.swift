@@ -8,11 +8,11 @@ import Testing
 
 @Suite struct NetworkMembershipTests {
     let scratch: Scratch
-    let database: Storage::Database
+    let database: Storage.Database
 
     init() throws {
         scratch = try Scratch()
-        database = try Storage::Database(at: scratch.path + "/potluck.sqlite")
+        database = try Storage.Database(at: scratch.path + "/potluck.sqlite")
     }
 
     @Test func `a node belongs to one network at a time`() throws {
@@ -54,7 +54,7 @@ import Testing
         #expect(try database.certificates() == [])
         // The founder has no certificate, and node 7 is unknown.
         try database.write([.member(.forget(node(3))), .member(.forget(node(1))), .member(.forget(node(7)))])
-        for database in [database, try Storage::Database(at: scratch.path + "/potluck.sqlite")] {
+        for database in [database, try Storage.Database(at: scratch.path + "/potluck.sqlite")] {
             #expect(try database.certificates() == [Verified(checked: certificate)])
             #expect(try database.load().news == [])
         }
@@ -81,7 +81,7 @@ import Testing
             founder: node(1), networkKey: Bytes32(1, 2, 3, 4), certificate: nil, cardVersion: 4)
         #expect(try database.leaveNetwork(founding: alone) == [others.file])
         #expect(try database.leftovers() == [others.file], "until their bytes are gone")
-        for database in [database, try Storage::Database(at: scratch.path + "/potluck.sqlite")] {
+        for database in [database, try Storage.Database(at: scratch.path + "/potluck.sqlite")] {
             #expect(try database.membership() == alone)
             #expect(try database.certificates() == [])
             #expect(try database.invites(at: WallTime(milliseconds: 0)) == [])

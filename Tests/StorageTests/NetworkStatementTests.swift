@@ -33,12 +33,12 @@ import Testing
     @Test func `the newest of each issuer about each node is kept until it is forgotten`() throws {
         let newer = try ban(5, by: 1, sequence: 2)
         do {
-            try Storage::Database(at: path).write([
+            try Storage.Database(at: path).write([
                 .member(.statement(try ban(5, by: 2))), .member(.statement(try ban(5, by: 1))),
                 .member(.statement(newer)), .member(.statement(try charter())),
             ])
         }
-        let database = try Storage::Database(at: path)
+        let database = try Storage.Database(at: path)
         #expect(try database.load().statements == [charter(), newer, ban(5, by: 2)])
         try database.write([.member(.statementForgotten(newer.value.key))])
         #expect(try database.load().statements == [charter(), ban(5, by: 2)])
@@ -55,7 +55,7 @@ import Testing
                     sql: "INSERT INTO own_version VALUES (1, 41, row_sum('own_version', 1, 41))")
             }
         }
-        let database = try Storage::Database(at: path)
+        let database = try Storage.Database(at: path)
         #expect(try database.load().statements == [])
         try database.write([.member(.statement(try charter()))])
         #expect(try database.load().statements == [charter()])
@@ -65,12 +65,12 @@ import Testing
 
     @Test func `a damaged one is set aside, and the others stay`() throws {
         do {
-            let database = try Storage::Database(at: path)
+            let database = try Storage.Database(at: path)
             try database.write([.member(.statement(try ban(5, by: 1))), .member(.statement(try charter()))])
             let sql = "UPDATE network_statements SET statement = x'00' WHERE subject = ?"
             try database.transaction { try $0.run(sql, [node(5).bytes.data]) }
         }
-        let database = try Storage::Database(at: path)
+        let database = try Storage.Database(at: path)
         var damage = DamageReport()
         damage.others = 1
         #expect(try database.setDamagedAside() == damage)
@@ -79,7 +79,7 @@ import Testing
     }
 
     @Test func `they belong to the network, and are deleted with it`() throws {
-        let database = try Storage::Database(at: path)
+        let database = try Storage.Database(at: path)
         func network(_ founder: UInt64) -> NetworkMembership {
             NetworkMembership(founder: node(founder), networkKey: .zero, certificate: nil, cardVersion: 3)
         }

@@ -197,7 +197,7 @@ extension WorldReport.Bin {
         while index < sorted.count, bins.count < 400 {
             let to = from * step
             let upper = ByteCount(Int64(to.rounded(.up)))
-            let end = sorted[index...].firstIndex { $0 >= upper } ?? sorted.count
+            let end: Int = sorted[index...].firstIndex { $0 >= upper } ?? sorted.count
             bins.append(
                 WorldReport.Bin(from: ByteCount(Int64(from.rounded(.up))), to: upper, nodes: end - index))
             (from, index) = (to, end)

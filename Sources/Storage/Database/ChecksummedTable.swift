@@ -60,7 +60,7 @@ struct ChecksummedTable {
     static let ledgerDay = ChecksummedTable("account_day", key: ["id"], LedgerState.columns)
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func upsert(_ table: ChecksummedTable, _ values: StatementArguments) throws { try run(table.upsert, values) }
 
     func hasRows(in table: ChecksummedTable) throws -> Bool {

@@ -29,7 +29,7 @@ extension Row {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     /// The values in the first column of a query's result. Skips undecodable values, which come from another version of
     /// Potluck.
     func values<Value: WireCodable>(_ sql: String, _ arguments: StatementArguments = []) throws -> [Value] {

@@ -45,7 +45,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     fileprivate var isDamaged: Bool {
         get throws {
             // These tables can be used without their damaged rows. In other tables a damaged row is an error

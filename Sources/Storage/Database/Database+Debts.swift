@@ -2,7 +2,7 @@ import Allowance
 import GRDB
 import Primitives
 
-extension GRDB::Database {
+extension GRDB.Database {
     func write(_ debts: Debts) throws { try set(Base32.encode(debts.wireBytes), for: .debts) }
 
     /// Without a readable record, nobody owes anything.

@@ -176,7 +176,7 @@ extension Row {
     func byteTotal(at index: Int) -> ByteCount { ByteCount(Int64(Swift.min(self[index] as Double, 1e15))) }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     /// Leaves out histograms that are damaged.
     fileprivate func readerSpeeds(_ condition: String, _ arguments: StatementArguments) throws -> ReaderSpeeds {
         let sql = "SELECT speeds FROM downloads WHERE speeds IS NOT NULL AND \(condition)"

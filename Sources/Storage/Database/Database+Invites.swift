@@ -115,7 +115,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     fileprivate func nodes(joinedWith secretHash: Bytes32) throws -> [NodeID] {
         let sql = "SELECT node FROM redemptions WHERE secret_hash = ? ORDER BY node"
         return try Row.fetchAll(self, sql: sql, arguments: [secretHash.data]).map { NodeID(try $0.bytes32(at: 0)) }

@@ -27,7 +27,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func noteLeftover(_ file: FileID) throws {
         try run("INSERT OR IGNORE INTO leftovers (file) VALUES (?)", [file.bytes.data])
         try run(

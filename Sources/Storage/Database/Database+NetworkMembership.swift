@@ -112,7 +112,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func write(_ membership: NetworkMembership) throws {
         try upsert(
             .network,

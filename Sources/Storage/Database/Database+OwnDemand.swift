@@ -2,7 +2,7 @@ import Allowance
 import GRDB
 import Primitives
 
-extension GRDB::Database {
+extension GRDB.Database {
     func write(_ demand: OwnDemand) throws {
         let numbers = [
             demand.taken.bytes, demand.observed.wholeMilliseconds, demand.served.bytes,

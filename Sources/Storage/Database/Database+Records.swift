@@ -73,7 +73,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func write(_ record: StoredMemberChange) throws {
         switch record {
         case .news(let news):

@@ -12,7 +12,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func setting(_ key: StoredValue) throws -> String? {
         try String.fetchOne(self, sql: "SELECT value FROM settings WHERE key = ?", arguments: [key.rawValue])
     }

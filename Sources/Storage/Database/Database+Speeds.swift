@@ -2,7 +2,7 @@ import GRDB
 import Overlay
 import Primitives
 
-extension GRDB::Database {
+extension GRDB.Database {
     func write(_ speeds: StoredSpeeds) throws { try set(Base32.encode(speeds.wireBytes), for: .speeds) }
 
     /// Without a readable record, the node learns the speeds anew.

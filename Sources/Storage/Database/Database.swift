@@ -67,7 +67,7 @@ public struct Database: Sendable {
         configuration.label = "potluck.database"
         configuration.busyMode = .timeout(patienceSeconds)
         // When SQLite 3.37 adds a column with a constraint, it runs a statement of its own that has such a literal.
-        configuration.acceptsDoubleQuotedStringLiterals = GRDB::Database.sqliteLibVersionNumber < 3_040_000
+        configuration.acceptsDoubleQuotedStringLiterals = GRDB.Database.sqliteLibVersionNumber < 3_040_000
         return configuration
     }
 
@@ -112,7 +112,7 @@ public struct Database: Sendable {
     }
 
     /// Performs `body` as one transaction: all of its changes are stored or none. They are durable on return.
-    func transaction<Value>(_ body: (GRDB::Database) throws -> Value) throws(StorageError) -> Value {
+    func transaction<Value>(_ body: (GRDB.Database) throws -> Value) throws(StorageError) -> Value {
         do {
             return try perform(.immediate, body)
         } catch {
@@ -120,7 +120,7 @@ public struct Database: Sendable {
         }
     }
 
-    func read<Value>(_ body: (GRDB::Database) throws -> Value) throws(StorageError) -> Value {
+    func read<Value>(_ body: (GRDB.Database) throws -> Value) throws(StorageError) -> Value {
         do {
             return try perform(.deferred, body)
         } catch {
@@ -138,7 +138,7 @@ public struct Database: Sendable {
     }
 
     /// Begins a transaction, or joins the one that the caller is in.
-    private func perform<Value>(_ kind: GRDB::Database.TransactionKind, _ body: (GRDB::Database) throws -> Value) throws
+    private func perform<Value>(_ kind: GRDB.Database.TransactionKind, _ body: (GRDB.Database) throws -> Value) throws
         -> Value
     {
         try queue.unsafeReentrantWrite { database in

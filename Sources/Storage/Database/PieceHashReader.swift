@@ -32,7 +32,7 @@ enum StoredPieceHashes {
     case missing, damaged
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     private static let manifestQuery =
         "SELECT manifest, \(ChecksummedTable.holdings.isDamaged) FROM holdings WHERE file = ?"
 

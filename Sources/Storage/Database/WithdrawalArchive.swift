@@ -58,7 +58,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     /// Those that are not archived.
     func withdrawals() throws -> [RememberedWithdrawal] {
         let sql = "SELECT statement, is_effective, audiences FROM withdrawals ORDER BY file, publisher"

@@ -6,13 +6,13 @@ import Primitives
 /// Goes down from the top of an index to the blocks that are missing, and stores the offered ones that it meets. So no
 /// block is kept that the signed pointer does not lead to.
 struct BlockWalk {
-    let database: GRDB::Database
+    let database: GRDB.Database
     let owner: Int64
     let offered: [IndexBlock.ID: [UInt8]]
     private(set) var missing: [IndexBlock.ID] = []
     private var incomplete: Set<IndexBlock.ID> = []
 
-    init(database: GRDB::Database, owner: Int64, offered: [[UInt8]]) {
+    init(database: GRDB.Database, owner: Int64, offered: [[UInt8]]) {
         (self.database, self.owner) = (database, owner)
         self.offered = Dictionary(offered.map { (IndexBlock.id(of: $0), $0) }) { first, _ in first }
     }
@@ -39,7 +39,7 @@ struct BlockWalk {
 }
 
 // The tables of an `IndexStore`.
-extension GRDB::Database {
+extension GRDB.Database {
     func index(_ key: IndexPointer.Key) throws -> (number: Int64, versions: KeptVersions?)? {
         let query = try cachedStatement(sql: "SELECT number, pointer FROM indexes WHERE publisher = ? AND kind = ?")
         return try Row.fetchOne(query, arguments: [key.publisher.bytes.data, key.kind.rawValue]).map {

@@ -54,7 +54,7 @@ public final class ChangeCounts: Sendable {
     public func beginNewRun() { state.withLock { $0.run = Database.newRun() } }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     fileprivate func addTriggers(_ name: String, on table: String, when condition: String, _ statement: String) throws {
         for (event, row) in [("INSERT", "NEW"), ("UPDATE", "NEW"), ("DELETE", "OLD")] {
             let sql =

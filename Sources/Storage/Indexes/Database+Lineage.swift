@@ -50,7 +50,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func steps() throws -> [Lineage.Step] {
         try Row.fetchAll(self, sql: "SELECT run, number FROM main.lineage").map {
             Lineage.Step(run: UInt32(truncatingIfNeeded: $0[0] as Int64), number: UInt64(clamping: $0[1] as Int64))

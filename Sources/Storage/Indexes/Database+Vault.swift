@@ -69,7 +69,7 @@ extension Database {
         guard Schema.migrator.migrations.contains(migration) else { throw StorageError.databaseNewer(path: path) }
         try Schema.migrator.migrate(queue, upTo: migration)
         try queue.write { database in
-            var insertion: GRDB::Statement?
+            var insertion: GRDB.Statement?
             try vault.scan { key, value in
                 if key.first == UInt8(ascii: "t") {
                     let columns = value.split(separator: UInt8(ascii: ",")).map(\.identifier)
@@ -140,7 +140,7 @@ extension Database {
     }
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     /// Records that no piece of a file is here yet. A holding without such a record counts as damaged.
     fileprivate func addMissingProgress() throws {
         try execute(

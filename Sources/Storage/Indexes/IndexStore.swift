@@ -194,7 +194,7 @@ public final class IndexStore: Sendable {
     /// A block is missing, or does not match its ID.
     struct Damage: Error {}
 
-    private func transaction<Value>(_ body: (GRDB::Database) throws -> Value) throws -> Value {
+    private func transaction<Value>(_ body: (GRDB.Database) throws -> Value) throws -> Value {
         do {
             return try opened().write(body)
         } catch {

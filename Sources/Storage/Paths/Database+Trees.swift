@@ -154,7 +154,7 @@ func pathBounds(below folder: String) -> (first: String, end: String) {
     folder.isEmpty ? ("\u{1}", String(repeating: "\u{10FFFF}", count: 64)) : (folder + "/", folder + "0")
 }
 
-extension GRDB::Database {
+extension GRDB.Database {
     func treeVersion(of account: String) throws -> Int {
         try Int.fetchOne(cachedStatement(sql: "SELECT version FROM trees WHERE account = ?"), arguments: [account]) ?? 0
     }

@@ -117,7 +117,7 @@ public struct TreeReader: Sendable {
         }
     }
 
-    private func read<Value>(_ body: (GRDB::Database) throws -> Value) throws(StorageError) -> Value {
+    private func read<Value>(_ body: (GRDB.Database) throws -> Value) throws(StorageError) -> Value {
         do { return try queue.read(body) } catch { throw StorageError(error, path: path) }
     }
 }
