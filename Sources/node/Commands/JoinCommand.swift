@@ -141,11 +141,11 @@ struct JoinCommand: AsyncParsableCommand {
             Terminal.print((try await daemon.tell(AdminAPI.Path.ownRequest, request) as OwnApplicationView).sentence())
         case .support(let offer):
             Terminal.print((try await daemon.tell(AdminAPI.Path.ownSupport, offer) as SupportedView).sentence())
-        case .join(let peer): try await join(peer, through: daemon)
+        case .join(let peer): try await Self.join(peer, through: daemon)
         }
     }
 
-    private func join(_ peer: String, through daemon: DaemonClient) async throws {
+    static func join(_ peer: String, through daemon: DaemonClient) async throws {
         let joined: JoinResult = try await daemon.tell(AdminAPI.Path.network, JoinNetworkRequest(peer: peer))
         let members = HumanReadable.count(joined.memberCount, "member", "members")
         let name = joined.peerName.printable

@@ -11,11 +11,19 @@ struct RunCommand: AsyncParsableCommand {
 
             Ctrl-C stops the node without losing anything, and `\(program) run` starts it again. Use `\(program) leave` only to leave \
             the network.
+
+            With --create, one command does for every start of a container. It asks no questions. The node joins with the invite \
+            in NODE_INVITE, and supports the publisher whose link is in NODE_SUPPORT. Once that has worked, it does not use the \
+            same invite or link again.
             """)
+
+    @Flag(help: "Create the node if there is none, and use NODE_INVITE and NODE_SUPPORT once.")
+    var create = false
 
     @OptionGroup var options: SettingsOptions
 
     func run() async throws {
+        if create { return try await options.data.addingOptionToErrors { try await UnattendedStart(options).run() } }
         let settings = try options.settings()
         // A user might think that the flags are saved. A system service passes them at each start and needs no
         // reminder.

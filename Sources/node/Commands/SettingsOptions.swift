@@ -89,7 +89,11 @@ struct SettingsOptions: ParsableArguments, CustomReflectable {
             if ["n", "no"].contains(answer) { flags.values[Settings.Key.acme.rawValue] = Settings.decliningAuthority }
             if ["", "y", "yes", "n", "no"].contains(answer) { return nil }
         }
-        return "When the node asks for a certificate, it agrees to \(settings.acme.terms); --no-certificate, or “acme: "
+        return Self.noticeOfTerms(settings)
+    }
+
+    static func noticeOfTerms(_ settings: Settings) -> String {
+        "When the node asks for a certificate, it agrees to \(settings.acme.terms); --no-certificate, or “acme: "
             + "\(Settings.decliningAuthority)” in node.yaml, declines."
     }
 

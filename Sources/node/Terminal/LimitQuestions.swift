@@ -10,7 +10,9 @@ enum LimitQuestions {
     static func ask(_ given: [String: String], in data: String) -> [String: String]? {
         let environment = ProcessInfo.processInfo.environment
         let limits = [Settings.Key.allowance, Settings.Key.share]
-        let isGiven = limits.contains { given[$0.rawValue] != nil || environment[$0.environmentVariable] != nil }
+        let isGiven = limits.contains {
+            given[$0.rawValue] != nil || environment[$0.environmentVariable]?.isEmpty == false
+        }
         guard !isGiven, !LocalNode.exists(in: data), Terminal.canAsk else { return nil }
         return ask(ask: Terminal.ask) { answers in
             let all = given.merging(answers) { $1 }
