@@ -32,10 +32,21 @@ enum PackagedService {
         try? Process.run(URL(filePath: "/bin/systemctl"), arguments: ["start", "potluck.path"]).waitUntilExit()
     }
 
+    /// The status of a file that belongs to the service's user; nil if this process need not act as another user.
+    /// The container image has no unit. Its node belongs to whoever has created it, who need not own the volume.
+    private static func otherOwner(of data: String) -> stat? {
+        var facts = stat()
+        guard data == Settings.packagedData, stat(data, &facts) == 0 else { return nil }
+        if access(unit, F_OK) != 0, access(data, W_OK) == 0 {
+            let hasNode = stat(data + "/identity.key", &facts) == 0
+            guard hasNode || geteuid() == 0 else { return nil }
+        }
+        return facts.st_uid == geteuid() ? nil : facts
+    }
+
     /// Switches this process to the service's user, since only that user may read the node's secret keys.
     static func becomeUser(of data: String) throws(CommandError) {
-        var facts = stat()
-        guard data == Settings.packagedData, stat(data, &facts) == 0, facts.st_uid != geteuid() else { return }
+        guard let facts = otherOwner(of: data) else { return }
         guard geteuid() == 0 else {
             throw CommandError("Only root can do this in \(data); use `sudo`, or another directory with --data.")
         }
@@ -48,8 +59,7 @@ enum PackagedService {
     /// Calls `work`. If this process is root, it switches to the service's user for the call. Otherwise, files that
     /// `work` creates in the data directory would belong to root, and the service could not use them.
     static func acting<Value>(asUserOf data: String, _ work: () throws -> Value) throws -> Value {
-        var facts = stat()
-        guard data == Settings.packagedData, geteuid() == 0, stat(data, &facts) == 0 else { return try work() }
+        guard geteuid() == 0, let facts = otherOwner(of: data) else { return try work() }
         guard setegid(facts.st_gid) == 0, seteuid(facts.st_uid) == 0 else {
             throw CommandError(
                 "This command cannot switch to the owner of \(data) (\(String(cString: strerror(errno)))).")
