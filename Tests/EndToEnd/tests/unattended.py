@@ -1,0 +1,67 @@
+"""`run --create`, the command of the container image. The long test `container` runs the image itself."""
+
+from harness.network import ROOT, Node, Plan, free_ports, until
+from harness.scenes import named, separate
+from harness.tools import output
+from tests.networks import TIMEOUT, Scene, alive, setup
+from tests.recovery import SmallNode, start
+
+
+def new_node(scene: Scene) -> Node:
+    node = SmallNode(scene.program, Plan("ben", "DE"), scene.folder, free_ports(1)[0])
+    scene.stack.callback(node.stop)
+    node.data.mkdir()
+    return node
+
+
+def launch(node: Node, invite: str = "", support: str = "") -> None:
+    node.stop()
+    node.log.unlink(missing_ok=True)
+    variables = f"NODE_INVITE={invite}", f"NODE_SUPPORT={support}", "NODE_DOMAIN="
+    node.launch(["env", *variables, node.program, "run", "--create", *node.settings], None)
+
+
+def wait_for(node: Node, words: str) -> None:
+    until(TIMEOUT, lambda: node.is_up() and words in node.log.read_text(), f"the log has “{words}”")
+
+
+def first_start(scene: Scene) -> None:
+    """A new node ends until it has joined, and then never needs its friend for a start."""
+    [anna], ben = scene.network("anna"), new_node(scene)
+    scene.expect("a plain `run` in an empty directory", ben.command("run").returncode, 1)
+    invite = anna.succeed("invite")
+    anna.stop()
+    for title, text in ("half an invite", invite[:40]), ("the friend is down", invite):
+        launch(ben, text)
+        scene.expect(title, (ben.process.wait(TIMEOUT), "could not join" in ben.last_words()), (1, True))
+        ben.process = None
+    start(anna)
+    launch(ben, invite)
+    wait_for(ben, "Joined.")
+    anna.stop()
+    launch(ben, invite)
+    wait_for(ben, "Ready.")
+    scene.expect("it has tried to join again", "could not join" in ben.last_words(), False)
+    version = output(scene.program, "--version").strip()
+    scene.expect("deploy/compose.yaml names this version", f"potluck:{version}\n" in (ROOT / "deploy/compose.yaml").read_text(), True)
+
+
+def changed_variables(scene: Scene) -> None:
+    """Later variables never stop the node, and used ones do not undo what the operator has done since."""
+    [anna], [carl], ben = scene.network("anna"), scene.network("carl"), new_node(scene)
+    launch(ben)
+    wait_for(ben, "Ready.")
+    invite, support = anna.succeed("invite", "--uses", "5"), carl.succeed("invite", "--supporter")
+    launch(ben, invite, support)
+    until(TIMEOUT, lambda: ben.is_up() and alive(ben) == 1 and ben.ask("supporters")["supported"], "Ben is a member and a supporter")
+    launch(ben, carl.succeed("invite"))
+    wait_for(ben, "tries NODE_INVITE again")
+    ben.succeed("leave")
+    ben.process.wait(TIMEOUT)
+    # The variables are used in order, so the complaint about the second shows that the first is done with.
+    launch(ben, invite, "no link")
+    wait_for(ben, "tries NODE_SUPPORT again")
+    scene.expect("members after `leave` and a start with the same invite", alive(ben), 0)
+
+
+SCENES = separate(setup, named(first_start, changed_variables))
