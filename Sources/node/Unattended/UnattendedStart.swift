@@ -23,7 +23,8 @@ struct UnattendedStart {
         try prepare(options.settings())
         let (settings, daemon) = (try options.settings(), try options.data.daemon())
         if record.awaitsFirstJoin, let first = variables.first {
-            return try await LocalNode.join(first.goal, settings, overrides: options.overrides) { [record, variables] in
+            return try await LocalNode.join(first.goal, settings, overrides: options.overrides, isStanding: true) {
+                [record, variables] in
                 record.add(first.peer)
                 Task { try await Self.use(variables, notIn: record, through: daemon) }
             }
