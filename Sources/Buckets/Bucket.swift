@@ -108,7 +108,8 @@ public final class Bucket: Sendable {
                         ? named(error) : failure(error, of: request.isWrite ? .write : request.operation)
                 }
                 // The pauses are random, so that many requests do not come back together.
-                let pause = Self.firstPause * (Double(1 << attempts) * .random(in: 0.25...0.5))
+                let factor = Double(1 << attempts) * Double.random(in: 0.25...0.5)
+                let pause: Duration = Self.firstPause * factor
                 try await Task.sleep(for: pause + min(error.pause ?? .zero, Self.longestPause))
                 attempts += 1
             }

@@ -136,7 +136,7 @@ final class SharedServerState: Sendable {
 
     /// Changes the state. If the change takes a connection's slot away, closes that connection.
     private func displacing<Outcome: Sendable>(
-        _ change: (inout sending State) -> (Outcome, displaced: (any Channel)?)
+        _ change: @Sendable (inout State) -> (Outcome, displaced: (any Channel)?)
     ) -> Outcome {
         let (outcome, displaced) = state.withLock { state in
             let (outcome, displaced) = change(&state)

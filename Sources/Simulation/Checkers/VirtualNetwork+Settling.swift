@@ -114,8 +114,9 @@ extension VirtualNetwork {
         if let sentence = checkers.conservation.check(found: inFlight) {
             complaints.append((.datagramConservation, sentence))
         }
-        let quiet = now - .zero - Self.settlingTime(pulse: topology.pulse)
-        if topology.isQuiet(since: quiet, until: now - .zero) {
+        let elapsed: Duration = now - .zero
+        let quiet = elapsed - Self.settlingTime(pulse: topology.pulse)
+        if topology.isQuiet(since: quiet, until: elapsed) {
             let files = zip(workload.files, workload.posted).compactMap { file, id in
                 max(file.postedAt, file.withdrawnAt ?? .zero) <= quiet ? id : nil
             }
