@@ -24,10 +24,15 @@ LENGTH = 20_000_003
 RELEASED_PORTS = {"a": 48551, "b": 48552}
 
 
-def start(stack: ExitStack, node: Node, *arguments: str) -> None:
+def start(stack: ExitStack, node: Node) -> None:
     stack.callback(node.stop)
-    node.start(*arguments)
+    node.start("run", "--pulse", node.pulse)
     until(TIMEOUT, node.is_up, f"{node.name} answers")
+
+
+def leave_alone(node: Node, other: Node) -> None:
+    other.stop()
+    until(TIMEOUT, lambda: alive(node) == 0, f"{node.name} sends no more readers to {other.name}")
 
 
 def beside_amd64(program: str, folder: Folder, figures: Figures) -> None:
@@ -46,24 +51,28 @@ def beside_amd64(program: str, folder: Folder, figures: Figures) -> None:
             file = folder.file(f"{publisher.name}.bin", LENGTH)
             link, _, _ = publisher.post(file, 1)
             figures.expect(f"the link of {publisher.name}", link.split("/f/")[0], publisher.url)
-            publisher.stop()
+            leave_alone(holder, publisher)
             answer = download(holder.url + urlsplit(link).path, authorities=authority.certificate)
             figures.expect(f"  {holder.name} sends its copy over https", (answer.status, answer.sha256 == sha256(file)), (200, True))
             start(stack, publisher)
 
 
 def contents(program: str, archive: Path, root: Path) -> dict[tuple[str, str], tuple[int, str | None]]:
-    """What each node answers for each file. They run one after the other, so that neither makes up for the other."""
+    """What each node answers for each file while the other is stopped."""
     output("tar", "-xpf", archive, "-C", root)
-    answers, files = {}, []
-    for name, port in RELEASED_PORTS.items():
-        node = Node(program, Plan(name, "DE"), root, port)
-        with own_loopback(), ExitStack() as stack:
+    answers, nodes = {}, [Node(program, Plan(name, "DE"), root, port) for name, port in RELEASED_PORTS.items()]
+    with own_loopback(), ExitStack() as stack:
+        for node in nodes:
             start(stack, node)
-            files = files or node.ask("list")
+        until(TIMEOUT, lambda: all(alive(node) and not node.troubles("clock") for node in nodes), "they confirm each other's clocks")
+        files = nodes[0].ask("list")
+        for node, other in nodes, nodes[::-1]:
+            if node.process is None:
+                start(stack, node)
+            leave_alone(node, other)
             for file in files:
                 answer = download(node.url + "/" + file["link"].split("/", 3)[3])
-                answers[name, file["name"]] = answer.status, answer.sha256 if answer.status == 200 else None
+                answers[node.name, file["name"]] = answer.status, answer.sha256 if answer.status == 200 else None
     return answers
 
 
