@@ -66,9 +66,9 @@ struct ListCommand: AsyncParsableCommand {
         let columns: [Table.Column] = [
             .flexible("NAME"), .right("SIZE"), "FROM", "HERE", .right("COPIES"), "POSTED",
         ]
-        let rows = files.flatMap { file in
+        let rows = files.flatMap { file -> [[String]] in
             let hasLength = file.isOffered || file.length > .zero
-            var cells = [
+            var cells: [String] = [
                 file.name.isEmpty ? "–" : file.name, hasLength ? file.length.description : "–", publisher(file),
                 here(file), file.isOffered ? "\(file.replicas)/\(file.replicasWanted)" : "–",
                 file.withdrawnAt == nil ? HumanReadable.time(file.postedAt) : "–",
@@ -76,8 +76,9 @@ struct ListCommand: AsyncParsableCommand {
             if haveEnds { cells.append(file.expires.map { HumanReadable.time($0) } ?? "–") }
             // Each link to the file under another name gets its own line.
             let blanks = [String](repeating: "", count: cells.count - 1)
-            return [cells + [file.link.isEmpty ? "–" : file.link]]
-                + file.otherLinks.map { ["also \($0.name)"] + blanks + [$0.description] }
+            cells.append(file.link.isEmpty ? "–" : file.link)
+            let others = file.otherLinks.map { link -> [String] in ["also \(link.name)"] + blanks + [link.description] }
+            return [cells] + others
         }
         return Table(columns + (haveEnds ? ["ENDS"] : []) + ["LINK"], rows: rows)
     }
