@@ -56,9 +56,9 @@ import Testing
         #expect(report.service.served == 200)
     }
 
-    @Test func `without readers, supporters cost a tenth of the share at most`() throws {
+    @Test func `without readers, an archive at supporters costs a twentieth of the share at most`() throws {
         let spent = try report("supports: project", files: "[\(archive)]", demand: "{}").spent
-        #expect((.megabytes(10) ... .megabytes(20)).contains(spent[.replication]))
+        #expect((.megabytes(5) ... .megabytes(10)).contains(spent[.replication]))
     }
 
     @Test(arguments: [

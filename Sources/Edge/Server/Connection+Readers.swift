@@ -32,6 +32,7 @@ extension Connection {
     /// Chooses another holder, because this node cannot send the file after all.
     func serveElsewhere(_ request: FileRequest, because failure: SendFailure) {
         if let home = request.resource.home { return sendBack(to: home) }
+        if failure == .unaffordable, yieldToFirstCopy(request) { return }
         guard !request.isForWebSeed else {
             if failure == .unaffordable, current.heldTimes == 0, !currentReader.isCrawler {
                 services.routing.traffic.turnedAway(from: request.file.id)

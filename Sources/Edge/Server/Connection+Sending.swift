@@ -53,7 +53,8 @@ extension Connection {
         let budget = ResponseBudget(
             head: bytes.readableBytes, body: request.bytes, isOpenEnded: request.isOpenEnded, traffic: request.traffic,
             cost: cost, opening: opening + (end.isReleased ? 0 : WithheldBodyEnd.packets * cost.frame),
-            withheld: services.routing.withheld(from: request.file, isCopy: request.signer != nil),
+            withheld: firstCopy(for: request)?.kept
+                ?? services.routing.withheld(from: request.file, isCopy: request.signer != nil),
             isInPieces: remote?.mayChange == false,
             allowance: services.allowance)
         guard var budget else {

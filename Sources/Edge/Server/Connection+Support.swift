@@ -71,22 +71,36 @@ extension Connection {
         return true
     }
 
-    /// A few readers of a large file can take all that its first copy needs, and then nobody else is served. So the reader who would
-    /// do that waits a few seconds, and is asked to come back if the copy is still under way. Returns false if the reader may go on.
-    func yieldToFirstCopy(_ request: FileRequest) -> Bool {
+    /// A few readers of a large file can take all that its first copy needs, and then nobody else is served. This is what the reader has
+    /// to leave for that copy; nil if none is to be expected, or if there is plenty.
+    func firstCopy(for request: FileRequest) -> (kept: ByteCount, prospect: CopyProspect)? {
         let file = request.file
         guard file.holders.isEmpty, file.length > .mebibytes(4), file.publisher == services.own, head.method == .get,
-            ByteCount(request.bytes.count) > file.length / 2, !file.id.isPrivate, file.permittedServers == .network,
-            !file.vouchesForOthers, current.mirrors?.links.isEmpty != false, !currentReader.isCrawler
-        else { return false }
+            request.signer == nil, ByteCount(request.bytes.count) > file.length / 2, !file.id.isPrivate,
+            file.permittedServers == .network, !file.vouchesForOthers, current.mirrors?.links.isEmpty != false,
+            !currentReader.isCrawler
+        else { return nil }
         let (usage, cost) = (services.allowance.usage, file.length.percent(112))
+        guard file.length > usage.limits.most / 50, let prospect = services.support?.prospect(ofCopying: file),
+            prospect != .none,
+            prospect == .coming
+                || current.waitsForCopy < Self.copyWaits && (current.waitsForCopy > 0 || usage.remaining >= cost)
+        else { return nil }
         // Up to a twentieth is kept for checksums.
-        guard file.length > usage.limits.most / 50, usage.remaining < cost * 2 + usage.limits.most / 20,
-            let prospect = services.support?.prospect(ofCopying: file), prospect != .none,
-            prospect == .coming || current.waitsForCopy > 0 || usage.remaining >= cost
+        return (cost + usage.limits.most / 20, prospect)
+    }
+
+    /// Each takes half a second.
+    private static let copyWaits: UInt8 = 20
+
+    /// A reader who would take of that waits some seconds, and is asked to come back if the copy is still under way. Returns false
+    /// if the reader may go on.
+    func yieldToFirstCopy(_ request: FileRequest) -> Bool {
+        let file = request.file
+        guard let (kept, prospect) = firstCopy(for: request),
+            services.allowance.remaining < kept + file.length.percent(112)
         else { return false }
-        guard current.waitsForCopy < 10 else {
-            guard prospect == .coming else { return false }
+        guard current.waitsForCopy < Self.copyWaits else {
             askToRetry(after: .unreachablePause, "This file is being copied to another node; try again in a moment.")
             return true
         }
