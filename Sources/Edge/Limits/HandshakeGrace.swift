@@ -3,8 +3,8 @@ import Primitives
 /// Decides whether a full server waits for a new connection's first request, or closes it to make room. In a crowd, the
 /// clients would otherwise displace each other during their handshakes, and none would get an answer.
 struct HandshakeGrace {
-    /// Enough for a handshake that loses two packets.
-    static let length = Duration.seconds(5)
+    /// Enough for a handshake that loses two packets, on a machine that is busy.
+    static let length = Duration.seconds(10)
     /// When so many connections have sent no request, the server waits for none until the `period` ends. So silent clients
     /// cannot keep others out.
     static let silentLimit = 16
