@@ -18,8 +18,9 @@ public final class Library: Sendable {
     public let background: BackgroundWork
     public let now: @Sendable () -> WallTime
 
-    /// See `KnownTime`, by which things are deleted, and `TrustedClock`, by which they are released.
-    public let checkedTimes: @Sendable () -> (known: WallTime, believed: WallTime)
+    /// See `KnownTime`, by which things are deleted, and `TrustedClock`, by which they are released. `latest` is ahead of
+    /// the machine's clock if that has gone back.
+    public let checkedTimes: @Sendable () -> (known: WallTime, believed: WallTime, latest: WallTime)
 
     let own: NodeID
     let appealSource = Mutex<@Sendable () -> Appeal?>({ nil })
@@ -45,11 +46,11 @@ public final class Library: Sendable {
         of own: NodeID, reading database: Database, through access: any DatabaseAccess,
         denials: [DenyRule: DenialReason],
         uploads folder: UploadFolder, now: @escaping @Sendable () -> WallTime,
-        checkedTimes: (@Sendable () -> (known: WallTime, believed: WallTime))? = nil,
+        checkedTimes: (@Sendable () -> (known: WallTime, believed: WallTime, latest: WallTime))? = nil,
         report: @escaping @Sendable (String?) -> Void
     ) throws {
         (self.own, self.now) = (own, now)
-        self.checkedTimes = checkedTimes ?? { (now(), now()) }
+        self.checkedTimes = checkedTimes ?? { (now(), now(), now()) }
         sources = SourceRegistry(clock: .real(wallTime: now))
         names = NetworkNames(own: own)
         background = BackgroundWork(report: report)
@@ -104,6 +105,15 @@ public final class Library: Sendable {
             }
         }
         return try await transact(changingPaths: changingPaths, body)
+    }
+
+    /// A file whose expiry follows from a clock that is behind would be deleted as soon as the clock is corrected.
+    func checked(expiry: WallTime?) throws(AdminError) -> WallTime? {
+        guard expiry != nil, case let gap = checkedTimes().latest - now(), gap > .seconds(3600) else { return expiry }
+        throw AdminError(
+            .conflict,
+            "This machine's clock has gone back by \(gap.inWords), so the file would expire early; correct the clock, or restart the node if it is right."
+        )
     }
 
     // MARK: Work in the background

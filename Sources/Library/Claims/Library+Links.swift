@@ -121,7 +121,8 @@ extension Library: PublishingOperations {
             on: content, by: request.account.map { .account($0) } ?? .nodeOperator, .link, key: request.name,
             name: request.name, mediaType: request.mediaType,
             terms: Terms(
-                copies: request.replicas, list: request.audience?.list, expires: request.expires, budget: request.budget
+                copies: request.replicas, list: request.audience?.list, expires: try checked(expiry: request.expires),
+                budget: request.budget
             ),
             since: now())
         guard request.isPrivate else {

@@ -63,7 +63,7 @@ extension Library {
         let (snapshot, now) = (try await node.current(), now())
         var terms = Terms(
             copies: options.replicas, list: try snapshot.audience(named: options.list).list,
-            expires: options.days.map { max(now, options.date ?? now) + .seconds($0 * 86_400) })
+            expires: options.days.map { max(now, options.date ?? now, checkedTimes().latest) + .seconds($0 * 86_400) })
         if var old = options.replaces.flatMap({ records.publications[$0]?.terms }) {
             // Only an owner can lift a list, by choosing everybody.
             if options.changesAudience == true, !options.isPrivate, records.accounts[account]?.role == .owner {

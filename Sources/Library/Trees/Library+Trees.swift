@@ -127,7 +127,8 @@ extension Library {
         change.records.trees.save(summary)
         if new.count + view.deleted > 0 {
             try database.changeTree(
-                of: name, adding: new, ending: replaced + (tree.deletes ? unlisted : []), keptUntil: now + tree.keeps,
+                of: name, adding: new, ending: replaced + (tree.deletes ? unlisted : []),
+                keptUntil: tree.keeps == .zero ? now : max(now, checkedTimes().latest) + tree.keeps,
                 at: now)
             try change.claim(new, of: name, like: sent)
             change.records.trees[name]?.changes += 1
@@ -144,7 +145,7 @@ extension Library {
                 tree.files[$0] == nil
             }
         }
-        if tree.keeps == .zero { try change.expireTreeFiles(at: now) }
+        if tree.keeps == .zero { try change.expireTreeFiles(at: now, in: (name, tree.folder.path)) }
         for publication in change.records.index.byAccount[name] ?? [] where tree.files[publication.name] != nil {
             change.records.publications[publication.id]?.hasLostName = true
         }

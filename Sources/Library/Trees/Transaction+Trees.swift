@@ -46,8 +46,8 @@ extension Transaction {
         return staged.count
     }
 
-    mutating func expireTreeFiles(at time: WallTime) throws {
-        let expired = try database.expireTreeFiles(at: time)
+    mutating func expireTreeFiles(at time: WallTime, in place: (account: String, folder: String)? = nil) throws {
+        let expired = try database.expireTreeFiles(at: time, in: place)
         for (entry, isStillThere) in expired where !isStillThere {
             try release(entry.file, by: .account(entry.account), .path, key: entry.path)
         }

@@ -98,7 +98,7 @@ extension LocalNode {
         let (data, files) = (directory.path, FileManager.default)
         func content(of folder: String) -> [String]? { try? files.contentsOfDirectory(atPath: "\(data)/\(folder)") }
         var names = (content(of: "") ?? []).filter {
-            ["node.yaml", "certificates", "geoip", "geoip6"].contains($0) || $0.hasSuffix(".mmdb")
+            ["node.yaml", "node.joined", "certificates", "geoip", "geoip6"].contains($0) || $0.hasSuffix(".mmdb")
         }
         do throws(SettingsError) {
             for path in try Settings(environment: [:], data: data).filesToRead {

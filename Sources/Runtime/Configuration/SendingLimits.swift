@@ -17,8 +17,9 @@ final class SendingLimits: Sendable {
     /// sending, they wait until midnight, otherwise until more is granted.
     func pause(until size: ByteCount, _ usage: AllowanceSnapshot, at now: WallTime) -> Duration {
         let (values, used) = (current, usage.spent + usage.reserved)
+        // The allowance pays for packet headers too.
         let isOfDay =
-            (usage.limits.roomToday(for: .serving, beside: used) ?? .max) < size
+            (usage.limits.roomToday(for: .serving, beside: used) ?? .max) < size + size / 8 + .kibibytes(4)
             && usage.limits.roomInPeriod(for: .serving, beside: used) >= size
         guard !isOfDay else { return values.day(containing: now).retryAdvice(at: now) }
         let period = values.period(containing: now)

@@ -1,3 +1,4 @@
+import Allowance
 import Catalogue
 import Edge
 import Library
@@ -86,7 +87,10 @@ struct ActionExecutor: Sendable {
         case .endPeriod:
             allowance.end()
         case .beginPeriod(let limits, let durable):
-            allowance.begin(limits: limits, spent: durable, durable: durable)
+            // The ledger has carried over whole leases, since it cannot know how much of them was sent.
+            let last = allowance.usage
+            let unsent = (last.durable - last.spent).max(.zero)
+            allowance.begin(limits: limits, spent: (durable - unsent).max(.zero), durable: durable)
         case .changeLimits(let limits):
             allowance.amend(limits)
         case .route(let change):

@@ -5,7 +5,7 @@ import Primitives
 import Storage
 import Synchronization
 
-/// The time for what a wrong clock must not cause. Neither of its times is later than the machine's.
+/// The time for what a wrong clock must not cause.
 final class CheckedClock: Sendable {
     private struct State {
         var known: KnownTime
@@ -28,6 +28,9 @@ final class CheckedClock: Sendable {
 
     /// For deleting. Without NTP and members, it lacks the times for which the node was stopped.
     var known: WallTime { min(SystemClock.wallTime, state.withLock { $0.known.time(at: clock.now) }) }
+
+    /// For the beginning of a time for which something is kept.
+    var latest: WallTime { max(SystemClock.wallTime, state.withLock { $0.known.time(at: clock.now) }) }
 
     /// For what must not be late, such as a scheduled episode.
     var believed: WallTime {

@@ -30,7 +30,7 @@ struct MemberAdmission: MemberOperations {
                 "This node admits no newcomers; remove “admitNewcomers” from its settings and use `\(program) restart`, or ask "
                     + "another member for an invite.")
         }
-        let now = SystemClock.wallTime
+        let (now, known) = (SystemClock.wallTime, joiner.library.checkedTimes().known)
         let invite = Invite(
             inviter: identity.nodeID, network: currentNetwork.membership.founder,
             url: card.url + (purpose?.account.map { "/" + $0 } ?? ""), expires: now + lifetime,
@@ -38,9 +38,9 @@ struct MemberAdmission: MemberOperations {
         do {
             let record = InviteRecord(secretHash: invite.id, expires: invite.expires, usesLeft: uses)
             try await writeQueue.perform { database in
-                try database.write(record, at: now)
+                try database.write(record, at: known)
                 guard let purpose else { return }
-                let usable = Set(try database.invites(at: now).map(\.id))
+                let usable = Set(try database.invites(at: known).map(\.id))
                 var purposes = try Self.purposes(in: database).filter { usable.contains($0.key) }
                 purposes[record.id] = purpose
                 try database.set(encoding: purposes, for: .invitePurposes)

@@ -190,7 +190,7 @@ struct NodeRunner {
         library = try Library(
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,
             uploads: UploadFolder(at: data.uploadsPath), now: { SystemClock.wallTime },
-            checkedTimes: { [checkedClock] in (checkedClock.known, checkedClock.believed) },
+            checkedTimes: { [checkedClock] in (checkedClock.known, checkedClock.believed, checkedClock.latest) },
             report: { [alerts] in alerts.update(.background, $0) })
         fileStore = FileStore(
             folder: folder, inbox: inbox, holdings: incomplete, hashes: try PieceHashReader(database), remote: remote,

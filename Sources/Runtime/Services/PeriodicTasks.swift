@@ -174,7 +174,8 @@ struct PeriodicTasks: Service {
         case .some(let doubt): alerts.raise(.clock, doubt.sentence)
         case nil where status == .uncertain && isShort: alerts.raise(.clock, reading.sentenceOfWaiting)
         case nil:
-            if let sentence = state.period.warning(at: reading.time) {
+            let day = limits.current.daily == nil ? nil : state.day?.period
+            if let sentence = state.period.warning(at: reading.time) ?? day?.warning(at: reading.time) {
                 alerts.raise(.clock, sentence)
             } else {
                 alerts.clear(.clock)

@@ -110,13 +110,21 @@ extension Database {
     }
 
     /// Deletes the files that need not be kept any longer.
+    /// - Parameter place: nil for all trees.
     /// - Returns: for each, whether another version of its path has the same file.
-    public func expireTreeFiles(at now: WallTime) throws(StorageError) -> [(TreeEntry, isStillThere: Bool)] {
+    public func expireTreeFiles(at now: WallTime, in place: (account: String, folder: String)?) throws(StorageError)
+        -> [(TreeEntry, isStillThere: Bool)]
+    {
         try transaction { database in
+            let (first, end) = pathBounds(below: place?.folder ?? "")
             let expired = try Row.fetchAll(
                 database,
-                sql: "DELETE FROM tree_files WHERE ended <> 0 AND kept_until <= ? RETURNING account, path, file",
-                arguments: [now.milliseconds])
+                sql: """
+                    DELETE FROM tree_files WHERE ended <> 0 AND kept_until <= ?1
+                        AND (?2 IS NULL OR account = ?2 AND (path IN ('', ?3) OR path >= ?4 AND path < ?5))
+                    RETURNING account, path, file
+                    """,
+                arguments: [now.milliseconds, place?.account, place?.folder, first, end])
             return try expired.map(TreeEntry.init).map { entry in
                 let arguments: StatementArguments = [entry.account, entry.path, entry.file.bytes.data]
                 let isStillThere =

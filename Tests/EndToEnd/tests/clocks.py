@@ -56,6 +56,27 @@ def wrong_year(scene: Scene) -> None:
         scene.expect("its period", node.ask("allowance")["periodStarts"], period)
 
 
+def commands_in_a_wrong_year(scene: Scene) -> None:
+    """They delete nothing that they are not about, and promise no time that has passed."""
+    [node], clock = scene.network("anna"), Clock(scene.folder)
+    start_with(clock, node)
+    write(scene.folder / "tree/stays.bin", 1000)
+    content = write(gone := scene.folder / "tree/gone.bin", 1000)
+    for name in "anna/one/", "anna/two/":
+        node.succeed("post", "--as", name, str(gone.parent))
+    gone.unlink()
+    node.succeed("invite")
+    clock.set(-366 * DAY)
+    node.succeed("post", "--as", "anna/one/", "--delete", "--keep", "7d", str(gone.parent))
+    scene.expect("a post that expires", "clock has gone back" in node.command("post", "--expires", "30d", str(gone.parent / "stays.bin")).stderr, True)
+    clock.set(366 * DAY)
+    node.succeed("unpost", "anna/two/")
+    node.succeed("invite")
+    clock.set(0)
+    found = download(f"{node.url}/anna/one/gone.bin").outcome(content), len(node.ask("invite", "--list"))
+    scene.expect("the kept file; the invites", found, ("right", 2))
+
+
 def killed_at_the_change(scene: Scene) -> None:
     """Readers are served throughout, and all of them count in the new period, to which the provider may add them."""
     [node], clock, share = scene.network("anna"), Clock(scene.folder), 200_000_000
@@ -76,4 +97,4 @@ def killed_at_the_change(scene: Scene) -> None:
     scene.expect(f"with all later readers, {sent} bytes are within the readers' part of one share", share / 2 < sent <= share * 0.86, True)
 
 
-SCENES = separate(setup, named(drifting, wrong_year, killed_at_the_change))
+SCENES = separate(setup, named(drifting, wrong_year, commands_in_a_wrong_year, killed_at_the_change))
