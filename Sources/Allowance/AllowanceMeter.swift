@@ -8,9 +8,9 @@ public import Primitives
 /// lease runs low, the caller passes the result of `takeRenewal` to the `Ledger`. A failed debit is tried again after
 /// the next call of `extend`.
 public struct AllowanceMeter: Sendable {
-    private var limits: AllowanceLimits
-    private var spent: ClassTotals
-    private var reserved: ClassTotals = .zero
+    private(set) var limits: AllowanceLimits
+    private(set) var spent: ClassTotals
+    private(set) var reserved: ClassTotals = .zero
     private var durable: ClassTotals
     /// The size of each class's last lease. It is the total leased in this period (`durable`) minus the bytes that were
     /// already spent when the lease was requested. A lease runs low when less than half of it is left.
@@ -27,18 +27,7 @@ public struct AllowanceMeter: Sendable {
     /// The bytes kept for error responses, out of the lease of the class `answers`. They are used only while no more
     /// leases can be written to disk.
     private var errorReserve = ByteCount.zero
-    /// The bytes of the class `overlay` (traffic between nodes) that were spent on datagrams. Its other bytes were
-    /// spent on *questions*: HTTP requests to other nodes, and responses to their requests. All overlay bytes spent
-    /// before the node started count as datagrams.
-    private var overlayBesidesQuestions: ByteCount
-    /// The overlay bytes spent in this period before the node started.
-    private var overlayBeforeRun: ByteCount
-    /// The bytes spent on questions in this period before today.
-    private var questionsBeforeToday = ByteCount.zero
-    /// The bytes of messages that `admitAsReplication` has admitted in this period and this run.
-    private var messagesAsReplication = ByteCount.zero
-    /// The bytes of datagrams and messages that `admitAsAnswer` has admitted in this period and this run.
-    private var messagesAsAnswers = ByteCount.zero
+    var messages: MessageCounts
     /// The budget for answers to nodes that are not members.
     private var strangers: StrangerBudget
     /// For each class, the highest value of `spent` in this period. Updated only when bytes are given back, because
@@ -47,7 +36,7 @@ public struct AllowanceMeter: Sendable {
     /// Whether the limits were lowered so far that they no longer cover the bytes reserved for responses in progress.
     private var isOverbooked = false
     /// As they were in the last renewal.
-    private var reported = (isSuspended: false, diskDelay: DiskDelay.none)
+    private var reported = (isSuspended: false, diskDelay: DiskDelay.none, day: Period?.none)
     /// Whether `handOver` has kept bytes with which responses fetch their files.
     private var isFetching = false
     private var phase = Phase.fresh
@@ -83,9 +72,9 @@ public struct AllowanceMeter: Sendable {
         asked = spent
         reviewed = spent
         mostSpent = spent
-        overlayBesidesQuestions = spent[.overlay]
-        overlayBeforeRun = spent[.overlay]
+        messages = MessageCounts(datagrams: spent.overlay, beforeRun: spent.overlay)
         strangers = StrangerBudget(limits, spent: spent)
+        reported.day = limits.day?.period
         precondition(TrafficClass.allCases.allSatisfy { spent[$0] <= durable[$0] }, "no more is spent than leased")
     }
 
@@ -166,90 +155,6 @@ public struct AllowanceMeter: Sendable {
         return counted
     }
 
-    // MARK: The overlay
-
-    /// Whether the overlay's class has bytes left for HTTP requests to other nodes. These requests, and the responses
-    /// to requests of other nodes, may together use at most half of the bytes that the class had left when the node
-    /// started or the period began. The rest is kept for datagrams: a node that sends no datagrams counts as dead, even
-    /// if it could still serve files.
-    public var canSendRequests: Bool { hasForQuestions(eighths: 4) }
-
-    /// Whether the overlay's class has bytes left for responses to HTTP requests of other nodes. The limit for
-    /// responses is lower than the one for the node's own requests. So a publisher that gets many requests can still
-    /// announce a withdrawal.
-    public var canAnswerRequests: Bool { hasForQuestions(eighths: 3) }
-
-    /// Whether the overlay's class has bytes left for announcements over HTTP. Their limit is higher than those for
-    /// requests and responses, so that a node can still say what it holds when it has no bytes left for other requests.
-    public var canAnnounce: Bool { hasForQuestions(eighths: 5) }
-
-    /// Whether the overlay's class has bytes left for announcements that only withdraw files. They have the highest
-    /// limit.
-    public var canWithdraw: Bool { hasForQuestions(eighths: 6) }
-
-    /// Whether an urgent request that the overlay's class cannot pay for may be paid like a redirect. Anybody can cause
-    /// look-ups, so such requests never take more than the guarantee for answers.
-    public var canAskAsAnswer: Bool { spent.answers + reserved.answers < limits.guaranteed(.answers) }
-
-    /// Whether a message that the overlay's class cannot pay for is paid like a redirect, however many redirects there
-    /// were. That is for messages without which the node would count as dead, or could not withdraw a file. They take
-    /// at most a third of the guarantee for answers, and withdrawals up to half of it.
-    public mutating func admitAsAnswer(_ size: ByteCount, isWithdrawal: Bool = false) -> Bool {
-        guard messagesAsAnswers + size <= limits.guaranteed(.answers) / (isWithdrawal ? 2 : 3),
-            limits.fits(size, for: .answers, beside: spent + reserved)
-        else { return false }
-        messagesAsAnswers += size
-        return true
-    }
-
-    /// Whether a message about copies is to be paid like the copies themselves. Thousands of files need more messages than
-    /// the overlay's class has, so these move once requests have taken an eighth of that class. They take at most half of
-    /// the guarantee for replication.
-    public mutating func admitAsReplication(_ size: ByteCount) -> Bool {
-        guard !hasForQuestions(eighths: 1), messagesAsReplication + size <= limits.guaranteed(.replication) / 2,
-            limits.fits(size + Self.messageMargin, for: .replication, beside: spent + reserved)
-        else { return false }
-        messagesAsReplication += size
-        return true
-    }
-
-    /// More than the packets of any message cost beyond its bytes.
-    private static let messageMargin = ByteCount.kibibytes(256)
-
-    private func hasForQuestions(eighths: Int64) -> Bool {
-        let used = spent[.overlay] + reserved[.overlay]
-        let whole = limits.guaranteed(.overlay)
-        let questions = used - overlayBesidesQuestions
-        // Datagrams may have taken more than their half. The more important a request is, the less it has to leave.
-        let forPulses = ByteCount(clamping: Double(whole.bytes) * (partOfPeriodLeft / 3 + Double(6 - eighths) / 32))
-        guard used + forPulses < whole, questions < ByteCount((whole - overlayBeforeRun).bytes / 8 * eighths) else {
-            return false
-        }
-        guard let day = limits.ofDay?.guarantees.overlay else { return true }
-        let today = limits.usedToday(of: spent + reserved) ?? spent + reserved
-        return today[.overlay] < day && questions - questionsBeforeToday < ByteCount(day.bytes / 8 * eighths)
-    }
-
-    /// The same as `spend`, for a datagram of the overlay. Returns the class that has paid, or nil.
-    public mutating func spendOnDatagram(_ size: ByteCount) -> TrafficClass? {
-        guard limits.fits(size, for: .overlay, beside: spent + reserved) else {
-            guard admitAsAnswer(size) else { return nil }
-            if spend(size, for: .answers) { return .answers }
-            messagesAsAnswers -= size
-            return nil
-        }
-        guard spend(size, for: .overlay) else { return nil }
-        overlayBesidesQuestions += size
-        return .overlay
-    }
-
-    /// Gives back the bytes spent on a datagram that was never sent.
-    public mutating func creditDatagram(_ size: ByteCount, to kind: TrafficClass, debitedIn periodNumber: UInt32) {
-        guard periodNumber == self.periodNumber else { return }
-        credit(size, to: kind, debitedIn: periodNumber)
-        if kind == .overlay { overlayBesidesQuestions -= size } else { messagesAsAnswers -= size }
-    }
-
     // MARK: Strangers
 
     /// Counts a refusal that is sent to a node that is not a member. Call this before the refusal is charged to the
@@ -282,7 +187,7 @@ public struct AllowanceMeter: Sendable {
         defer { reviewed = spent }
         guard phase == .granted, elapsed > .zero else { return nil }
         var isLower = false
-        for kind in TrafficClass.allCases {
+        for kind in TrafficClass.allCases where kind != .overlay {
             let sent = max(.zero, spent[kind] - reviewed[kind])
             let perSecond = ByteCount(Int64(Double(sent.bytes) / max(1, Double(elapsed.wholeMilliseconds) / 1000)))
             let usual = diskDelay.lease(insteadOf: max(perSecond, Ledger.smallestLease), for: kind)
@@ -315,13 +220,10 @@ public struct AllowanceMeter: Sendable {
 
     /// Begins a new period. Responses in progress keep their reservations, which then count towards
     /// the new period.
-    public mutating func begin(limits: AllowanceLimits, spent: ClassTotals = .zero, durable: ClassTotals) {
+    /// - Parameter durable: the leases that count in both periods. The ledger cannot know how much of them was sent.
+    public mutating func begin(limits: AllowanceLimits, durable: ClassTotals) {
         guard !isClosed else { return }
-        var limits = limits
-        if let day = self.limits.day, let older = limits.day, older.period.starts < day.period.starts {
-            // A call of `amend` has already set a newer day than the one in `limits`. The newer day stays.
-            limits.day = LedgerDay(day.period, before: .zero)
-        }
+        let spent = (durable - (self.durable - spent).max(.zero)).max(.zero)
         var next = AllowanceMeter(limits: limits, spent: spent, durable: durable)
         next.reserved = reserved
         next.isOverbooked = isOverbooked || limits.bill.caps != nil || spent != .zero
@@ -343,7 +245,7 @@ public struct AllowanceMeter: Sendable {
         // Bytes that are given back today may have been debited yesterday. They must not enlarge today's limit, so
         // `spent` never falls below its value at the beginning of the day.
         spent = spent.max(day.before)
-        questionsBeforeToday = spent[.overlay] - overlayBesidesQuestions
+        messages.questionsBeforeToday = spent.overlay - messages.datagrams
         strangers.beginDay()
         periodNumber &+= 1
         if phase != .ended { phase = .fresh }
@@ -407,7 +309,7 @@ public struct AllowanceMeter: Sendable {
         asked = spent
         largestAskedAnswer = wanted.answers
         wanted = .zero
-        reported = (isSuspended, diskDelay)
+        reported = (isSuspended, diskDelay, limits.day?.period)
         return usage
     }
 
@@ -440,7 +342,7 @@ public struct AllowanceMeter: Sendable {
         case .renewing, .ended, .handedOver, .closed: return false
         case .granted: break
         }
-        if reported != (isSuspended, diskDelay) { return true }
+        if reported != (isSuspended, diskDelay, limits.day?.period) { return true }
         for kind in TrafficClass.allCases {
             let left = left(of: kind)
             let lease = granted[kind] - kept(of: kind)

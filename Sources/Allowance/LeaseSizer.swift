@@ -6,9 +6,13 @@ import Primitives
 /// The rate is a moving average: the weight of sent bytes halves every second, however often `learn` is called. So
 /// after a burst, a lease is at most as large as the burst, and leases soon shrink again. If the process is killed, the
 /// leased bytes that were not sent are lost. The loss is usually at most what the node sent in the last second.
+///
+/// Gossip never ends, and would keep an idle node's disk awake. So its lease grows with what it has sent in this run.
 struct LeaseSizer: Sendable {
     /// The time over which sending is averaged. A lease lasts for about this time.
     static let memory = Duration.seconds(1)
+    /// Half of it pays for a day's pulses.
+    private static let longGossipLease = ByteCount.megabytes(4)
 
     /// The size of each class's next lease, in addition to the bytes already spent.
     private(set) var lease = ClassTotals(
@@ -19,6 +23,7 @@ struct LeaseSizer: Sendable {
     /// The bytes that each class had spent at the last call of `learn`. The caller has to set this value after a
     /// restart and when a new period begins.
     var spent = ClassTotals.zero
+    private var gossip = ByteCount.zero
     private var since: Instant?
 
     mutating func learn(from usage: AllowanceSnapshot, at now: Instant) {
@@ -39,6 +44,8 @@ struct LeaseSizer: Sendable {
                 ? min(ByteCount(Int64(Double(lease[kind].bytes) * growth)), AllowanceLimits.largestShare) : .zero
             lease[kind] = max(recent[kind], grown, Ledger.smallestLease)
         }
+        gossip = min(gossip + max(.zero, usage.spent.overlay - spent.overlay), Self.longGossipLease)
+        lease.overlay = max(lease.overlay, gossip)
         since = now
         spent = usage.spent
     }

@@ -14,6 +14,8 @@ public struct Ledger: Sendable {
     /// Increases whenever `AllowanceMeter.periodNumber` does, so that usage from an earlier period is recognised.
     public private(set) var periodNumber: UInt32 = 0
     private var throughput = LeaseSizer()
+    /// Whether limits may still wait for the disk on their way to the meter. Newer ones must not overtake them.
+    private var areLimitsUnderWay = false
 
     /// The smallest lease, except near the end of the allowance (`finalLease`). A smaller one would not be worth its
     /// write to disk.
@@ -51,7 +53,7 @@ public struct Ledger: Sendable {
         case extend(ClassTotals)
         /// `AllowanceMeter.end`
         case end
-        /// `AllowanceMeter.begin`, with the bytes that count as spent already.
+        /// `AllowanceMeter.begin`, with the leases that count in both periods.
         case begin(AllowanceLimits, ClassTotals)
         /// `AllowanceMeter.amend`: new limits, or a new day.
         case amend(AllowanceLimits)
@@ -93,6 +95,7 @@ public struct Ledger: Sendable {
 
     private mutating func renew(_ usage: AllowanceSnapshot, at now: Instant, into actions: inout [Action]) {
         guard usage.periodNumber == periodNumber else { return }
+        if usage.limits == limits { areLimitsUnderWay = false }
         throughput.learn(from: usage, at: now)
         let leased = grant(to: usage)
         if leased == state.leased, leased == usage.durable {
@@ -116,6 +119,7 @@ public struct Ledger: Sendable {
         limits.day = state.day
         periodNumber &+= 1
         throughput.spent = state.leased
+        areLimitsUnderWay = true
         // The old period ends at once: from now on, the hosting provider counts all bytes towards the next one.
         actions += [.end, .persist(state, then: [.begin(limits, state.leased)])]
     }
@@ -155,6 +159,7 @@ public struct Ledger: Sendable {
         let older = limits
         limits.day = state.day
         if limits.invalidatesRefunds(from: older) { periodNumber &+= 1 }
+        areLimitsUnderWay = true
         actions.append(.persist(state, then: [.amend(limits)]))
     }
 
@@ -164,7 +169,7 @@ public struct Ledger: Sendable {
         guard limits != self.limits else { return }
         if limits.invalidatesRefunds(from: self.limits) { periodNumber &+= 1 }
         self.limits = limits
-        actions.append(.amend(limits))
+        actions.append(areLimitsUnderWay ? .persist(state, then: [.amend(limits)]) : .amend(limits))
     }
 
     private mutating func settle(_ usage: AllowanceSnapshot, into actions: inout [Action]) {

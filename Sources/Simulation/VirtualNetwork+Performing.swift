@@ -73,7 +73,7 @@ extension VirtualNetwork {
     private mutating func beginPeriod(_ limits: AllowanceLimits, _ durable: ClassTotals, at run: Run) {
         guard let state = nodes[run.node].disk.ledger else { return }
         nodes[run.node].process?.publicServer.end(at: nil)
-        nodes[run.node].process?.publicServer.meter.begin(limits: limits, spent: durable, durable: durable)
+        nodes[run.node].process?.publicServer.meter.begin(limits: limits, durable: durable)
         nodes[run.node].process?.publicServer.period = state.period
         payWaiting(run)
     }

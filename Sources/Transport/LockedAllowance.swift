@@ -262,10 +262,10 @@ public final class LockedAllowance: Sendable {
     }
 
     /// Begins a new period.
-    public func begin(limits: AllowanceLimits, spent: ClassTotals = .zero, durable: ClassTotals) {
+    public func begin(limits: AllowanceLimits, durable: ClassTotals) {
         resuming { state in
             state.isOver = nil
-            state.meter.begin(limits: limits, spent: spent, durable: durable)
+            state.meter.begin(limits: limits, durable: durable)
         }
     }
 

@@ -38,6 +38,39 @@ struct DayTests {
         #expect(late.room(for: .serving, beside: ClassTotals(serving: .megabytes(320))) == .megabytes(24))
     }
 
+    @Test func `limits that change while a new day waits for the disk reach the meter after it`() throws {
+        var ledger = Ledger(limits: limits, period: may, restored: nil, day: day(1))
+        var meter = AllowanceMeter(limits: ledger.limits, spent: .zero, durable: .zero)
+        let actions =
+            handle(.day(day(2), meter.usage), in: &ledger)
+            + handle(.limits(AllowanceLimits(share: .megabytes(50))), in: &ledger)
+        for case .amend(let limits) in actions { meter.amend(limits) }
+        for case .persist(_, let later) in actions {
+            for case .amend(let limits) in later { meter.amend(limits) }
+        }
+        #expect(meter.usage.limits == ledger.limits && meter.periodNumber == ledger.periodNumber)
+        let renewal = meter.takeRenewal()
+        _ = handle(.usage(try #require(renewal)), in: &ledger)
+        let atOnce = handle(.limits(limits), in: &ledger)
+        #expect(atOnce == [.amend(ledger.limits)])
+    }
+
+    @Test func `ten days of gossip need a few writes a day`() {
+        var ledger = Ledger(limits: AllowanceLimits(share: .gigabytes(8)), period: may, restored: nil)
+        var meter = AllowanceMeter(limits: ledger.limits, spent: .zero, durable: .zero)
+        var (writes, sent) = (0, 0)
+        for minute in 0..<14_400 {
+            if let usage = meter.takeRenewal() ?? meter.takeLeaseReduction(after: .seconds(60)) {
+                var actions: [Ledger.Action] = []
+                ledger.handle(.usage(usage), at: .zero + .seconds(60 * minute), into: &actions)
+                meter.extend(to: ledger.state.leased)
+                writes += 1
+            }
+            if meter.spendOnDatagram(ByteCount(1000)) == .overlay { sent += 1 }
+        }
+        #expect(sent == 14_400 && writes <= 30)
+    }
+
     @Test func `a new day keeps what the period has spent`() {
         var ledger = Ledger(limits: limits, period: may, restored: nil, day: day(1))
         let actions = handle(.day(day(2), usage(serving: .megabytes(80))), in: &ledger)

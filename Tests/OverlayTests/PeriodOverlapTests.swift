@@ -49,7 +49,7 @@ private struct Sender {
             case .persist(_, let then): actions += then
             case .extend(let totals): meter.extend(to: totals)
             case .end: meter.end()
-            case .begin(let limits, let totals): meter.begin(limits: limits, spent: totals, durable: totals)
+            case .begin(let limits, let totals): meter.begin(limits: limits, durable: totals)
             case .amend(let limits): meter.amend(limits)
             case .remaining: break
             }

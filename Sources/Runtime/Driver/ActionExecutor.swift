@@ -87,10 +87,7 @@ struct ActionExecutor: Sendable {
         case .endPeriod:
             allowance.end()
         case .beginPeriod(let limits, let durable):
-            // The ledger has carried over whole leases, since it cannot know how much of them was sent.
-            let last = allowance.usage
-            let unsent = (last.durable - last.spent).max(.zero)
-            allowance.begin(limits: limits, spent: (durable - unsent).max(.zero), durable: durable)
+            allowance.begin(limits: limits, durable: durable)
         case .changeLimits(let limits):
             allowance.amend(limits)
         case .route(let change):

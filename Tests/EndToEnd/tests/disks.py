@@ -54,6 +54,8 @@ def idle(scene: Scene) -> None:
         scene.post(node, f"{node.name}.mp3")
     for node in nodes:
         node.stop()
+        settings = node.data / "node.yaml"
+        settings.write_text(re.sub(r"(?m)^pulse:.*", "", settings.read_text()))
     clock = FastClock(scene.folder, speed).after(0)
     for node in nodes:
         node.launch([*clock, node.program, "run"], None)
