@@ -12,6 +12,9 @@ final class CheckedClock: Sendable {
         var believed: (time: WallTime, at: Instant)?
     }
 
+    /// The beginning of 2026. An earlier time is that of a machine without a battery, whose clock has not been set yet.
+    private static let unsetUntil = WallTime(milliseconds: 1_767_225_600_000)
+
     /// Whether the machine's clock at the start fits the last run.
     let isPlausible: Bool
     private let clock: SystemClock
@@ -45,5 +48,8 @@ final class CheckedClock: Sendable {
         }
     }
 
-    func save(in database: Database) throws { try database.set("\(known.milliseconds)", for: .knownTime) }
+    func save(in database: Database) throws {
+        guard SystemClock.wallTime > Self.unsetUntil else { return }
+        try database.set("\(known.milliseconds)", for: .knownTime)
+    }
 }

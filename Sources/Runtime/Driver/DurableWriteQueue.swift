@@ -2,6 +2,7 @@ import Allowance
 import Dispatch
 import Operations
 import Overlay
+import Primitives
 import Storage
 import Synchronization
 
@@ -16,14 +17,7 @@ final class DurableWriteQueue: Sendable {
         var waiting = PendingWrites()
         var isWriting = false
         var isRefused = false
-        /// How long the last writes of leases have taken.
-        var delays = [Duration](repeating: .zero, count: 5)
-
-        /// Readers would wait too long for several writes of a very slow disk, so one of those decides.
-        mutating func note(delay: Duration) {
-            let weight = delay >= .milliseconds(400) ? 3 : 1
-            delays = Array(delays.dropFirst(weight)) + repeatElement(delay, count: weight)
-        }
+        var delays = WriteDelays()
     }
 
     /// The pause after a failed write.
@@ -35,6 +29,7 @@ final class DurableWriteQueue: Sendable {
     /// once a lease is saved again. The allowance file is a backup of the allowance record, beside the database.
     private let onStuck: @Sendable (Bool) -> Void
     private let queue = DispatchQueue(label: "potluck.writes")
+    private let clock = SystemClock()
     let state = Mutex(State())
     private let settling = PendingReplies<UInt64, Void>()
 
@@ -48,10 +43,16 @@ final class DurableWriteQueue: Sendable {
     var isRefused: Bool { state.withLock(\.isRefused) }
 
     /// How long the write of a lease takes lately.
-    var delay: Duration { state.withLock { $0.delays.sorted()[$0.delays.count / 2] } }
+    var delay: Duration { state.withLock(\.delays.usual) }
 
-    /// Whether the operator should know. A single stall is not enough for that.
-    var isSlow: Bool { state.withLock { $0.delays.count { $0 >= .milliseconds(200) } > 3 } }
+    var isSlow: Bool { state.withLock { $0.delays.isSlow(at: clock.now) } }
+
+    /// Learns the disk's delay from a small write, before the first lease.
+    func time(_ write: () throws -> Void) rethrows {
+        let began = clock.now
+        try write()
+        state.withLock { $0.delays.note(from: began, to: clock.now) }
+    }
 
     /// Calls the closure on this object's queue once the records are durable.
     /// - Parameter isReply: whether the closure only sends answers to other nodes. Such a closure is dropped if too
@@ -91,13 +92,13 @@ final class DurableWriteQueue: Sendable {
     private func write() {
         while let batch = next() {
             do {
-                let (records, began) = (batch.records, ContinuousClock.now)
+                let (records, began) = (batch.records, clock.now)
                 try database.write(records)
                 if records.contains(where: { $0.ledgerState != nil }) { onStuck(false) }
                 state.withLock { state in
                     state.isRefused = false
                     if records.count <= 32, records.contains(where: { $0.ledgerState != nil }) {
-                        state.note(delay: .now - began)
+                        state.delays.note(from: began, to: clock.now)
                     }
                 }
                 for entry in batch.entries { entry.then?() }

@@ -186,6 +186,7 @@ struct NodeRunner {
                 "The allowance record cannot be written to disk, so the node sends only the few bytes that are "
                     + "recorded already, and then tells clients to come back later; check the disk.")
         }
+        try? writeQueue.time { [checkedClock, database] in try checkedClock.save(in: database) }
         try database.recoverClaims()
         library = try Library(
             of: identity.nodeID, reading: database, through: writeQueue, denials: restored.denials,

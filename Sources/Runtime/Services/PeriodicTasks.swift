@@ -63,6 +63,7 @@ struct PeriodicTasks: Service {
         }
         if status == .uncertain { warn(of: reading, overlay.ledger.state, status) }
         allowance.end(by: status)
+        followDiskDelay()
         allowance.renew()
     }
 
@@ -186,8 +187,7 @@ struct PeriodicTasks: Service {
     private func followDiskDelay() {
         let delay = writeQueue.delay
         allowance.set(DiskDelay(delay))
-        guard delay >= .milliseconds(100) else { return alerts.clear(.diskSlow) }
-        guard writeQueue.isSlow else { return }
+        guard writeQueue.isSlow else { return alerts.clear(.diskSlow) }
         alerts.raise(
             .diskSlow,
             "The disk of \(settings.data) is slow: a small write takes up to \(DiskDelay(delay).duration.wholeMilliseconds) ms. Posts and copies "
