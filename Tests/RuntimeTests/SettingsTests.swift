@@ -443,3 +443,13 @@ private func complaint(
         #expect(HostAndPort(text) == nil)
     }
 }
+
+struct MisspeltVariableTests {
+    @Test func `a misspelt variable is named, and those of other programs are not`() throws {
+        let environment = ["NODE_ALLOWENCE": "1GB", "NODE_ENV": "x", "NODE_PATH": "x", "NODE_NAME": "anna"]
+        #expect(
+            try read(environment: environment).warnings == [
+                "The variable NODE_ALLOWENCE has no effect; did you mean NODE_ALLOWANCE?"
+            ])
+    }
+}

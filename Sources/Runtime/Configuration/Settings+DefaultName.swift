@@ -7,4 +7,7 @@ extension Settings {
         // Whoever provides a read-only file can put a name there.
         _ = Self.save([Key.name.rawValue: domain ?? self.name], in: data)
     }
+
+    /// Otherwise an emptied variable would bring back the value of the first start, such as a higher allowance.
+    public func saveVariables() { _ = Self.save(fromVariables, in: data) }
 }

@@ -35,7 +35,20 @@ extension Settings {
             acme.isAgreed = false
             given[Key.acme.rawValue] = SettingValue(acme)
         }
+        warnings += Self.misspellings(in: layers.environment)
         try checkCombination(layers)
+    }
+
+    /// Other programs have variables with the same prefix, so only those that resemble one of ours count.
+    private static func misspellings(in environment: [String: String]) -> [String] {
+        let prefix = "NODE_"
+        let known =
+            Key.allCases.map { String($0.environmentVariable.dropFirst(prefix.count)) } + ["DATA", "INVITE", "SUPPORT"]
+        return environment.keys.filter { $0.hasPrefix(prefix) }.sorted().compactMap { name in
+            let meant = SpellingSuggestion.word(to: String(name.dropFirst(prefix.count)), of: known)
+            guard let meant, environment[prefix + meant] == nil else { return nil }
+            return "The variable \(name.excerpt) has no effect; did you mean \(prefix)\(meant)?"
+        }
     }
 
     /// Refuses values that do not fit together.

@@ -74,7 +74,8 @@ public enum JoinFailure: Error, Hashable, Sendable {
 extension JoinFailure: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .expired: "the invite has expired; ask for a new one"
+        case .expired:
+            "the invite has expired; ask for a new one, unless `date` shows that this machine's clock is wrong"
         case .unaffordable: "this node's allowance for requests to other nodes is used up; try again in the next period"
         case .unreachable(let url, let error):
             "\(url) cannot be reached (\(error)); check the address, and that a node runs there"

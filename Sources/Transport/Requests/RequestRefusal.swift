@@ -68,7 +68,7 @@ extension RequestRefusal: CustomStringConvertible {
             "The request's signature is not of the form that nodes use; update the older of the two nodes."
         case .anotherReceiver: "The request is signed for another node; check which node has this address."
         case .outsideWindow:
-            "The clocks of the two nodes differ by more than a minute, or the request is old; set both clocks right."
+            "The clocks of the two nodes differ too much, or the request is old; set both clocks right."
         case .stranger:
             "The request is signed by a node that is not known to belong to this network; introduce it, or join first."
         case .itself: "The request is signed by this node itself; send it to another one."

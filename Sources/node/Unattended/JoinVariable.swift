@@ -1,5 +1,6 @@
 import Foundation
 import Operations
+import Primitives
 import Runtime
 import Transport
 
@@ -12,7 +13,7 @@ struct JoinVariable {
     /// Leaves out empty ones, which is how a compose file passes those that nobody has filled in.
     static func all(in environment: [String: String]) -> [JoinVariable] {
         ["NODE_INVITE", "NODE_SUPPORT"].compactMap { name in
-            let text = environment[name, default: ""].trimmingCharacters(in: .whitespacesAndNewlines)
+            let text = environment[name, default: ""].trimmingCharacters(in: .whitespacesAndNewlines).withoutOuterQuotes
             guard !text.isEmpty else { return nil }
             let invite = try? Invite(text)
             let peer = invite?.description ?? text

@@ -36,7 +36,10 @@ struct UnattendedStart {
     }
 
     private func prepare(_ settings: Settings) throws {
-        guard !LocalNode.exists(in: settings.data) else { return settings.saveDefaultName() }
+        guard !LocalNode.exists(in: settings.data) else {
+            settings.saveVariables()
+            return settings.saveDefaultName()
+        }
         let id = try LocalNode.initialise(settings, overrides: options.overrides)
         if variables.isEmpty { record.remove() } else { record.expectFirstJoin() }
         settings.saveDefaultName(preferringDomain: true)

@@ -14,10 +14,10 @@ def new_node(scene: Scene) -> Node:
     return node
 
 
-def launch(node: Node, invite: str = "", support: str = "") -> None:
+def launch(node: Node, invite: str = "", support: str = "", daily: str = "") -> None:
     node.stop()
     node.log.unlink(missing_ok=True)
-    variables = f"NODE_INVITE={invite}", f"NODE_SUPPORT={support}", "NODE_DOMAIN="
+    variables = f"NODE_INVITE={invite}", f"NODE_SUPPORT={support}", "NODE_DOMAIN=", f"NODE_DAILY={daily}"
     node.launch(["env", *variables, node.program, "run", "--create", *node.settings], None)
 
 
@@ -49,8 +49,10 @@ def first_start(scene: Scene) -> None:
 def changed_variables(scene: Scene) -> None:
     """Later variables never stop the node, and used ones do not undo what the operator has done since."""
     [anna], [carl], ben = scene.network("anna"), scene.network("carl"), new_node(scene)
-    launch(ben)
-    wait_for(ben, "Ready.")
+    for daily in "900MB", "300MB":
+        launch(ben, daily=daily)
+        wait_for(ben, "Ready.")
+    scene.expect("a changed variable is saved", "300MB" in (ben.data / "node.yaml").read_text(), True)
     invite, support = anna.succeed("invite", "--uses", "5"), carl.succeed("invite", "--supporter")
     launch(ben, invite, support)
     until(TIMEOUT, lambda: ben.is_up() and alive(ben) == 1 and ben.ask("supporters")["supported"], "Ben is a member and a supporter")
