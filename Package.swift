@@ -116,6 +116,7 @@ let package = Package(
         core("Indexes", ["Primitives", crypto, cryptoExtras]),
         core("Torrent", ["Catalogue", crypto] + collections),
         core("Simulation", ["Overlay", "Drawing", yams, .product(name: "HeapModule", package: "swift-collections")]),
+        core("Estimation", ["Simulation", "Claims"]),
 
         // Disk, network and the operator's API.
         module(
@@ -140,7 +141,7 @@ let package = Package(
             ["Overlay", "Torrent", "Transport", "CLinux", .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         module("Operations", ["Overlay"]),
         module("Buckets", ["Operations", "Storage", "Transport", "XMLTree", crypto]),
-        module("Library", ["Buckets", "Claims", "Edge", "Operations", "Storage", crypto]),
+        module("Library", ["Buckets", "Claims", "Edge", "Operations", "Storage", "CZlib", crypto]),
         module(
             "Console",
             [
@@ -168,7 +169,7 @@ let package = Package(
         .executableTarget(
             name: "node",
             dependencies: [
-                "Runtime", "Operations", "Catalogue", "Claims", "Primitives", "Transport", "Simulation",
+                "Runtime", "Operations", "Catalogue", "Claims", "Primitives", "Transport", "Estimation",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
             resources: ["nginx", "apache", "caddy"].map { .embedInCode("WebServers/" + $0) },
@@ -202,6 +203,7 @@ let package = Package(
         tests("Torrent", ["Torrent"]),
         tests("Overlay", ["Overlay", "Simulation"]),
         tests("Simulation", ["Simulation"]),
+        tests("Estimation", ["Estimation"]),
         tests("Storage", ["Storage", "CLeaves", "CLinux", crypto, .product(name: "GRDB", package: "GRDB.swift")]),
         tests("Transport", ["Transport", "CLinux", "IOTestSupport", crypto] + nio),
         tests("Geography", ["Geography"]),
@@ -214,7 +216,11 @@ let package = Package(
         tests("Runtime", ["Runtime"]),
         tests("node", ["node"]),
         tests("Network", ["Geography", "Storage", "Transport", "Edge", "Runtime", "IOTestSupport"]),
-        fuzz(["Overlay", "Transport", "Edge", "Geography", "Certificates", "Console", "Website", "Runtime"] + nio),
+        fuzz(
+            [
+                "Overlay", "Transport", "Edge", "Geography", "Certificates", "Console", "Website", "Runtime",
+                "Estimation",
+            ] + nio),
     ],
     swiftLanguageModes: [.v6]
 )

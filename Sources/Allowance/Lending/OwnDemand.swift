@@ -111,7 +111,7 @@ public struct OwnDemand: Hashable, Sendable {
 
 extension ByteCount {
     /// A count from zero to the largest share, so that sums of a few do not overflow.
-    init(clamping bytes: Double) {
+    public init(clamping bytes: Double) {
         self.init(Int64(Swift.min(Swift.max(0, bytes), Double(AllowanceLimits.largestShare.bytes))))
     }
 }

@@ -8,7 +8,7 @@ public struct UserAgent {
     /// Whether this is a crawler, a directory, a link preview, or an Apple Watch, which repeats its phone's downloads.
     public let isRobot: Bool
     /// Whether it is a robot for which no reader waits. Directories, previews and monitors are none.
-    let isCrawler: Bool
+    public let isCrawler: Bool
 
     public init(_ text: String) { self.init(bytes: text.utf8) }
 

@@ -1,6 +1,7 @@
+import Allowance
 import Foundation
 import Glibc
-import Primitives
+public import Primitives
 
 extension Settings {
     /// Reads the settings from the command line, the environment and `node.yaml`.
@@ -37,6 +38,13 @@ extension Settings {
         }
         warnings += Self.misspellings(in: layers.environment)
         try checkCombination(layers)
+    }
+
+    /// Reads a value of `--allowance` as `init` does, and converts it to 30 days.
+    public static func monthlyAllowance(_ text: String) throws(SettingsError) -> ByteCount {
+        let layers = SettingsLayers(overrides: [Key.allowance.rawValue: text], environment: [:], file: nil)
+        let quota = try Settings(layers, data: "/").allowance
+        return ByteCount(clamping: Double(quota.limit.bytes) * (Duration.month / quota.period.length))
     }
 
     /// Other programs have variables with the same prefix, so only those that resemble one of ours count.

@@ -168,6 +168,8 @@ struct ReplicationStatistics: Sendable {
         var sent = ByteCount.zero
         /// How many copies were completed by nodes other than the publisher.
         var copies = 0
+        /// How many people have got it.
+        var served = 0
         /// The number of copies over time, without the publisher's own.
         var history = ReplicaHistory()
     }
@@ -184,6 +186,8 @@ struct ReplicationStatistics: Sendable {
         files[file]?.sent += size
         if files[file]?.publisher == node { files[file]?.fromPublisher += size }
     }
+
+    mutating func served(_ file: FileID) { files[file]?.served += 1 }
 
     mutating func completed(_ file: FileID, at node: Int, when now: Instant) {
         guard holders[file]?.contains(node) != true else { return }

@@ -61,6 +61,7 @@ extension VirtualNetwork {
         let node = nodes[publisher]
         measures.publishers[publisher, default: PublisherResults(name: node.card.value.name)]
             .add(length, isServed: refusal == nil, in: client.publishersPeriod, share: node.share)
+        if refusal == nil { measures.copying.served(client.file) }
         measures.demand.add(client.file, hour: RequestResults.hour(of: client.asked))
         if let refusal, refusal != .cutOff, refusal != .gaveUp, lacksCopies(client.file, length) {
             measures.serving.lackedCopies(isEarly: isCrowdBeginning(for: client.file, at: client.asked))

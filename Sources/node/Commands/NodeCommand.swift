@@ -12,6 +12,9 @@ struct NodeCommand: AsyncParsableCommand {
             node, and other nodes make copies. Readers open the link in a normal browser, and are sent to the fastest \
             node that has the file and enough allowance left to send it. No node ever sends more than its owner allows.
 
+            To see whether it would help your site:
+              \(program) estimate <access log>
+
             To start a network of your own, and let a friend join:
               \(program) init --allowance 10GB/month
               \(program) run
@@ -59,6 +62,6 @@ struct NodeCommand: AsyncParsableCommand {
                     StatusCommand.self, PeersCommand.self, AllowanceCommand.self, WhyCommand.self, CheckCommand.self,
                     NotifyCommand.self,
                 ]),
-            CommandGroup(name: "SIMULATION", subcommands: [SimulateCommand.self]),
+            CommandGroup(name: "SIMULATION", subcommands: [EstimateCommand.self, SimulateCommand.self]),
         ])
 }

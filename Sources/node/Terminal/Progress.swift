@@ -14,6 +14,8 @@ struct Progress: Equatable, Sendable {
     enum Unit: Equatable, Sendable {
         /// The bytes done and in total, the rate, and the time left.
         case bytes
+        /// The bytes done, of an unknown total. There is no bar.
+        case stream
         /// A count of items, with the word for them, such as "worlds". One item takes `each` steps, so the line divides
         /// `done` and `total` by `each`. For example, a simulated world that runs twice takes two steps.
         case items(String, each: Int64 = 1)
@@ -36,7 +38,7 @@ struct Progress: Equatable, Sendable {
         let figures = figures
         let room = width - DisplayWidth.of(figures) - 4
         let barWidth = min(Self.widestBar, room / 2)
-        guard barWidth >= Self.narrowestBar else {
+        guard barWidth >= Self.narrowestBar, unit != .stream else {
             let short = DisplayWidth.clip(label, to: max(0, room + 2))
             return DisplayWidth.clip(short.isEmpty ? figures : "\(short)  \(figures)", to: width)
         }
@@ -51,6 +53,7 @@ struct Progress: Equatable, Sendable {
     private var figures: String {
         switch unit {
         case .bytes: "\(percent)  \(done) of \(total)\(pace { "\(ByteCount(Int64($0)))" })"
+        case .stream: "\(done)"
         case .items(let name, let each): "\(percent)  \(done.bytes / each) of \(total.bytes / each) \(name)"
         case .complete(let count, let all): "\(percent)  \(count) of \(HumanReadable.count(all, "copy", "copies"))"
         case .days:

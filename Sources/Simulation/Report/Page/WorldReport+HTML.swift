@@ -4,23 +4,18 @@ internal import Primitives
 extension WorldReport {
     /// The report for people: a single page without scripts or external resources.
     public var html: String {
-        var page = Markup()
-        page.add("<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n")
-        page.add("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n")
-        page.element("title", words: "\(title) – Potluck")
-        page.add("<style>\(StyleSheet.css)</style>\n</head>\n<body>\n")
-        writeHead(to: &page)
-        page.element("main") { page in
-            writeMap(to: &page)
-            page.element("div", "class=\"plots\"") { page in
-                writeComparison(to: &page)
-                for plot in plots { plot.write(to: &page) }
-                writeNewsTable(to: &page)
+        Markup.report(titled: title) { page in
+            writeHead(to: &page)
+            page.element("main") { page in
+                writeMap(to: &page)
+                page.element("div", "class=\"plots\"") { page in
+                    writeComparison(to: &page)
+                    for plot in plots { plot.write(to: &page) }
+                    writeNewsTable(to: &page)
+                }
             }
+            writeFoot(to: &page)
         }
-        writeFoot(to: &page)
-        page.add("</body>\n</html>\n")
-        return page.text
     }
 
     // MARK: Head
@@ -118,24 +113,14 @@ extension WorldReport {
         let table = MarkupTable(
             heads: ["served, with the same requests", "bytes", "of the optimum"],
             rows: comparison.map { [$0.name, "\($0.size)", NumberFormat.percent($0.part)] })
-        write(table, "The pool compared with other methods", comparisonSentence, to: &page)
-        write(
-            MarkupTable(heads: ["publisher", "readers served", "alone", "lost by joining"], rows: publisherRows),
-            "What joining did for each publisher", "The publishers that lost most come first.", to: &page)
-        write(
-            MarkupTable(
-                heads: ["publisher", "median", "95th percentile", "downloads", "unfinished"], rows: downloadRows),
+        table.writeFigure("The pool compared with other methods", comparisonSentence, to: &page)
+        MarkupTable(heads: ["publisher", "readers served", "alone", "lost by joining"], rows: publisherRows)
+            .writeFigure(
+                "What joining did for each publisher", "The publishers that lost most come first.", to: &page)
+        MarkupTable(
+            heads: ["publisher", "median", "95th percentile", "downloads", "unfinished"], rows: downloadRows
+        ).writeFigure(
             "Time of downloads", slowdownSentence, to: &page)
-    }
-
-    /// Writes a table with a title and an explanation, if it has rows.
-    private func write(_ table: MarkupTable, _ title: String, _ take: String, to page: inout Markup) {
-        guard !table.rows.isEmpty else { return }
-        page.element("figure", "class=\"wide plain\"") { page in
-            page.element("h2", words: title)
-            page.element("p", "class=\"take\"", words: take)
-            table.write(to: &page)
-        }
     }
 
     private var comparisonSentence: String {
@@ -167,7 +152,7 @@ extension WorldReport {
             rows: rows.compactMap { name, durations in
                 durations.map { [name, NumberFormat.count($0.count)] + $0.values.map(NumberFormat.duration) }
             })
-        write(table, "How fast news spreads", newsSentence, to: &page)
+        table.writeFigure("How fast news spreads", newsSentence, to: &page)
     }
 
     private var newsSentence: String {

@@ -1,28 +1,6 @@
 internal import Drawing
 internal import Primitives
 
-/// A plot on the page, with a title, an explanation, and a table of its values.
-struct PlotFigure {
-    let title: String
-    let take: String
-    let plot: Plot
-    /// A short description for people who cannot see the plot.
-    let label: String
-    /// The unit of the vertical axis.
-    let unit: String
-    let heads: [String]
-    let rows: [[String]]
-
-    func write(to page: inout Markup) {
-        page.element("figure") { page in
-            page.element("h2", words: title)
-            page.element("p", "class=\"take\"", words: take)
-            page.add(plot.svg(label: label, unit: unit))
-            MarkupTable(heads: heads, rows: rows).writeDetails("As a table", to: &page)
-        }
-    }
-}
-
 extension WorldReport {
     /// The plots that have something to show.
     var plots: [PlotFigure] {
@@ -38,7 +16,7 @@ extension WorldReport {
 
     // MARK: Spending
 
-    private var spendingPlot: PlotFigure? {
+    var spendingPlot: PlotFigure? {
         guard history.count > 2 else { return nil }
         let largest = max(0.02, mostSpent)
         let y = largest > 0.4 ? PlotAxis.percent() : PlotAxis.numbers(upTo: largest) { NumberFormat.percent($0) }
@@ -107,7 +85,7 @@ extension WorldReport {
     /// The most bars in a plot.
     private static let barLimit = 120
 
-    private var servicePlot: PlotFigure? {
+    var servicePlot: PlotFigure? {
         guard service.requests > 0, !service.hours.isEmpty else { return nil }
         let hoursOfBar = (service.hours.count + Self.barLimit - 1) / Self.barLimit
         let bars = stride(from: 0, to: service.hours.count, by: hoursOfBar).map { first in

@@ -1,0 +1,14 @@
+public import Primitives
+
+/// Which files an existing site hands to its node. The lines for old links in `deploy` have the same values.
+public enum OldLink {
+    /// For a shorter file, a redirect takes about as long as the download.
+    public static let leastLength = ByteCount(500_000)
+
+    /// Pages, programs, and what a browser expects from the page's own host. These stay with the site at any length.
+    public static let siteEndings = [
+        "html", "htm", "xhtml", "shtml", "xml", "rss", "atom", "svg", "ico", "css", "js", "mjs", "wasm", "woff",
+        "woff2",
+        "php", "phtml", "cgi", "fcgi", "pl", "py", "asp", "aspx", "jsp",
+    ]
+}

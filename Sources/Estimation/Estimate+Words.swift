@@ -1,0 +1,142 @@
+import Allowance
+public import Drawing
+import Primitives
+
+// What the screen and the page say.
+extension Estimate {
+    public var headline: String {
+        switch verdict {
+        case .helps: "Potluck could carry \(part(total.carriedBytes)) of what this site sends."
+        case .fewLargeFiles: "This site does not need Potluck: little of what it sends is large static files."
+        case .littleTraffic: "This site does not need Potluck: its large files take less than 1 GB a month."
+        case .ampleAllowance: "This site does not need Potluck: even twice its traffic would fit its allowance."
+        case .noAllowanceLeft: "Potluck cannot help: pages and small files leave too little of this allowance."
+        }
+    }
+
+    public var facts: [(name: String, value: String)] {
+        func amount(_ part: (Amounts) -> Int64?) -> String? {
+            part(month).map { "\(ByteCount($0)) (\(self.part(part(total) ?? 0)))" }
+        }
+        let span = coveredDays > 1 ? "\(NumberFormat.short(coveredDays, 1)) days" : "a day or less"
+        let remark =
+            coveredDays > 31
+            ? "; \(ByteCount(busiestMonth.bytes)) in the busiest" : coveredDays < 7 ? ", if these days are typical" : ""
+        let unread = firstUnreadable.map {
+            "\(NumberFormat.count(unreadableLines, "line", "lines")); the first is \($0)"
+        }
+        let all: [(String, String?)] = [
+            (
+                "The log",
+                "\(NumberFormat.count(requests, "request", "requests")) and \(ByteCount(total.bytes)) in \(span)"
+            ),
+            ("Not readable", unread),
+            ("In a month", "\(ByteCount(month.bytes))\(remark)"),
+            ("Large files", amount(\.carriedBytes)),
+            ("To robots", amount(\.robotBytes) ?? "unknown, since the log has no user agents"),
+            ("Busiest day", "\(busiestDay.name) (UTC), with \(ByteCount(busiestDay.bytes))"),
+        ]
+        return all.compactMap { name, value in value.map { (name, $0) } }
+    }
+
+    /// The heaviest files and folders, with this many of each.
+    public func heaviest(_ count: Int) -> MarkupTable {
+        MarkupTable(
+            heads: ["heaviest files and folders", "in the log", "of all"],
+            rows: (files.prefix(count) + folders.prefix(count)).map {
+                [$0.name, "\(ByteCount($0.bytes))", part($0.bytes)]
+            })
+    }
+
+    public var comparison: MarkupTable {
+        MarkupTable(
+            heads: ["readers served", "friends like you", "idle friends", "which save you"],
+            rows: networks.map { network in
+                let served = [network.served, network.servedWithIdleFriends].map {
+                    "\(NumberFormat.count($0)) of \(NumberFormat.count(network.readers))"
+                }
+                let name =
+                    network.friends == 0 ? "alone" : "with " + NumberFormat.count(network.friends, "friend", "friends")
+                return [name] + served + ["\(Int((network.saving * 100).rounded())) %"]
+            })
+    }
+
+    private func part(_ bytes: Int64) -> String { NumberFormat.percent(Double(bytes) / Double(max(1, total.bytes))) }
+
+    func assumptions(share: ByteCount, spare: ByteCount) -> [String] {
+        [
+            coveredDays >= 29.5
+                ? "The simulation replays the busiest 30 days."
+                : "The log is repeated for 30 days, each time with new files.",
+            "All nodes are equally near and fast, and have \(share) for large files.",
+            "A friend like you has the readers of your median day, and \(spare > .zero ? "\(spare)" : "nothing") to spare.",
+        ]
+    }
+
+    /// They add URLs as sources, since the node then gets only what the site gives to everybody.
+    func commands(for paths: [String: Double], server: String) -> [String] {
+        guard let site = Item.heaviest(of: paths, by: { $0.prefix { $0 != "/" } }).first else { return [] }
+        let tops = Item.heaviest(of: paths.filter { $0.key.hasPrefix(site.name + "/") }) {
+            $0.dropFirst(site.name.count).split(separator: "/").dropLast().first ?? ""
+        }.filter { $0.bytes >= site.bytes / 50 }
+        let arePlain = tops.allSatisfy {
+            !$0.name.isEmpty && $0.name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        }
+        let areEnough = tops.count <= 3 && tops.reduce(0) { $0 + Double($1.bytes) } >= 0.9 * Double(site.bytes)
+        let host = site.name.isEmpty ? "your-site.example" : site.name
+        let sources = (arePlain && areEnough ? tops.map { $0.name + "/" } : [""]).enumerated().map {
+            "\(program) source add site\($0 == 0 ? "" : "\($0 + 1)") https://\(host)/\($1)"
+        }
+        func size(_ bytes: Int64) -> String {
+            bytes % 1_000_000_000 == 0 || bytes > 100_000_000_000
+                ? "\(bytes / 1_000_000_000)GB" : "\(bytes / 1_000_000)MB"
+        }
+        let limits = allowanceBytes.map { " --allowance \(size($0))/month --share \(size(shareBytes ?? 0))" } ?? ""
+        return [
+            "\(program) init\(limits) --url https://potluck.\(host.trimmingPrefix("www.")) --trusted-proxies 127.0.0.1",
+            "\(program) web-server \(server)",
+        ] + sources + ["\(program) web-server \(server) --old-links", "\(program) invite"]
+    }
+
+    /// A page without scripts or external resources.
+    /// - Parameter plots: the result of `simulate`.
+    public func html(with plots: String) -> String {
+        Markup.report(titled: "Estimate") { page in
+            page.element("header") { page in
+                page.element("h1", words: headline)
+                for (name, value) in facts { page.add(("<p><b>\(name):</b> \(value)</p>" as Markup).text) }
+            }
+            page.element("main") { page in
+                page.element("div", "class=\"plots\"") { page in
+                    comparison.writeFigure(
+                        "A month, alone and with friends", assumptions.joined(separator: " "), to: &page)
+                    page.add(plots)
+                    dayPlot.write(to: &page)
+                    heaviest(10).writeFigure(
+                        "What Potluck could carry", "Large static files, and their folders.", to: &page)
+                }
+            }
+            page.element("footer") { page in
+                for command in commands { page.element("p") { $0.element("code", words: command) } }
+            }
+        }
+    }
+
+    private var dayPlot: PlotFigure {
+        let ticks = [(0, days.first), (days.count, days.last)].map {
+            PlotAxis.Tick(value: Double($0), label: $1?.name ?? "")
+        }
+        var plot = Plot(
+            x: PlotAxis(range: 0...Double(days.count), ticks: ticks),
+            y: .numbers(upTo: Double(max(1, busiestDay.bytes))) { NumberFormat.size(ByteCount(clamping: $0)) })
+        let rows = days.map { [$0.name, "\(ByteCount($0.bytes))"] }
+        for (index, day) in days.enumerated() {
+            plot.bar(
+                Double(index)...Double(index + 1), from: 0, to: Double(day.bytes), "blue",
+                title: rows[index].joined(separator: ": "))
+        }
+        return PlotFigure(
+            title: "What the site has sent", take: "Each bar is a day that has lines in the log.", plot: plot,
+            label: "Bytes on each day", unit: "a day", heads: ["day", "sent"], rows: rows)
+    }
+}
