@@ -20,7 +20,9 @@ extension Bucket {
         do {
             head = try await perform(Request(method: "HEAD", key: key)).head
         } catch let error as BucketError where error.kind == .missing {
-            return nil
+            // Only an answer with a body shows who has given it.
+            guard !error.isFromS3, let found = try await headOfDownload(key) else { return nil }
+            head = found
         } catch let error as BucketError where error.kind == .refused {
             // Only an answer with a body says why.
             try await perform(Request(key: key, download: (0..<1, { _ in true })))
@@ -33,6 +35,14 @@ extension Bucket {
             modified: Int64(min(head.date("last-modified") ?? .now, .now).timeIntervalSince1970))
         object.isEncrypted = head.fields.value(of: "x-amz-server-side-encryption")?.hasPrefix("aws:") == true
         return (object, head)
+    }
+
+    private func headOfDownload(_ key: String) async throws -> AnswerHead? {
+        do { return try await perform(Request(key: key, needsOnlyHead: true)).head } catch let error as BucketError
+            where error.kind == .missing
+        {
+            return nil
+        }
     }
 
     /// Fails as `missing` if the object has changed.

@@ -51,6 +51,8 @@ public final class Bucket: Sendable {
     private let foundKeys = Mutex<(keys: BucketKeys?, at: ContinuousClock.Instant)?>(nil)
     /// How many seconds the bucket's clock is ahead.
     let skew = Mutex(0.0)
+    /// Whether its server is known to say in the words of S3 that an object is missing.
+    private let explainsAbsence = Atomic(false)
     private let address: (url: String, region: String)?
 
     public init(_ settings: BucketSettings, environment all: [String: String], exchange: @escaping Exchange) {
@@ -172,6 +174,13 @@ public final class Bucket: Sendable {
         // Amazon sends spaces while it works.
         let document = answer.status == 206 ? nil : try? Element(xml: Array(answer.body.drop { $0 <= 0x20 }))
         if let error = BucketError(answer.head, document: document, keys: keys) {
+            if answer.head.status == 404, error.isFromS3 { explainsAbsence.store(true, ordering: .relaxed) }
+            if answer.head.status == 404, !error.isFromS3, request.method != "HEAD", request.key != nil,
+                explainsAbsence.load(ordering: .relaxed) || keys != nil && !answer.body.isEmpty
+            {
+                throw BucketError(
+                    "is behind a server that answers with its own 404; check that server and “endpoint”", .passing)
+            }
             throw clockError(answer.head, usedSkew: usedSkew) ?? error
         }
         guard download == nil || isExpected(answer.head) else {

@@ -18,6 +18,8 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
     /// Completes “The bucket …”.
     let cause: String
     var code = ""
+    /// False if a web server in front of the bucket may have answered.
+    var isFromS3 = true
     var bucket = ""
     /// What `Retry-After` asks for.
     var pause: Duration?
@@ -75,6 +77,9 @@ public struct BucketError: Error, Equatable, Sendable, CustomStringConvertible {
                         ? "the node has found no keys, so set “keys”" : "check its keys and their permissions"))
         }
         self.code = code
+        isFromS3 =
+            isError || head.fields.value(of: "x-amz-request-id") != nil
+            || head.fields.value(of: "content-type")?.contains("/xml") == true
         let seconds = head.fields.value(of: "retry-after").flatMap { UInt32($0) }.map(Double.init)
         pause = (seconds ?? head.date("retry-after")?.timeIntervalSinceNow).map { .seconds(max(0, $0)) }
     }
