@@ -70,6 +70,7 @@ public struct PathPhase: Equatable, Sendable {
     private var pausedUntil = Instant.zero
     private var question: Question?
     private var changedAt: Instant?
+    private var firstFoundAt: Instant?
     private var absentSince: Instant?
     private var grace = Duration.zero
     private var queries: [Int] = []
@@ -109,6 +110,7 @@ public struct PathPhase: Equatable, Sendable {
         switch answer {
         case .found(let terms):
             (hasFile, allowsStale, absentSince, pausedUntil) = (true, terms.allowsStale, nil, .zero)
+            firstFoundAt = firstFoundAt ?? now
             freshUntil = question?.isOutdated == true ? now : now + lifetime(under: terms, at: now)
             if let query = question?.query, !queries.contains(query) {
                 queries = queries.suffix(Self.rememberedQueries - 1) + [query]
@@ -178,7 +180,13 @@ public struct PathPhase: Equatable, Sendable {
             terms.hasValidator
             ? min(Self.usualLifetime, terms.unchangedFor.map { $0 / 10 } ?? Self.usualLifetime)
             : Self.lifetimes.upperBound
-        let time = min(terms.lifetime ?? assumed, changedAt.map { now - $0 } ?? Self.lifetimes.upperBound)
+        // A file that was modified a moment ago may be half uploaded. But some servers date all responses so, and without a
+        // validator, each check fetches the file.
+        let known = now - (firstFoundAt ?? now)
+        let settled = terms.unchangedFor.map { terms.hasValidator ? $0 : max($0, known * 2, .seconds(20)) }
+        let time = min(
+            terms.lifetime ?? assumed, settled ?? Self.lifetimes.upperBound,
+            changedAt.map { now - $0 } ?? Self.lifetimes.upperBound)
         return min(max(time, Self.lifetimes.lowerBound), Self.lifetimes.upperBound)
     }
 }

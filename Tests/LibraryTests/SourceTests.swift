@@ -140,13 +140,13 @@ import Testing
     @Test(arguments: remote) func `shares one question and one fetch among a crowd`(kind: SourceWorld.Kind) async throws
     {
         let world = try SourceWorld(kind)
-        let id = try world.write(sample(300_000), to: "a.bin", age: 1000)
+        let id = try world.write(sample(300_000), to: "a.mp4", age: 1000)
         world.server.state.withLock { $0.isHanging = true }
-        let readers = (0..<50).map { _ in Task { try await world.read("a.bin") } }
-        try await world.until { await world.paths.paths["blog/a.bin"]?.readers.count == 50 }
+        let readers = (0..<50).map { _ in Task { try await world.read("a.mp4") } }
+        try await world.until { await world.paths.paths["blog/a.mp4"]?.readers.count == 50 }
         world.server.state.withLock { $0.isHanging = false }
         for reader in readers { #expect(try await reader.value == id) }
-        #expect(world.requests == ["HEAD a.bin", "GET a.bin"] + (kind == .website ? ["HEAD a.bin"] : []))
+        #expect(world.requests == ["HEAD a.mp4", "GET a.mp4"] + (kind == .website ? ["HEAD a.mp4"] : []))
     }
 
     @Test(arguments: remote) func `lets readers wait for a hanging origin only as long as they have to`(
@@ -172,17 +172,17 @@ import Testing
     ) async throws {
         let world = try SourceWorld(kind) { $0.cache = .megabytes(2) }
         let bytes = sample(6_000_000)
-        let id = try world.write(bytes, to: "a.bin", age: 1000)
-        #expect(try await world.take(5_999_000..<6_000_000, of: world.find("a.bin")) == bytes.suffix(1000))
+        let id = try world.write(bytes, to: "a.mp4", age: 1000)
+        #expect(try await world.take(5_999_000..<6_000_000, of: world.find("a.mp4")) == bytes.suffix(1000))
         #expect(world.fetched <= 256 << 10)
-        #expect(try await world.read("a.bin") == id)
+        #expect(try await world.read("a.mp4") == id)
     }
 
     @Test(arguments: remote) func `resumes a broken fetch`(kind: SourceWorld.Kind) async throws {
         let world = try SourceWorld(kind)
-        let id = try world.write(sample(900_000), to: "a.bin", age: 1000)
+        let id = try world.write(sample(900_000), to: "a.mp4", age: 1000)
         world.server.state.withLock { $0.cutAfter = 333_333 }
-        #expect(try await world.read("a.bin") == id && world.fetched == 900_000)
+        #expect(try await world.read("a.mp4") == id && world.fetched == 900_000)
     }
 
     @Test(arguments: remote) func `never mixes two versions`(kind: SourceWorld.Kind) async throws {
@@ -227,5 +227,16 @@ import Testing
         }
         try await world.until { world.claims.ended == [id] }
         #expect(await world.paths.problem?.contains("refuses all files") == true)
+    }
+
+    @Test func `a 404 from a server in front of the bucket is an outage`() async throws {
+        let world = try SourceWorld(.bucket)
+        let id = try world.write(sample(1000), to: "a.bin")
+        #expect(try await world.read("a.bin") == id)
+        world.server.state.withLock { $0.files["a.bin"]?.status = 404 }
+        for _ in 0..<2 {
+            world.time.advance(by: .seconds(20))
+            #expect(try await world.read("a.bin") == id && world.claims.ended == [])
+        }
     }
 }

@@ -1,10 +1,10 @@
-import Edge
 import Operations
 import Primitives
 import Synchronization
 import Testing
 import Transport
 
+@testable import Edge
 @testable import Library
 
 @Suite("A source that is a website") struct WebSourceTests {
@@ -15,10 +15,10 @@ import Transport
         ] as [[String: String?]])
     func `is fetched in one response unless ranges are safe`(fields: [String: String?]) async throws {
         let world = try SourceWorld(.website)
-        let id = try world.write(sample(3_000_000), to: "a.bin", age: 1000, fields: fields)
-        _ = try await world.find("a.bin", wantsBytes: false)
+        let id = try world.write(sample(3_000_000), to: "a.mp4", age: 1000, fields: fields)
+        _ = try await world.find("a.mp4", wantsBytes: false)
         #expect(world.fetched == 0)
-        #expect(try await world.read("a.bin") == id && world.requests.count { $0.hasPrefix("GET") } == 1)
+        #expect(try await world.read("a.mp4") == id && world.requests.count { $0.hasPrefix("GET") } == 1)
     }
 
     @Test func `may offer ranges and ignore them`() async throws {
@@ -30,10 +30,10 @@ import Transport
 
     @Test(arguments: [2, 3]) func `may be several servers with their own tags`(count: Int) async throws {
         let world = try SourceWorld(.website)
-        let id = try world.write(sample(900_000), to: "a.bin", age: 1000)
+        let id = try world.write(sample(900_000), to: "a.mp4", age: 1000)
         world.server.state.withLock { $0.backends = count }
         for _ in 0..<20 {
-            #expect(try await world.read("a.bin") == id)
+            #expect(try await world.read("a.mp4") == id)
             await world.maintain(after: .seconds(60))
         }
         #expect(world.claims.ended == [] && world.fetched <= count * 900_000)
@@ -66,16 +66,16 @@ import Transport
         async throws
     {
         let world = try SourceWorld(.website)
-        var id = try world.write(sample(5_000_000), to: "a.bin", age: 1000)
-        _ = try await world.take(0..<1000, of: try await world.find("a.bin"))
+        var id = try world.write(sample(5_000_000), to: "a.mp4", age: 1000)
+        _ = try await world.take(0..<1000, of: try await world.find("a.mp4"))
         world.time.advance(by: .seconds(3))
         if changes {
-            id = try world.write(sample(5_000_000, seed: 2), to: "a.bin", age: 1003)
-            #expect(await world.status(of: "a.bin") == .unavailable && world.posted == [:])
-            try await world.until { await world.paths.paths["blog/a.bin"]?.version == nil }
+            id = try world.write(sample(5_000_000, seed: 2), to: "a.mp4", age: 1003)
+            #expect(await world.status(of: "a.mp4") == .unavailable && world.posted == [:])
+            try await world.until { await world.paths.paths["blog/a.mp4"]?.version == nil }
             world.time.advance(by: .seconds(1))
         }
-        #expect(try await world.read("a.bin") == id && world.posted == ["blog/a.bin": id])
+        #expect(try await world.read("a.mp4") == id && world.posted == ["blog/a.mp4": id])
         #expect(changes || world.fetched < 5_100_000)
     }
 
@@ -162,5 +162,46 @@ import Transport
     ])
     func `is asked for a path as the reader has written it`(given: String, key: String) {
         #expect(Library.normal(given) == key)
+    }
+
+    @Test(arguments: [true, false]) func `is asked once for a small file`(hasRanges: Bool) async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(65_536), to: "a.deb", age: 1000)
+        world.server.state.withLock { $0.hasRanges = hasRanges }
+        #expect(
+            try await world.read("a.deb") == id && world.requests == ["GET a.deb"] && world.posted == ["blog/a.deb": id]
+        )
+    }
+
+    @Test func `is soon asked again for a file that may be half uploaded`() async throws {
+        let world = try SourceWorld(.website)
+        for length in [400_000, 900_000] {
+            let id = try world.write(sample(length), to: "a.mp3", fields: ["Cache-Control": "max-age=86400"])
+            #expect(try await world.read("a.mp3") == id)
+            world.time.advance(by: .seconds(3))
+        }
+    }
+
+    @Test(arguments: ["private", "max-age=60, No-Store", "no-store=?1"])
+    func `may keep a file from CDNs alone`(directive: String) async throws {
+        let world = try SourceWorld(.website)
+        try world.write(sample(100), to: "a.bin", fields: ["Cache-Control": "public", "CDN-Cache-Control": directive])
+        #expect(await world.status(of: "a.bin") == .forbidden)
+    }
+
+    @Test func `slows down a client of many files, and refuses only a flood`() throws {
+        var (limits, now) = (QuestionLimits(), Instant.zero)
+        let household = IPAddress.v4(1).household
+        for _ in 0..<10_000 { now = try now + limits.admit(household, at: now) }
+        #expect(now == .zero + .seconds(160))
+        limits = QuestionLimits()
+        #expect((0..<10_000).count { _ in (try? limits.admit(household, at: now)) != nil } == 3000)
+    }
+
+    @Test func `sends little twice of a file that might have been small, whatever HEAD says`() async throws {
+        let world = try SourceWorld(.website)
+        let id = try world.write(sample(900_000), to: "a.zip", age: 1000)
+        world.server.state.withLock { $0.heads["a.zip"] = .init(bytes: sample(20), modified: 0) }
+        #expect(try await world.read("a.zip") == id && world.fetched <= 900_001 + 65_536)
     }
 }

@@ -92,7 +92,7 @@ struct FeedTests {
 
     @Test func `a feed is compressed, and a change within a second is not missed`() async throws {
         let first = try await site.visitor.request("GET", Self.path, [], ["Accept-Encoding": "br, gzip"])
-        #expect(first.fields["Content-Encoding"] == "gzip" && !Delivery.acceptsGzip("gzip;q=0"))
+        #expect(first.fields["Content-Encoding"] == "gzip" && !HTTPRequestHead.acceptsGzip("gzip;q=0"))
         let since = ["If-Modified-Since": try #require(first.fields["Last-Modified"])]
         #expect(try await site.visitor.request("GET", Self.path, [], since).status == .notModified)
         try await olga.publish("a.mp3", "a")

@@ -14,6 +14,8 @@ struct FileRequest {
     private(set) var isSample = false
     /// Set if the reader wants several ranges. `range` is then as long as they are together.
     var ranges: [Range<Int64>]?
+    /// What is sent in place of the whole file.
+    var compressed: CompressedFile?
 
     /// Asks for the whole file.
     init(for resource: Resource, from client: IPAddress, isResolved: Bool = true) {
@@ -46,8 +48,14 @@ struct FileRequest {
     var bytes: Range<Int64> {
         switch range {
         case .part(let part, _): part
-        case .whole, .unsatisfiable: 0..<file.length.bytes
+        case .whole, .unsatisfiable: 0..<(compressed?.length ?? file.length).bytes
         }
+    }
+
+    var uncompressed: FileRequest {
+        var plain = self
+        plain.compressed = nil
+        return plain
     }
 
     /// Whether the range has no end. Media players request the rest of a film in this way, and rarely read the whole

@@ -14,6 +14,10 @@ extension HTTPRequestHead {
     /// has a `filename`, which version 1.73 takes for the whole path.
     func isSyncing(_ link: RequestedLink) -> Bool { (link.isAtPath || queryValue("at") != nil) && isAgent("rclone/") }
 
+    /// Whether a folder's own `index.html` takes the place of its list. A browser could only save that file, and rclone would delete
+    /// its copies of all that it does not name.
+    var wantsOwnIndex: Bool { !isAgent("mozilla/") && !isAgent("rclone/") && queryText == nil }
+
     /// ffmpeg, and the players that are built on it, keep one connection for the segments of a stream until they are redirected.
     func losesConnection(forFileCalled name: [UInt8]) -> Bool {
         (isAgent("lavf/") || isAgent("libmpv"))

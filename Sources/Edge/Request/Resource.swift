@@ -73,8 +73,8 @@ final class Resource: Sendable {
     }
 
     /// Writes the fields that a response with the file has in common with a 304.
-    func writeValidity(into buffer: inout ByteBuffer) {
-        buffer.writeEntityTag(tag)
+    func writeValidity(into buffer: inout ByteBuffer, isWeak: Bool = false) {
+        buffer.writeEntityTag(tag, isWeak: isWeak)
         if let modified { buffer.write(field: "Last-Modified: ", HTTPDate.format(modified)) }
         if let path {
             buffer.writeCaching(of: path)

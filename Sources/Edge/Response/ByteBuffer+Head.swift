@@ -34,8 +34,8 @@ extension ByteBuffer {
         writeStaticString("\r\n")
     }
 
-    mutating func writeEntityTag(_ file: FileID) {
-        writeStaticString("ETag: \"")
+    mutating func writeEntityTag(_ file: FileID, isWeak: Bool = false) {
+        writeStaticString(isWeak ? "ETag: W/\"" : "ETag: \"")
         write(base32: file)
         writeStaticString("\"\r\n")
     }
@@ -49,7 +49,9 @@ extension ByteBuffer {
         writeContent(
             ContentHeaders(of: request), type: parts?.mediaType,
             disposition: isNamed ? path?.fields["Content-Disposition"] : "attachment")
-        write(field: "Accept-Ranges: ", "bytes")
+        let isCompressed = request.compressed != nil
+        writeStaticString(
+            isCompressed ? "Content-Encoding: gzip\r\nVary: Accept-Encoding\r\n" : "Accept-Ranges: bytes\r\n")
         if parts == nil, case .part(let part, _) = request.range {
             writeStaticString("Content-Range: bytes ")
             write(decimal: part.lowerBound)
@@ -59,8 +61,8 @@ extension ByteBuffer {
             write(decimal: file.length.bytes)
             writeStaticString("\r\n")
         }
-        request.resource.writeValidity(into: &self)
-        if let digest = file.sha256 {
+        request.resource.writeValidity(into: &self, isWeak: isCompressed)
+        if !isCompressed, let digest = file.sha256 {
             writeStaticString("Repr-Digest: sha-256=:")
             write(base64: digest)
             writeStaticString(":\r\n")

@@ -44,6 +44,14 @@ struct ContentHeaders: Sendable {
 
     var mayHaveScripts: Bool { Self.isPage(mediaType) }
 
+    /// Whether web servers usually compress it.
+    var isText: Bool {
+        let essence = Self.essence(of: mediaType)
+        return essence.hasPrefix("text/")
+            || ["json", "/xml", "+xml", "javascript", "yaml", "mpegurl", "/wasm", "/sql", "/ttf", "/otf"].contains(
+                where: essence.hasSuffix)
+    }
+
     /// Types that browsers parse as HTML or XML.
     private static func isPage(_ type: String) -> Bool {
         let essence = essence(of: type)

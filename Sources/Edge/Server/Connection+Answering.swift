@@ -55,7 +55,7 @@ extension Connection {
             return askToRetry(
                 after: .busyPause, "This node is serving as many clients as it can.", isStranger: isPost)
         }
-        guard !answerProxyCheck(), !answerSiteCheck() else { return }
+        guard !answerProxyCheck(), !answerSiteQuestion() else { return }
         do throws(HTTPError) {
             let target = try head.target(decodingInto: &decodedPath)
             if target == .nothing, followStableName(hasWaited: hasWaited) { return }
@@ -212,7 +212,7 @@ extension Connection {
                 $0.writeEntityTag(resource.tag)
                 $0.writeSharing()
             }
-        case .notModified: return respond(bare: .notModified, fields: resource.writeValidity)
+        case .notModified: return respond(bare: .notModified) { resource.writeValidity(into: &$0) }
         case .met: break
         }
         let request = FileRequest(head, for: resource, from: client, isResolved: isResolved)

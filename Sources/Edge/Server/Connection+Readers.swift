@@ -16,17 +16,11 @@ extension Connection {
                 "This file has used up the budget that its publisher has set; try again in \(Self.text(pause)).")
         }
         if yieldToFirstCopy(request) { return }
-        if request.resource.isSentHere {
-            do throws(SendFailure) { return try send(request) } catch { return serveElsewhere(request, because: error) }
-        }
+        if request.resource.isSentHere { return sendToReader(request) }
         let limit = limit(on: request)
         let (response, query, notes) = route(request, limit)
         guard response == .serve else { return respond(response, to: request, query, notes, because: limit) }
-        do throws(SendFailure) {
-            try send(request)
-        } catch {
-            serveElsewhere(request, because: error)
-        }
+        sendToReader(request)
     }
 
     /// Chooses another holder, because this node cannot send the file after all.

@@ -21,7 +21,9 @@ enum SendFailure: Error, Equatable {
 extension Connection {
     func send(_ request: FileRequest) throws(SendFailure) {
         let status = request.range == .whole ? HTTPStatus.ok : .partialContent
-        let (mirrors, isNamed) = (mirrorFields(for: request), !head.isSyncing(request.link))
+        let (mirrors, isNamed) = (
+            request.compressed == nil ? mirrorFields(for: request) : [], !head.isSyncing(request.link)
+        )
         guard head.method != .head else {
             return respond(bare: status, contentLength: Int64(request.bytes.count)) {
                 $0.writeFields(of: request, isNamed: isNamed)
@@ -101,7 +103,7 @@ extension Connection {
 
     /// Nil if the file is in the node's own folder.
     private func body(for request: FileRequest) -> (any FileBody)? {
-        request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
+        request.compressed ?? request.resource.path?.body ?? services.buckets?.remoteFile(request.file.id)
     }
 
     /// Bytes that are fetched for a reader who does not take them count against its limit, at what they cost this node.
@@ -135,6 +137,11 @@ extension Connection {
             let size = ByteCount(request.bytes.count)
             guard let count = downloads.beginCopy(of: request.file.id, size: size) else { return nil }
             return { sent, _ in count(sent) }
+        }
+        if let length = request.compressed?.length.bytes {
+            // Statistics and the demand for copies go by the part of the file that a reader has got.
+            guard let count = beginCounting(request.uncompressed) else { return nil }
+            return { count($0 * request.file.length.bytes / length, $1) }
         }
         return request.resource.beginCounting(
             ReaderDownload(request, head, isLaterPart: current.ranges?.isUnderWay == true), shared)
@@ -183,7 +190,7 @@ extension Connection {
         } else if failure == .unaffordable, services.allowance.cannotLease {
             refuseWithoutLease()
         } else if request.signer == nil {
-            serveElsewhere(request, because: failure)
+            serveElsewhere(request.uncompressed, because: failure)
         } else {
             refuseMember(because: failure)
         }

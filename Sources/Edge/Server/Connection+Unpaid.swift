@@ -17,16 +17,6 @@ extension Connection {
         (head.keepsAlive, current.isUnpaid) = (false, true)
     }
 
-    /// Answers a web server that asks whether this node hangs. Returns false for all other requests.
-    func answerSiteCheck() -> Bool {
-        guard head.method == .head, head.pathText == "/-/running", isOnThisMachine, !head.namesClient,
-            head.list("potluck-site") != nil
-        else { return false }
-        waivePageCost()
-        respond(bare: .noContent) { _ in }
-        return true
-    }
-
     /// Tells a web server that stands in for this node while it is down that the node is running. Without an answer, it
     /// would send the file itself. Its reader gets fewer bytes this way than with the server's own error page.
     /// - Returns: false if the request is not from such a server.

@@ -13,21 +13,29 @@ extension Connection {
         {
             return
         }
-        guard segments.count > 1, head.bytes[head.path].last != UInt8(ascii: "/"), !head.isSignedByNode,
+        let isFolder = head.bytes[head.path].last == UInt8(ascii: "/")
+        let index = isFolder && head.wantsOwnIndex ? ["index.html"] : []
+        let names = isFolder ? segments.filter { !$0.isEmpty } + index : segments
+        guard names.count > 1, !isFolder || !index.isEmpty, !head.isSignedByNode, let name = names.last,
             [.get, .head, .options].contains(head.method), let paths = services.paths,
-            paths.hasPaths(below: segments[0]) || PathFile.isBound(segments[segments.count - 1])
-                || isOfMember(segments[0])
+            paths.hasPaths(below: names[0]) || PathFile.isBound(name) || isOfMember(names[0])
         else { return pass(to: website, segments: segments) }
         guard head.method != .options else { return answerPreflight() }
         noteProxy()
         let request = PathRequest(
-            segments: segments, encodedPath: head.pathText, head: head, client: client,
+            segments: names, encodedPath: head.pathText + index.joined(), head: head, client: client,
             connection: isFromProxy ? 0 : number)
         ask { () async -> Result<PathFile?, HTTPError> in
-            do throws(HTTPError) { return .success(try await paths.file(at: request)) } catch { return .failure(error) }
+            do throws(HTTPError) { return .success(try await paths.file(at: request)) } catch {
+                return isFolder && [.notFound, .gone, .forbidden].contains(error.status)
+                    ? .success(nil) : .failure(error)
+            }
         } then: { connection, result in
             switch result {
-            case .success(let file?): connection.answer(file, named: Array(segments[segments.count - 1].utf8))
+            case .success(var file?):
+                // The links in an index are relative to its folder.
+                file.isBound = file.isBound || isFolder
+                connection.answer(file, named: Array(name.utf8))
             case .success(nil): connection.pass(to: website, segments: segments)
             case .failure(let error): connection.refuse(error)
             }

@@ -21,6 +21,9 @@ public protocol PathBackend: Sendable {
     func hasPaths(below segment: String) -> Bool
     /// Nil if the website has to answer, for example for a folder.
     func file(at request: PathRequest) async throws(HTTPError) -> PathFile?
+    func sender(of request: PathRequest) async -> SiteAnswer
+    /// Nil if it would save little, or take long.
+    func compressed(_ file: RoutingFile, at path: PathFile?) async -> CompressedFile?
     /// Whether a request for this account or source has to be answered by a member's index. Called on the event loop.
     func isOfMember(_ segment: String, at head: HTTPRequestHead) -> Bool
     /// The URL with the network's name, if the publisher has this account or source there. Called on the event loop.

@@ -82,7 +82,7 @@ extension Library: PathBackend {
         return file
     }
 
-    private func wish(for request: PathRequest, in source: Source, mustBePosted: Bool) throws -> SourcePaths.Wish {
+    func wish(for request: PathRequest, in source: Source, mustBePosted: Bool) throws -> SourcePaths.Wish {
         let (head, segments) = (request.head, request.segments)
         guard (try? TreePath.checked(segments)) != nil, !request.encodedPath.isEmpty,
             segments.allSatisfy({ !$0.isEmpty && $0.utf8.count <= FileNameCheck.limit }),

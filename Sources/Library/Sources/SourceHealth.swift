@@ -14,7 +14,10 @@ struct SourceHealth: Sendable {
     private var (refused, absent) = (0, 0)
     private var failedPost: (sentence: String, until: Instant)?
 
-    mutating func note(isHit: Bool) { if isHit { counts.hits += 1 } else { counts.misses += 1 } }
+    mutating func note(isHit: Bool, for wish: SourcePaths.Wish) {
+        guard wish.isFromReader else { return }
+        if isHit { counts.hits += 1 } else { counts.misses += 1 }
+    }
 
     mutating func count(_ cause: OriginFailure.Cause) { counts.failures[cause.rawValue, default: 0] += 1 }
 

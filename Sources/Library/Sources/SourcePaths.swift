@@ -46,8 +46,10 @@ actor SourcePaths {
         var wantsCheck = false
         var wantsBytes = true
         var wantsLaterPart = false
-        /// Throws if this reader has caused too many questions.
-        var admit: @Sendable () throws -> Void = {}
+        /// False if it counts in no statistics.
+        var isFromReader = true
+        /// How long a question of this reader has to wait. Throws if too many are waiting.
+        var admit: @Sendable () throws -> Duration = { .zero }
     }
 
     /// The most paths without a posted file. Beyond this, those that were asked for longest ago are forgotten.
@@ -140,7 +142,13 @@ actor SourcePaths {
         let needsSureLength = lacksSureLength(path, for: wish)
         if needsSureLength { path.phase.doubtFile() }
         let step = path.phase.request(query: wish.query, wantsCheck: wish.wantsCheck, habits.timing, at: now)
-        if case .ask = step, habits.isRemote { try wish.admit() }
+        if case .ask = step, habits.isRemote, case let pause = try wish.admit(), pause > .zero {
+            // Other readers of this file do not wait for this one's turn.
+            try await clock.sleep(for: pause)
+            var admitted = wish
+            admitted.admit = { .zero }
+            return try await self.step(for: admitted)
+        }
         path.usedAt = now
         paths[key] = path
         switch step {
@@ -198,7 +206,7 @@ actor SourcePaths {
         case .missing(.unavailableForLegalReasons): throw HTTPError(GoneReason.blocked)
         case .missing(.gone): throw HTTPError(.gone, "The source no longer has this file.")
         case .missing:
-            health.counts.notFound += 1
+            if wish.isFromReader { health.counts.notFound += 1 }
             throw HTTPError.notFound
         case .file, nil: throw OriginFailure.changed
         }
@@ -335,14 +343,16 @@ actor SourcePaths {
             health.note(
                 isHit: !wish.wantsBytes || version.outcome != nil
                     || version.firstFetch(for: 0..<version.reading.file.length.bytes) == 0
-                        && version.reading.inPlace == nil
+                        && version.reading.inPlace == nil,
+                for: wish
             )
             file = PathFile(.unposted(version.routing), modified: version.modified)
             (file.body, file.tag, file.whenPosted) = (version, version.routing.id, version.whenPosted)
             file.describe(version.reading.file)
             file.note = watcher(of: key, version.demand, version.reading.file.length, version)
             if wish.wantsBytes,
-                version.reading.inPlace != nil || version.reading.spool != nil || version.routing.length == .zero
+                version.reading.inPlace != nil || version.reading.spool != nil || version.reading.isPrefetched
+                    || version.routing.length == .zero
             {
                 version.hash(isWanted: true)
             }
@@ -353,7 +363,7 @@ actor SourcePaths {
                 if paths[key]?.posted?.demand === posted.demand { endPosted(key) }
                 return nil
             }
-            health.note(isHit: true)
+            health.note(isHit: true, for: wish)
             let now = clock.wallTime()
             paths[key]?.posted?.record.readAt = now
             if posted.record.readAt.day != now.day { changes.records[key] = paths[key]?.posted?.record }

@@ -29,6 +29,7 @@ public final class SourceRegistry: Sendable {
 
     let clock: SourceClock
     let limits = QuestionLimits()
+    let texts = CompressedTexts()
     private let state = Mutex(State())
     private let configuring = DispatchQueue(label: "potluck.sources")
     /// The caches in the same folder that belong to no source.
@@ -59,6 +60,8 @@ public final class SourceRegistry: Sendable {
             return host
         }
     }
+
+    var folder: PieceFolder? { state.withLock(\.host)?.folder }
 
     func siblings(of name: String) -> [String] { state.withLock(\.host)?.siblings(of: name) ?? [] }
 
@@ -138,6 +141,7 @@ public final class SourceRegistry: Sendable {
 
     /// Begins a turn for each source. The caller does not wait for these, since an origin may hang.
     func maintain() async {
+        await texts.trim(at: clock.now())
         await followSettings()
         for paths in state.withLock({ exchange(&$0.retired, with: []) }) {
             await paths.retire()
@@ -195,17 +199,21 @@ public final class SourceRegistry: Sendable {
 final class QuestionLimits: Sendable {
     /// A whole campus may read from one address.
     private static let rate = TokenRate(burst: 2000, every: .milliseconds(20))
+    /// Beyond that rate, questions wait for their turn, for up to 20 seconds.
+    private static let queue = TokenRate(burst: rate.burst + 1000, every: rate.every)
     /// Beyond this many households, all are forgotten.
     private static let limit = 50_000
 
     private let buckets = Mutex<[AddressRange: TokenBucket]>([:])
 
-    func admit(_ household: AddressRange, at now: Instant) throws(HTTPError) {
-        let isAdmitted = buckets.withLock { buckets in
+    /// - Returns: how long the question has to wait.
+    func admit(_ household: AddressRange, at now: Instant) throws(HTTPError) -> Duration {
+        let pause = buckets.withLock { buckets -> Duration? in
             if buckets.count >= Self.limit { buckets = [:] }
-            return buckets[household, default: TokenBucket()].spend(Self.rate, at: now)
+            let pause = buckets[household]?.untilNext(of: Self.rate, at: now) ?? .zero
+            return buckets[household, default: TokenBucket()].spend(Self.queue, at: now) ? pause : nil
         }
-        guard !isAdmitted else { return }
+        if let pause { return pause }
         throw HTTPError(.tooManyRequests, "You have opened too many links; try again in a second.", pause: .seconds(1))
     }
 }

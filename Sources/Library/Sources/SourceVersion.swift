@@ -81,6 +81,22 @@ final class SourceVersion: FileBody {
         return try await self.part(at: offset, of: wanted)
     }
 
+    /// Reads bytes that are on this machine already, and waits for the disk.
+    @Sendable func readArrived(at start: Int64, count: Int) throws -> [UInt8] {
+        try [UInt8](unsafeUninitializedCapacity: count) { buffer, done in
+            while done < count, let base = buffer.baseAddress, case let offset = start + Int64(done) {
+                guard let part = readyPart(at: offset, of: start..<start + Int64(count)) else {
+                    throw OriginFailure.changed
+                }
+                defer { close(part.descriptor) }
+                let read = pread(
+                    part.descriptor, base + done, min(count - done, Int(part.end - offset)), Int(offset - part.start))
+                guard read > 0 else { throw OriginFailure.changed }
+                done += read
+            }
+        }
+    }
+
     private func sendableEnd(of wanted: Range<Int64>) -> Int64 {
         switch outcome {
         case .success: length

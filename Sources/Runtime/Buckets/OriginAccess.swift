@@ -40,9 +40,11 @@ struct OriginAccess: OriginHost {
     {
         var failure = HTTPClientError.unreachable
         for request in await localSites.asStranger(request) {
+            // A site on this machine needs to know which files are small, even when the allowance is used up.
+            let isFree = request.localAddress != nil && (request.method == "HEAD" || request.range == 0..<1)
             do {
                 return try await context.client.download(
-                    request, paying: context.affordable(.serving), accepting: accepting, into: sink)
+                    request, paying: isFree ? nil : context.affordable(.serving), accepting: accepting, into: sink)
             } catch {
                 guard error == .unreachable else { throw error }
                 failure = error

@@ -20,6 +20,10 @@ public struct ArrivingFile: Sendable {
         Array(try incoming.file.read(atMost: count, at: offset))
     }
 
+    /// The caller closes the descriptor.
+    public func open() throws(StorageError) -> Int32 { try incoming.file.duplicate() }
+    public func length() throws(StorageError) -> ByteCount { try incoming.file.length() }
+
     public var reader: ByteReader { incoming.file.reader(of: FileID(.zero)) }
 
     /// Like `Ingest.finish`.

@@ -29,7 +29,7 @@ final class Delivery: Sendable {
         var response = response
         let vary = response.fields.filter { $0.name == "Vary" }.map(\.value) + ["Accept-Encoding"]
         response.fields = response.fields.filter { $0.name != "Vary" } + [("Vary", vary.joined(separator: ", "))]
-        let acceptsGzip = Self.acceptsGzip(head.value(of: "accept-encoding"))
+        let acceptsGzip = head.acceptsGzip
         guard !response.fields.contains(where: { $0 == ("Cache-Control", "no-store") }) else {
             // With text from another site's link, the compressed length would give away the page's token (BREACH).
             let isSafe = head.queryText == nil || head.value(of: "sec-fetch-site") == "same-origin"
@@ -72,12 +72,6 @@ final class Delivery: Sendable {
         new.sent = now
         versions.keep(new, size: body.count + (new.compressed?.count ?? 0), as: key)
         return new
-    }
-
-    static func acceptsGzip(_ field: String?) -> Bool {
-        (field ?? "").lowercased().filter { $0 != " " }.split(separator: ",").contains {
-            $0 == "gzip" || $0.hasPrefix("gzip;q=") && Double($0.dropFirst(7)) != 0
-        }
     }
 
     /// Nil if it saves nothing.

@@ -39,6 +39,8 @@ class Origin(AbstractContextManager):
         self.host, self.port = host, port or free_ports(1)[0]
         self.url = f"http://{host}:{self.port}/"
         self.files: dict[str, Resource] = {}
+        # What `HEAD` finds instead.
+        self.heads: dict[str, Resource] = {}
         self.requests: list[Request] = []
         self.start()
 
@@ -55,8 +57,11 @@ class Origin(AbstractContextManager):
         self.server.server_close()
 
     def answers(self, path: str) -> list[int]:
-        """The status of each GET so far."""
-        return [request.status for request in self.requests if (request.method, request.path) == ("GET", path)]
+        """The status of each GET so far, without the first of all if that only hopes for a small file."""
+        gets = [request for request in self.requests if request.method == "GET"]
+        if gets and gets[0].fields["Range"] == "bytes=0-65535" and len(self.files.get(gets[0].path, Resource()).body) > 65_536:
+            del gets[0]
+        return [request.status for request in gets if request.path == path]
 
 
 class Server(ThreadingHTTPServer):
@@ -74,7 +79,7 @@ class Handler(BaseHTTPRequestHandler):
     do_HEAD = do_GET
 
     def answer(self, origin: Origin, path: str) -> None:
-        file = origin.files.get(path, Resource(status=404))
+        file = (origin.files | origin.heads if self.command == "HEAD" else origin.files).get(path, Resource(status=404))
         fields = {"Transfer-Encoding": "chunked"} if file.is_chunked else {"Content-Length": str(len(file.body))}
         fields |= {"ETag": f'"{hashlib.sha256(file.body).hexdigest()}"', "Connection": "close"} | file.fields
         validator, condition = ("ETag", "If-None-Match") if fields["ETag"] else ("Last-Modified", "If-Modified-Since")

@@ -48,7 +48,9 @@ final class ServerInMemory: Sendable {
         while state.withLock(\.isHanging) { try? await Task.sleep(for: .milliseconds(1)) }
         guard !known.isDown else { throw .unreachable }
         let other = request.method == "HEAD" ? known.heads[path] : nil
-        let file = other ?? known.files[path] ?? File(bytes: [], modified: 0, status: 404)
+        let file =
+            other ?? known.files[path]
+            ?? File(bytes: [], modified: 0, fields: ["Content-Type": "application/xml"], status: 404)
         guard file.status != 0 else { throw .truncated }
         let tag = "\"\(file.modified)-\(file.bytes.count)-\(known.requests.count % known.backends)\""
         var (status, body) = (file.status, file.bytes[...])

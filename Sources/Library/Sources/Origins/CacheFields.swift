@@ -48,7 +48,13 @@ struct CacheFields: Sendable {
 
     // MARK: Sharing and keeping
 
-    var isPrivate: Bool { has("private") || has("no-store") || items("vary").contains("*") }
+    var isPrivate: Bool {
+        // The second field is for CDNs (RFC 9213), and may write a directive as `no-store=?1`.
+        let directives =
+            items("cache-control")
+            + items("cdn-cache-control").map { $0.prefix { $0 != ";" }.replacing("=?1", with: "") }.map(String.init)
+        return directives.contains("private") || directives.contains("no-store") || items("vary").contains("*")
+    }
 
     /// A cookie may come with a file that is made for one reader, unless the origin says that it is for all.
     var hasOwnCookie: Bool { short("set-cookie", limit: .max) != nil && !has("public") && seconds("s-maxage") == nil }

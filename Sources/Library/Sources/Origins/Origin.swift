@@ -131,6 +131,10 @@ final class OriginReading: Sendable {
         /// The earliest first.
         var witnesses: [Witness] = []
         var lastResponseAt = Instant.zero
+        /// All of a prefetched file, until the cache has it.
+        var body: [UInt8]?
+        /// Whether it is a static file so small that its server has read it at once. It then needs no confirmation.
+        var isReadAtOnce = false
     }
 
     let file: OriginFile
@@ -141,13 +145,17 @@ final class OriginReading: Sendable {
     let inPlace: SourceFile?
     /// All of a file whose length the origin has not stated.
     let spool: Spool?
+    /// Whether the look-up has brought the whole file.
+    let isPrefetched: Bool
     let state = Mutex(State())
 
     init(
         _ file: OriginFile, isVerified: Bool = false, at now: Instant = .zero, inPlace: SourceFile? = nil,
-        spool: Spool? = nil
+        spool: Spool? = nil, body: [UInt8]? = nil
     ) {
         (self.file, self.isVerified, foundAt, self.inPlace, self.spool) = (file, isVerified, now, inPlace, spool)
+        isPrefetched = body != nil
+        state.withLock { $0.body = body }
     }
 
     var isWhole: Bool { file.isWhole == true || state.withLock(\.ignoresRanges) }
@@ -169,7 +177,7 @@ final class OriginReading: Sendable {
     func salted() -> OriginReading {
         var file = file
         file.salt = Secret.make()
-        return OriginReading(file, at: foundAt, inPlace: inPlace, spool: spool)
+        return OriginReading(file, at: foundAt, inPlace: inPlace, spool: spool, body: state.withLock(\.body))
     }
 }
 

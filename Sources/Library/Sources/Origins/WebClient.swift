@@ -1,4 +1,5 @@
 import Claims
+import Edge
 import Foundation
 import Operations
 import Primitives
@@ -20,6 +21,8 @@ struct WebClient: Sendable {
         let lifetimeOfRedirects: Duration?
         /// Why the body has not arrived to its end.
         var failure: OriginFailure?
+        /// Set if `smallFile` has got all of the file.
+        var body: [UInt8]?
 
         var status: Int { fields.head.status }
     }
@@ -58,6 +61,27 @@ struct WebClient: Sendable {
     func headOfDownload(of url: String) async throws -> Answer {
         let first = try await send("GET", url, range: 0..<1, within: Self.headTimeout)
         return first.status == 416 ? try await send("GET", url, within: Self.headTimeout) : first
+    }
+
+    /// Like `headOfDownload`, but reads the body if that is the whole of a small file which is not being written.
+    func smallFile(at url: String) async throws -> Answer {
+        let limit = PathFile.smallLimit.bytes
+        let body = Mutex<[UInt8]>([])
+        var answer = try await send("GET", url, range: 0..<limit, within: Self.headTimeout) {
+            guard case (0, let length?)? = $0.fields.extent else { return false }
+            return length <= limit && !$0.fields.isFromThisSecond && failure(in: $0) == nil
+        } into: { part in
+            body.withLock {
+                $0 += part
+                return $0.count <= limit
+            }
+        }
+        guard answer.status != 416 else { return try await head(of: url, knownLength: nil) }
+        let bytes = body.withLock(\.self)
+        if answer.failure == nil, !bytes.isEmpty, answer.fields.extent?.length == Int64(bytes.count) {
+            answer.body = bytes
+        }
+        return answer
     }
 
     /// - Parameter accepting: whether the body of the last response goes to the sink. Otherwise it is not read.

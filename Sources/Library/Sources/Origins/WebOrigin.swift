@@ -8,7 +8,7 @@ import Storage
 import Synchronization
 import Transport
 
-/// A folder of a website. A look-up begins with a `HEAD`; bytes come in ranges if the server has a strong validator.
+/// A folder of a website. A look-up is a `HEAD`, or fetches a small file at once; bytes come in ranges if the server has a strong validator.
 final class WebOrigin: Origin {
     /// How often a request is repeated for another validator. Servers behind one name may each have their own.
     private static let validatorAttempts = 12
@@ -27,6 +27,8 @@ final class WebOrigin: Origin {
         var contradicted: [String: ByteCount] = [:]
         /// Until then, the server is taken to date all responses with the current second.
         var stampsUntil = Instant.zero
+        /// Whether hoping for a small file has made the server begin to send all of a large one.
+        var ignoresRanges = false
     }
 
     private let source: Source
@@ -50,10 +52,7 @@ final class WebOrigin: Origin {
 
     func lookUp(_ question: OriginQuestion) async throws -> Finding {
         let url = source.place + question.encoded
-        var answer = try await settledHead {
-            try await question.needsSureLength
-                ? client.headOfDownload(of: url) : head(of: url, knownLength: question.known?.length)
-        }
+        var answer = try await settledHead { try await ask(question, at: url) }
         if answer.status == 200,
             answer.fields.extent?.length ?? 0 > lengthLimit(inRanges: answer.fields.hasSafeRanges).bytes
         {
@@ -94,10 +93,27 @@ final class WebOrigin: Origin {
             terms.lifetime = min(terms.lifetime ?? .seconds(60), redirects)
             presentation.lifetime = presentation.lifetime.map { min($0, redirects.components.seconds) }
         }
-        let reading = OriginReading(file, at: clock.now(), spool: spool)
-        reading.state.withLock { $0.isLengthSure = question.needsSureLength || spool != nil }
-        if spool != nil { reading.state.withLock { ($0.validator, $0.responses) = (.some(validator), 1) } }
+        let reading = OriginReading(file, at: clock.now(), spool: spool, body: answer.body)
+        let isHere = spool != nil || reading.isPrefetched
+        reading.state.withLock { $0.isLengthSure = question.needsSureLength || isHere }
+        reading.state.withLock {
+            $0.isReadAtOnce = reading.isPrefetched && (fields.hasRanges || fields.modified != nil)
+        }
+        if isHere { reading.state.withLock { ($0.validator, $0.responses) = (.some(validator), 1) } }
         return .file(reading, terms, presentation)
+    }
+
+    private func ask(_ question: OriginQuestion, at url: String) async throws -> WebClient.Answer {
+        if question.needsSureLength { return try await client.headOfDownload(of: url) }
+        let isMedia = ["audio/", "video/"].contains(where: MediaType.of(name: question.segments.last ?? "").hasPrefix)
+        guard question.wantsBytes, question.known == nil, !isMedia, !state.withLock(\.ignoresRanges) else {
+            return try await head(of: url, knownLength: question.known?.length)
+        }
+        let answer = try await client.smallFile(at: url)
+        if answer.status == 200, answer.fields.extent?.length ?? 0 > PathFile.smallLimit.bytes {
+            state.withLock { $0.ignoresRanges = true }
+        }
+        return answer
     }
 
     private func lengthLimit(inRanges: Bool) -> ByteCount {
@@ -162,6 +178,12 @@ final class WebOrigin: Origin {
 
     func read(_ bytes: Range<Int64>, of reading: OriginReading, into sink: @escaping ByteSink) async throws {
         if let spool = reading.spool { return try await spool.read(bytes, into: sink) }
+        if let body = reading.state.withLock({ $0.body.take() }) {
+            guard body[Int(bytes.lowerBound)..<Int(bytes.upperBound)].withUnsafeBytes(sink) else {
+                throw CancellationError()
+            }
+            return
+        }
         do {
             try await fetch(bytes, of: reading, into: sink, reading.keep)
         } catch let failure as OriginFailure where ![.unreachable, .allowance].contains(failure.cause) {
@@ -263,7 +285,7 @@ final class WebOrigin: Origin {
     /// A file may be overwritten while the server sends it, which only a later response shows.
     fileprivate func confirm(_ reading: OriginReading, as content: FileID) async throws {
         let (url, known) = (reading.file.key, reading.state.withLock(\.self))
-        guard case let validator?? = known.validator else { return }
+        guard case let validator?? = known.validator, !known.isReadAtOnce || known.responses > 1 else { return }
         if try await head(of: url, with: validator) != nil {
             for witness in known.witnesses where known.lastResponseAt - witness.fetchedAt > Self.trustedTime {
                 let hasher = Mutex(Hasher())
