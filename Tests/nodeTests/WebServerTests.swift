@@ -1,4 +1,6 @@
+import Claims
 import Operations
+import Primitives
 import Testing
 
 @testable import node
@@ -25,6 +27,12 @@ import Testing
         let apache = try text(.apache, "http://a.example:8000").matches(of: /(?:Listen |\*:)\d+/).map(\.0)
         #expect(apache == ["*:8000", "Listen 8000"])
         #expect(try text(.caddy, "https://a.example:8443").contains("\nhttp://a.example, https://a.example:8443 {"))
+    }
+
+    @Test(arguments: WebServer.allCases) func `the lines hand over what estimates count`(server: WebServer) {
+        let lines = server.lines(for: [.init(folder: "", source: "site")], node: "a:1")
+        #expect(lines.contains("(\(OldLink.siteEndings.joined(separator: "|")))$"))
+        #expect(lines.contains(server == .apache ? "-ge \(OldLink.leastLength.bytes) " : "Potluck-Site ask"))
     }
 
     @Test func `a folder and a source may have the names of each other's examples`() {

@@ -107,7 +107,7 @@ struct WebServerCommand: AsyncParsableCommand {
         }
         if text.contains("=") {
             let folder = text.drop { $0 != "=" }.dropFirst().split(separator: "/").map { "/" + $0 }.joined()
-            return WebServer.OldLinks(folder: folder, source: name)
+            return WebServer.OldLinks(folder: folder, source: name, disk: view.source.folder)
         }
         guard let guessed = WebServer.OldLinks(guessedFor: view) else {
             throw CommandError("Say where this bucket's files are in the site's links, as in `\(name)=/files`.")

@@ -24,6 +24,8 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
         /// Without a slash at its end; empty for the whole site.
         let folder: String
         let source: String
+        /// Where the source has them on this machine.
+        var disk: String?
     }
 
     /// The first whose program is on this machine.
@@ -80,7 +82,7 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
     /// The lines for the configuration of an existing site.
     func lines(for sources: [OldLinks], node: String) -> String {
         var (first, each, once) = ("", template.oldLinks.replacing(Self.example.node, with: node), "")
-        if self == .nginx, let rule = each.firstRange(of: #/if \(\$potluck_link .*\n.*\n\}\n/#) {
+        if self == .nginx, let rule = each.firstRange(of: #/if \(\$potluck_link ~ .*\n(?: .*\n)+\}\n/#) {
             (first, once) = (String(each[..<rule.lowerBound]), String(each[rule.upperBound...]))
             each = String(each[rule])
         }
@@ -89,8 +91,13 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
             (each, once) = (String(each[..<start]), "handle_errors {\n\(rules.joined())}\n")
         }
         let rules = sources.map { links in
-            each.replacing(#//files|/downloads|@potluck\b/#) { match in
+            (self == .nginx && links.plainDisk != nil ? Self.onlyForFilesOnDisk(each) : each).replacing(
+                #/(?:%\{DOCUMENT_ROOT\}|/ )?/files|/downloads|@potluck\b/#
+            ) { match in
                 switch match.0 {
+                case "%{DOCUMENT_ROOT}/files": links.plainDisk ?? "%{DOCUMENT_ROOT}" + links.folder
+                // This is the replacement after a pattern.
+                case "/ /files": "/ " + links.folder
                 case "/files": links.folder.replacing(".", with: #"\."#)
                 case "/downloads": "/" + links.source
                 default: "@potluck-" + links.source
@@ -98,6 +105,13 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
             }
         }
         return first + rules.joined() + once
+    }
+
+    /// If nginx can look into the source's folder, it need not tell files from pages by their names.
+    private static func onlyForFilesOnDisk(_ rule: String) -> String {
+        "set $potluck_path \"\";\n"
+            + rule.replacing(#"(?:!\??)?"#, with: "[!?]*").replacing(
+                "{\n", with: "{ }\nif (-f %{DOCUMENT_ROOT}/files$potluck_path) {\n")
     }
 }
 
@@ -116,9 +130,13 @@ extension WebServer.OldLinks {
         } else {
             return nil
         }
-        self.init(folder: segments.map { "/" + $0 }.joined(), source: view.name)
+        self.init(folder: segments.map { "/" + $0 }.joined(), source: view.name, disk: view.source.folder)
     }
 
     /// Whether the folder means the same in the patterns and strings of all three web servers.
-    var isPlain: Bool { folder.wholeMatch(of: #/(/[A-Za-z0-9._~-]+)*/#) != nil }
+    var isPlain: Bool { Self.isPlain(folder) }
+
+    fileprivate var plainDisk: String? { disk.flatMap { Self.isPlain($0) ? $0 : nil } }
+
+    private static func isPlain(_ folder: String) -> Bool { folder.wholeMatch(of: #/(/[A-Za-z0-9._~-]+)*/#) != nil }
 }

@@ -23,6 +23,7 @@ from tests.sources import (
     source_race,
     source_service,
     source_sites,
+    source_texts,
     source_urls,
 )
 
@@ -156,14 +157,14 @@ def terabyte(scene: Scene) -> None:
 
 FOLDERS = named(commands, source_folders.serving, source_folders.changes, source_folders.absence, paths)
 URLS = named(source_urls.fetching, source_urls.faults, source_urls.limits, source_urls.freshness)
-CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls)
+CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls, source_texts.compression, source_texts.own_index)
 PACMAN = "nginx", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
 LONG_PARTS = named(source_race.race, source_sites.crowds, source_folders.restarts, terabyte)
 SCENES = [single("service", source_service.measure)] if package.is_installed() else [
     ScenePlan("folders", setup, FOLDERS),
     ScenePlan("urls", setup, URLS),
     ScenePlan("clients", setup, CLIENTS, ("nginx", "zsync")),
-    ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations), ("nginx",)),
+    ScenePlan("nginx", setup, source_sites.parts(NginxSite) | named(source_sites.own_locations, source_sites.earlier_lines), ("nginx",)),
     ScenePlan("apache", setup, source_sites.parts(ApacheSite), ("apache2",), Tier.ALL),
     ScenePlan("caddy", setup, source_sites.parts(CaddySite), ("caddy",), Tier.ALL),
     *separate(setup, named(source_clients.pacman), *PACMAN, tier=Tier.ALL),

@@ -13,23 +13,27 @@ from urllib.parse import quote
 from harness.existing_sites import NginxSite, Site
 from harness.network import Plan, free_ports, until
 from harness.origins import Origin, Resource
+from harness.releases import Release
 from harness.scenes import Part
 from harness.source_scene import COUNTRIES, SMALL, TIMEOUT, Scene, write
+from harness.tools import output
 from harness.visitors import Visitor
 from tests.proxies import NAMES
 
+# The shortest file that a site hands over.
+LARGE = 500_000
 READERS = 200
 NEAREST = READERS // len(COUNTRIES)
 
 
 def parts(kind: type[Site]) -> dict[str, Part]:
-    return {part.__name__: partial(part, kind) for part in (old_links, spent)}
+    return {part.__name__: partial(part, kind) for part in (old_links, by_size, spent)}
 
 
 def old_links(kind: type[Site], scene: Scene) -> None:
     root = scene.folder.folder(kind.name)
-    files = {quote(f"a b/{name}.zip"): write(root / f"files/a b/{name}.zip", SMALL) for name in NAMES}
-    files["film.mp4"] = write(root / "files/film.mp4")
+    files = {quote(f"a b/{name}.zip"): write(root / f"files/a b/{name}.zip", LARGE) for name in NAMES}
+    files["film.mp4"] = write(root / "files/film.mp4", LARGE)
     # Apache does not read as root.
     for folder in root.parent, root, root / "files", root / "files/a b":
         folder.chmod(0o755)
@@ -48,17 +52,50 @@ def old_links(kind: type[Site], scene: Scene) -> None:
         with_mock_node(scene, site, node, root, files)
 
 
+def by_size(kind: type[Site], scene: Scene) -> None:
+    root, expect = scene.folder.folder("sizes"), scene.figures.expect
+    large = {name: write(root / "files" / name, LARGE) for name in ("a.log", "a.MP4", "a.png", "tool")}
+    staying = {name: write(root / "files" / name, LARGE) for name in ("a.HTML", "a.js", "a.php")}
+    staying |= {quote(name) + "?v=1": write(root / "files" / name, LARGE - 1) for name in ("b.png", "b.zip", "note", "ä ?#%41+.txt")}
+    for folder in root.parent, root, root / "files":
+        folder.chmod(0o755)
+    for title in "folder", "URL":
+        scene.add("downloads", root / "files" if title == "folder" else scene.node.url + "/files/")
+        with kind(root, scene.node.port, printed=scene.node.succeed("web-server", kind.name, "--old-links")) as site:
+            scene.add("downloads", root / "files" if title == "folder" else f"{site.url}/files/")
+            expect(f"{kind.name} with a {title} source: large files from", senders(scene, site, large), {"node": len(large)})
+            expect("  pages, programs and small files from", senders(scene, site, staying), {"site": len(staying)})
+            links = [f"{site.url}/files/{path}" for path in (*staying, "", "a-page")]
+            expect("    redirected", [link for link in links if scene.get(link).url != link], [])
+            write(root / "files/a.txt")
+            (root / "files/a.txt").write_text(title * LARGE)
+            before, text = scene.node.spent("serving"), output("curl", "--silent", f"{site.url}/files/a.txt")
+            expect("  text for a reader without gzip counts in full", scene.node.spent("serving") - before >= len(text) > LARGE, True)
+
+
+def earlier_lines(scene: Scene) -> None:
+    """Those of version 0.4.0 go by the ending."""
+    root = scene.folder.folder("earlier")
+    files = {name: write(root / "files" / name, SMALL) for name in ("a.zip", "a.jar")}
+    scene.add("downloads", root / "files")
+    printed = output(Release.V0_4.program(), "web-server", "nginx", "--old-links", "--data", str(scene.node.data))
+    with NginxSite(root, scene.node.port, printed=printed) as site:
+        scene.figures.expect("the lines of version 0.4.0: files from", senders(scene, site, files), {"node": 1, "site": 1})
+
+
 def own_locations(scene: Scene) -> None:
     """An nginx site that has its files outside its root, and protects some of them."""
     root, expect = scene.folder.folder("locations"), scene.figures.expect
-    public = {"film.mp4": write(root / "elsewhere/film.mp4", SMALL)}
-    private = {f"{name}/a.zip": write(root / f"files/{name}/a.zip", SMALL) for name in ("members", "paid")}
+    public = {"film.mp4": write(root / "elsewhere/film.mp4", LARGE)}
+    private = {f"{name}/a.zip": write(root / f"files/{name}/a.zip", LARGE) for name in ("members", "paid")}
+    private |= {f"{name}/a.png": write(root / f"files/{name}/a.png", SMALL) for name in ("members", "paid")}
+    small = {"a.png?key=right": write(root / "elsewhere/a.png", SMALL)}
     locations = f"""
         location /files/ {{ alias {root}/elsewhere/; }}
         location /files/members/ {{ if ($arg_key != right) {{ return 403; }} }}
         location ^~ /files/paid/ {{ internal; }}
     """
-    scene.add("downloads", root / "elsewhere")
+    scene.add("downloads", scene.node.url + "/files/")
     printed = scene.node.succeed("web-server", "nginx", "--old-links", "downloads=/files")
     down = printed.replace(f":{scene.node.port}", f":{free_ports(1)[0]}")
     for title, lines, sender in ("nginx with its own locations", printed, "node"), ("  without the node", down, "site"):
@@ -66,7 +103,8 @@ def own_locations(scene: Scene) -> None:
             scene.add("downloads", f"{site.url}/files/")
             expect(f"{title}: files from", senders(scene, site, public), {sender: 1})
             expect("    by an old redirect", senders(scene, site, {"film.mp4?direct=2020-01-01T00": public["film.mp4"]}), {sender: 1})
-            expect("    protected files", senders(scene, site, private), {403: 1, 404: 1})
+            expect("    protected files", senders(scene, site, private), {403: 2, 404: 2})
+            expect("    a small file", senders(scene, site, small), {"site": 1})
             expect("    with the key", senders(scene, site, {"members/a.zip?key=right": private["members/a.zip"]}), {"site": 1})
             expect("    at the node", {scene.get(f"{scene.node.url}/downloads/{path}").status for path in private} - {403, 404}, set())
             expect("    the inner location", scene.get(f"{site.url}/.potluck/downloads/film.mp4").status, 404)
@@ -86,7 +124,7 @@ def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
 
 def spent(kind: type[Site], scene: Scene) -> None:
     root, expect = scene.folder.folder("spent"), scene.figures.expect
-    files = {"film.mp4": write(root / "files/film.mp4")}
+    files = {"film.mp4": write(root / "files/film.mp4", LARGE)}
     for folder in root.parent, root, root / "files":
         folder.chmod(0o755)
     with scene.new_network("alone", [Plan("alone", "DE", "100MB")]) as network:
@@ -98,6 +136,10 @@ def spent(kind: type[Site], scene: Scene) -> None:
         for title, is_unlimited, wanted in (f"{kind.name} when all is spent", False, 503), ("  by choice", True, "site"):
             with kind(root, node.port, is_unlimited) as site:
                 expect(f"{title}: files from", senders(scene, site, files), {wanted: 1})
+        small = {name: write(root / "files" / name, SMALL) for name in ("a.png", "a.json")}
+        with kind(root, node.port) as site:
+            node.succeed("source", "add", "downloads", f"{site.url}/files/")
+            expect("  with a URL source", (senders(scene, site, small), senders(scene, site, files)), ({"site": 2}, {503: 1}))
         owner = Visitor(node).enter(welcome)
         expect("the owner's pages on the machine", {owner.page(path).status for path in ("/", "/-/settings")}, {200})
         expect("  through a web server", answers(Visitor(node, owner.fields | {"X-Forwarded-For": "192.0.2.1"})), False)
@@ -125,12 +167,12 @@ def senders(scene: Scene, site: Site, files: dict[str, bytes], **fields: str) ->
 
 def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: dict[str, bytes]) -> None:
     expect, link, film = scene.figures.expect, f"{site.url}/files/film.mp4", files["film.mp4"]
-    others = {path: write(root / path, SMALL) for path in ("files/page.html", "other.zip")}
+    others = {path: write(root / path, LARGE) for path in ("files/page.html", "other.zip")}
     found = {scene.get(f"{site.url}/{path}").outcome(content) for path, content in others.items()}
     found.add(scene.get(link, **{"CDN-Loop": "potluck"}).outcome(film))
     expect("  other files and own fetches; requests to the node", (found, node.requests), ({"right"}, []))
     node.files = {"downloads/film.mp4": Resource(b"", {"Location": node.url + "copy"}, 302), "copy": Resource(b"copy")}
-    node.files["-/running"] = Resource()
+    node.heads["downloads/film.mp4"] = Resource()
     reading = scene.get(link + "?key=1", Cookie="a=b", Authorization="Basic YTpi", Forwarded="for=192.0.2.1")
     expect("  the node's redirect", reading.outcome(b"copy"), "right")
     fields = next(request.fields for request in node.requests if request.method == "GET")
