@@ -162,6 +162,7 @@ enum AddressAttacks {
             let card = stage.mallory.identity.sign(
                 stage.mallory.card(url: "http://127.0.0.1:\(bystander.port)")
             ).value
+            let start = ContinuousClock.now
             var statuses: [Int] = []
             for _ in 0..<30 {
                 statuses.append(
@@ -169,7 +170,9 @@ enum AddressAttacks {
                         for: stage.mallory.signed(.callBack(card), for: stage.victim), patience: 15))
             }
             let asked = bystander.requests.count
-            #expect((1...questions).contains(asked) && statuses.contains(200))
+            // Besides the call-backs, each node that learns the card may ask for its proof.
+            let most = (1 + stage.targets.count) * (1 + Int((ContinuousClock.now - start) / callBackPause))
+            #expect((1...most).contains(asked) && statuses.contains(200))
             await stage.mallory.introduce(to: stage.targets)
             return "\(Set(statuses).sorted()), \(asked) calls"
         }

@@ -10,7 +10,7 @@ import Testing
 /// Attacks with false statements about files: a member may speak only for its own postings and copies.
 enum CatalogueAttacks {
     static let all = [
-        forgedPosting, forgedTombstone, foreignTombstone, replays, forgedGone, atTheLimits, beyondTheLimits,
+        forgedPosting, forgedTombstone, foreignTombstone, forgedGone, atTheLimits, beyondTheLimits,
         lyingLength,
         foreignOffer,
     ]
@@ -89,6 +89,7 @@ enum CatalogueAttacks {
         return false
     }
 
+    /// It has to come before wrong pieces, since a node that has received one sends Mallory no readers.
     static let replays = Attack(
         name: "old posting replayed after its withdrawal, and the withdrawal after a newer posting"
     ) { stage in

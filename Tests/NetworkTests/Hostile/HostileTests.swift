@@ -66,7 +66,8 @@ extension NetworkTests {
         private static func attacks(withSlow isThorough: Bool) -> [Attack] {
             [
                 DatagramAttacks.all, RequestAttacks.all, AdmissionAttacks.all, MembershipAttacks.all,
-                AddressAttacks.all, HolderAttacks.quick, isThorough ? HolderAttacks.slow : [], CatalogueAttacks.all,
+                AddressAttacks.all, [CatalogueAttacks.replays], HolderAttacks.quick,
+                isThorough ? HolderAttacks.slow : [], CatalogueAttacks.all,
                 isThorough ? CatalogueAttacks.slow : [], [AuditAttacks.falseAccusations, AuditAttacks.lyingToReaders],
             ].flatMap(\.self)
         }
