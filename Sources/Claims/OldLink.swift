@@ -8,7 +8,7 @@ public enum OldLink {
     /// Pages, programs, and what a browser expects from the page's own host. These stay with the site at any length.
     public static let siteEndings = [
         "html", "htm", "xhtml", "shtml", "xml", "rss", "atom", "svg", "ico", "css", "js", "mjs", "wasm", "woff",
-        "woff2",
+        "woff2", "ttf", "otf",
         "php", "phtml", "cgi", "fcgi", "pl", "py", "asp", "aspx", "jsp",
     ]
 }

@@ -11,6 +11,9 @@ struct Downloads {
         var bytes = 0.0
         /// More than one if lines are alike.
         var count = 0.0
+
+        /// Podcast apps ask for a few bytes to learn a file's length.
+        var readers: Double { visitor == .person && bytes >= 100_000 ? count : 0 }
     }
 
     /// Of files, and of downloads in the sample.

@@ -33,6 +33,11 @@ extension Estimate {
             ("Not readable", unread),
             ("In a month", "\(ByteCount(month.bytes))\(remark)"),
             ("Large files", amount(\.carriedBytes)),
+            (
+                "Several sites",
+                sites.count > 1 && !commands.isEmpty
+                    ? "the commands below are for the heaviest (\(part(sites[0].bytes)))" : nil
+            ),
             ("To robots", amount(\.robotBytes) ?? "unknown, since the log has no user agents"),
             ("Busiest day", "\(busiestDay.name) (UTC), with \(ByteCount(busiestDay.bytes))"),
         ]
@@ -75,7 +80,7 @@ extension Estimate {
 
     /// They add URLs as sources, since the node then gets only what the site gives to everybody.
     func commands(for paths: [String: Double], server: String) -> [String] {
-        guard let site = Item.heaviest(of: paths, by: { $0.prefix { $0 != "/" } }).first else { return [] }
+        guard let site = sites.first else { return [] }
         let tops = Item.heaviest(of: paths.filter { $0.key.hasPrefix(site.name + "/") }) {
             $0.dropFirst(site.name.count).split(separator: "/").dropLast().first ?? ""
         }.filter { $0.bytes >= site.bytes / 50 }

@@ -47,6 +47,8 @@ public struct Estimate: Encodable {
     /// Of the large static files, with their bytes in the whole log.
     public let files: [Item]
     public let folders: [Item]
+    /// The virtual hosts. The name is empty for lines without one.
+    public let sites: [Item]
     public let allowanceBytes: Int64?
     public let shareBytes: Int64?
     /// What a friend like this site has to spare.
@@ -81,6 +83,7 @@ public struct Estimate: Encodable {
         busiestMonth = peak
 
         let paths = traffic.downloads.bytesByPath
+        sites = Item.heaviest(of: paths) { $0.prefix { $0 != "/" } }
         files = Item.heaviest(of: paths) { $0[...] }
         folders = Item.heaviest(of: paths) { $0[...($0.lastIndex(of: "/") ?? $0.startIndex)] }
 

@@ -40,7 +40,7 @@ extension Replay {
                 let count = max(1, Int(min(bundle.bytes / bundle.length, affordable).rounded()))
                 let picked = Self.pick(count, of: bundle.downloads.sorted { $0.second < $1.second })
                 let readers =
-                    bundle.downloads.reduce(0) { $0 + ($1.visitor == .person ? $1.count : 0) } * downloads.weight
+                    bundle.downloads.reduce(0) { $0 + $1.readers } * downloads.weight
                 let people = picked.count { $0.visitor != .crawler }
                 return stride(from: 0, to: LogTime.month, by: Int(length)).map { offset in
                     let reads = picked.map {

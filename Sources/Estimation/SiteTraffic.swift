@@ -18,6 +18,8 @@ public struct SiteTraffic {
     /// A shorter response without an ending is taken for a page.
     private static let leastWithoutEnding: Int64 = 5_000_000
     private static let siteEndings = Set(OldLink.siteEndings.map { ArraySlice($0.utf8).digest })
+    /// With a query, these usually come from a program.
+    private static let exportEndings = ["json", "csv", "xlsx", "ics"].map { ArraySlice($0.utf8).digest }
 
     public private(set) var requests = 0
     public private(set) var unreadableLines = 0
@@ -77,7 +79,9 @@ public struct SiteTraffic {
         guard let dot = name.lastIndex(of: UInt8(ascii: ".")) else {
             return path.count == entry.target.count && entry.bytes >= leastWithoutEnding ? path : nil
         }
-        return siteEndings.contains(name[(dot + 1)...].map { $0 | 0x20 }[...].digest) ? nil : path
+        let ending = name[(dot + 1)...].map { $0 | 0x20 }[...].digest
+        return siteEndings.contains(ending) || path.count < entry.target.count && exportEndings.contains(ending)
+            ? nil : path
     }
 }
 

@@ -55,11 +55,11 @@ struct LogTests {
     @Test func `only large static files are carried, whatever their endings`() throws {
         let carried =
             ["/a.log", "/a.MP4?v=2", "/a.png", "/tool"].map { line($0, 6_000_000) } + [line("/a.mp3", 2, status: 206)]
-        let staying = ["/", "/a.HTML", "/get.php/a.zip", "/get?id=1", "/.git/a.pack"].map {
+        let staying = ["/", "/a.HTML", "/get.php/a.zip", "/get?id=1", "/a.csv?id=1", "/.git/a.pack"].map {
             line($0, 6_000_000, agent: "bot")
         }
         let total = try estimate(carried + staying + [line("/a.zip", 1000), line("/a.zip", 600_000, status: 404)]).total
-        #expect(total == .init(bytes: 54_601_002, carriedBytes: 24_000_002, robotBytes: 30_000_000))
+        #expect(total == .init(bytes: 60_601_002, carriedBytes: 24_000_002, robotBytes: 36_000_000))
     }
 
     @Test func `no address is taken for a host, or shown in a path`() throws {
@@ -95,7 +95,8 @@ struct EstimateTests {
     @Test func `friends like oneself help with a crowd, but not with too many readers on every day`() throws {
         let results = try [{ _ in 9 }, { $0 % 30 + 1 }].map { (day: (Int) -> Int) in
             let reads = (0..<300).map { line("/a.zip", 5_000_000, day: day($0), minute: $0, reader: $0) }
-            return try estimate(month + reads, allowance: .gigabytes(1), friends: [3]).networks
+            let probes = (300..<900).map { line("/a.zip", 2, reader: $0, status: 206) }
+            return try estimate(month + reads + probes, allowance: .gigabytes(1), friends: [3]).networks
         }
         for networks in results {
             // 688 MB of the share are for readers, and one file never gets the last thirteenth.

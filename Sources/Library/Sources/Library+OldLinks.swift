@@ -33,7 +33,8 @@ extension SourcePaths {
             return .site
         }
         guard let file = try await file(for: wish) else { return .unknown }
-        return isLarge(wish.key, unknown: false) && file.mediaType?.hasPrefix("text/html") != true ? .node : .site
+        let isStatic = paths[wish.key]?.isGenerated == false && file.mediaType?.hasPrefix("text/html") != true
+        return isStatic && isLarge(wish.key, unknown: false) ? .node : .site
     }
 
     private func isLarge(_ key: String, unknown: Bool) -> Bool {

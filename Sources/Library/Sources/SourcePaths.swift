@@ -17,6 +17,7 @@ actor SourcePaths {
         var posted: Posted?
         var presentation = Presentation()
         var allowsStale = true
+        var isGenerated = false
         /// The last answer that was no file.
         var lack = Result<Finding, OriginFailure>.success(.missing(.notFound))
         var readers: [UInt64: CheckedContinuation<PathPhase.Step?, Never>] = [:]
@@ -271,7 +272,7 @@ actor SourcePaths {
         }
         var path = paths[key] ?? Path()
         (path.presentation, path.allowsStale, path.lack) = (presentation, terms.allowsStale, .failure(.changed))
-        path.pageSince = nil
+        (path.pageSince, path.isGenerated) = (nil, reading.state.withLock(\.isGenerated))
         let found = reading.file
         if !isDistrusted, path.posted?.record.describes(found) == true, path.version?.reading.file.salt == nil {
             path.version = nil

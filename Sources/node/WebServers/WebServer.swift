@@ -86,9 +86,11 @@ enum WebServer: String, CaseIterable, ExpressibleByArgument {
             (first, once) = (String(each[..<rule.lowerBound]), String(each[rule.upperBound...]))
             each = String(each[rule])
         }
-        if self == .caddy, let start = each.firstRange(of: "handle_errors")?.lowerBound {
-            let rules = sources.map { "\tredir @potluck-\($0.source) ?direct=1\n" }
-            (each, once) = (String(each[..<start]), "handle_errors {\n\(rules.joined())}\n")
+        if self == .caddy, let start = each.firstRange(of: "# If the site has such a block")?.lowerBound {
+            once = String(each[start...]).replacing(#/\tredir @potluck(.*\n)/#) { rule in
+                sources.map { "\tredir @potluck-\($0.source)\(rule.1)" }.joined()
+            }
+            each = String(each[..<start])
         }
         let rules = sources.map { links in
             (self == .nginx && links.plainDisk != nil ? Self.onlyForFilesOnDisk(each) : each).replacing(

@@ -135,6 +135,8 @@ final class OriginReading: Sendable {
         var body: [UInt8]?
         /// Whether it is a static file so small that its server has read it at once. It then needs no confirmation.
         var isReadAtOnce = false
+        /// Whether a program seems to make it, which may answer each query and cookie differently.
+        var isGenerated = false
     }
 
     let file: OriginFile

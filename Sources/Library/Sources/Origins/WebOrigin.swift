@@ -99,6 +99,9 @@ final class WebOrigin: Origin {
         reading.state.withLock {
             $0.isReadAtOnce = reading.isPrefetched && (fields.hasRanges || fields.modified != nil)
         }
+        reading.state.withLock {
+            $0.isGenerated = !fields.hasRanges || fields.entityTag == nil && fields.modified == nil
+        }
         if isHere { reading.state.withLock { ($0.validator, $0.responses) = (.some(validator), 1) } }
         return .file(reading, terms, presentation)
     }

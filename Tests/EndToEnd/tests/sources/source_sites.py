@@ -27,7 +27,7 @@ NEAREST = READERS // len(COUNTRIES)
 
 
 def parts(kind: type[Site]) -> dict[str, Part]:
-    return {part.__name__: partial(part, kind) for part in (old_links, by_size, spent)}
+    return {part.__name__: partial(part, kind) for part in (old_links, by_size, programs, spent)}
 
 
 def old_links(kind: type[Site], scene: Scene) -> None:
@@ -71,6 +71,29 @@ def by_size(kind: type[Site], scene: Scene) -> None:
             (root / "files/a.txt").write_text(title * LARGE)
             before, text = scene.node.spent("serving"), output("curl", "--silent", f"{site.url}/files/a.txt")
             expect("  text for a reader without gzip counts in full", scene.node.spent("serving") - before >= len(text) > LARGE, True)
+
+
+def programs(kind: type[Site], scene: Scene) -> None:
+    """What an application makes stays with it, and a query survives a node that is down."""
+    root, expect = scene.folder.folder("programs"), scene.figures.expect
+    write(root / "files/a.zip", LARGE)
+    for folder in root.parent, root, root / "files":
+        folder.chmod(0o755)
+    made = {f"app/{name}": os.urandom(LARGE) for name in ("a.csv", "a.csv?year=1", "a.pdf", "a.pdf?id=7")}
+    with Origin() as app:
+        app.files = {f"files/{path}": Resource(content) for path, content in made.items()}
+        # Apache cannot tell this one from a file.
+        del made["app/a.pdf"]
+        passing = {
+            "nginx": f"location /files/app/ {{ proxy_pass {app.url[:-1]}; }}",
+            "apache": f"ProxyPass /files/app/ {app.url}files/app/",
+            "caddy": f"reverse_proxy /files/app/* {app.url[:-1]}",
+        }
+        scene.add("downloads", app.url + "files/")
+        with kind(root, scene.node.port, printed=scene.node.succeed("web-server", kind.name, "--old-links") + "\n" + passing[kind.name]) as site:
+            expect(f"{kind.name}: an application's answers from", senders(scene, site, made), {"site": len(made)})
+    with kind(root, free_ports(1)[0]) as site:
+        expect("  the query without the node", scene.get(f"{site.url}/files/a.zip?key=a%2Bb").url.partition("&")[2], "key=a%2Bb")
 
 
 def earlier_lines(scene: Scene) -> None:
