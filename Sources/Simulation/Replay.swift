@@ -59,7 +59,7 @@ public struct Replay {
         }
         var (ids, readers) = ([FileID?](repeating: nil, count: files.count), [Int](repeating: 0, count: files.count))
         for (time, file, read) in steps.sorted(by: { $0.at < $1.at }) {
-            let moment: Instant = .zero + (Self.margin + time)
+            let moment = Instant(nanoseconds: Self.margin.wholeNanoseconds + time.wholeNanoseconds)
             network.run(for: moment - network.now)
             watch(max(0, time / topology.length))
             guard let read, let id = ids[file] else {

@@ -13,7 +13,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from harness.existing_sites import NginxSite
-from harness.figures import Figures, Skipped, mebibytes
+from harness.figures import Figures, Skipped, mebibytes, megabytes
 from harness.network import Folder, Network, Plan
 from harness.scenes import Tier, single
 from harness.source_scene import Reading, write
@@ -55,7 +55,7 @@ def given_log() -> Path:
 
 def replay(program: str, folder: Folder, figures: Figures) -> None:
     log, root = given_log(), folder.folder("site")
-    estimate = json.loads(output(program, "estimate", "--json", "--allowance", "100GB", "--friends", "2", log))
+    estimate = json.loads(output(program, "estimate", "--json", "--allowance", "1TB", "--friends", "2", log))
     other = json.loads(output("goaccess", log, "--log-format=COMBINED", "--output=json"))["general"]
     total = estimate["total"]["bytes"]
     figures.expect("requests and bytes, as in GoAccess", (estimate["requests"], total), (other["valid_requests"], other["bandwidth"]))
@@ -67,8 +67,8 @@ def replay(program: str, folder: Folder, figures: Figures) -> None:
     for path in sorted(lengths, reverse=True):
         file = root / os.path.normpath(unquote(path)).lstrip("/")
         write(file / "index.html" if path.endswith("/") or file.is_dir() else file, lengths[path])
-    # The allowance of as many days as the log has.
-    plans = [Plan(name, "DE", f"{int(100_000 * estimate['coveredDays'] / 30)}MB") for name in ("site", "anna", "ben")]
+    # Days pass in minutes here. With a small allowance, the node would take that for a crowd, and keep its share for later.
+    plans = [Plan(name, "DE", "1TB") for name in ("site", "anna", "ben")]
     with Network(program, plans, folder.folder("nodes")) as network:
         node, sources = network.nodes[0], re.findall(r"source add (\S+) (\S+)", output(program, "estimate", log))
 
@@ -92,6 +92,8 @@ def replay(program: str, folder: Folder, figures: Figures) -> None:
         figures.promise("bytes through Potluck", f"{carried / total:.1%}", "at least 85%", carried >= 0.85 * total)
         figures.number("crawlers that are refused", refused.pop("crawler", 0), digits=0)
         figures.expect("others", dict(refused), {})
+        for each in network.nodes:
+            figures.figure(f"{each.name} sends readers; members", "; ".join(megabytes(each.spent(kind)) for kind in ("serving", "replication")))
         saving = (carried - sum(map(node.spent, ("serving", "replication", "answers", "overlay")))) / total
         expected = estimate["networks"][1]["saving"]
         figures.promise("the saving", f"{saving:.1%}", f"within 10 points of {expected:.1%}", abs(saving - expected) <= 0.1)

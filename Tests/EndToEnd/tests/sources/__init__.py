@@ -159,7 +159,7 @@ FOLDERS = named(commands, source_folders.serving, source_folders.changes, source
 URLS = named(source_urls.fetching, source_urls.faults, source_urls.limits, source_urls.freshness)
 CLIENTS = named(source_clients.zsync, source_clients.documents, source_clients.controls, source_texts.compression, source_texts.own_index)
 PACMAN = "nginx", "pacman-package-manager", "makepkg", "libarchive-tools", "gpg", "gpg-agent"
-LONG_PARTS = named(source_race.race, source_sites.crowds, source_folders.restarts, terabyte)
+LONG_PARTS = named(source_race.race, source_sites.crowds, source_sites.delay, source_folders.restarts, terabyte)
 SCENES = [single("service", source_service.measure)] if package.is_installed() else [
     ScenePlan("folders", setup, FOLDERS),
     ScenePlan("urls", setup, URLS),

@@ -3,6 +3,7 @@
 import http.client
 import os
 import signal
+import statistics
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -214,6 +215,27 @@ def with_mock_node(scene: Scene, site: Site, node: Origin, root: Path, files: di
     reading = scene.get(link + "?v=1", Range="bytes=5-9")
     expect("    a range", (reading.status, reading.outcome(film[5:10])), (206, "right"))
     expect("    a missing file", scene.get(f"{site.url}/files/none.zip").status, 404)
+
+
+def delay(scene: Scene) -> None:
+    """What the lines add for a file that stays with nginx."""
+    root, count = scene.folder.folder("delay"), 300
+    kinds = {"a page": ["a.html"] * count, "a small image": ["a.png"] * count, "its first reader": [f"{n}.png" for n in range(count)]}
+    for name in set().union(*kinds.values()):
+        write(root / "files" / name, 20_000)
+        os.utime(root / "files" / name, (time.time() - 9000,) * 2)
+
+    def seconds(site: Site, name: str) -> float:
+        began = time.perf_counter()
+        scene.get(f"{site.url}/files/{name}")
+        return time.perf_counter() - began
+
+    with NginxSite(root, scene.node.port) as site, NginxSite(root, scene.node.port, printed="#") as plain:
+        for title, place in ("folder", root / "files"), ("URL", f"{site.url}/files/"):
+            scene.add("downloads", place)
+            for kind, names in kinds.items():
+                added = statistics.median(seconds(site, name) - seconds(plain, name) for name in names)
+                scene.figures.aim_at_most(f"with a {title} source, {kind} takes longer by", 1000 * added, 2, "ms")
 
 
 def crowds(scene: Scene) -> None:
