@@ -28,13 +28,15 @@ struct FeedItem: Equatable, Sendable {
         let isShow = files.contains(where: \.isEpisode)
 
         var items = files.filter {
-            $0.publication.feedChoice == .automatic
-                ? !isShow || !$0.publication.isDocument : $0.publication.feedChoice != .never
+            $0.publication.feedChoice == .automatic ? !isShow || !$0.isCompanion : $0.publication.feedChoice != .never
         }
-        let companions = Companions(among: items.map(\.publication))
-        let places = Dictionary(items.indices.map { (items[$0].publication.id, $0) }) { first, _ in first }
+        let episodes = Dictionary(grouping: items.indices.filter { items[$0].isEpisode }) { items[$0].stem }
         for transcript in files where transcriptTypes.contains(transcript.type) {
-            guard let index = companions.episode(of: transcript.publication).flatMap({ places[$0.id] }),
+            // Many episodes may have the same name.
+            let distances = (episodes[transcript.stem] ?? []).map {
+                (abs(items[$0].date.milliseconds - transcript.date.milliseconds), $0)
+            }
+            guard let (_, index) = distances.min(by: <),
                 !items[index].transcripts.contains(where: { $0.type == transcript.type })
             else { continue }
             items[index].transcripts.append(transcript)
@@ -48,7 +50,15 @@ struct FeedItem: Equatable, Sendable {
         return items
     }
 
-    var isEpisode: Bool { publication.isEpisode }
+    var isEpisode: Bool { PlayerKind(type) != nil }
+
+    private var stem: [String?] {
+        [publication.collection, (publication.originalName ?? publication.name).withoutExtension]
+    }
+
+    private var isCompanion: Bool {
+        ["text/", "image/", "pdf", "json", "subrip", "ttml", "document", "msword", "rtf"].contains(where: type.contains)
+    }
 
     func xml(at site: String, withTorrent: Bool) -> Markup {
         let (episode, length) = (publication.episode, publication.length.bytes)
