@@ -162,7 +162,6 @@ enum AddressAttacks {
             let card = stage.mallory.identity.sign(
                 stage.mallory.card(url: "http://127.0.0.1:\(bystander.port)")
             ).value
-            let start = ContinuousClock.now
             var statuses: [Int] = []
             for _ in 0..<30 {
                 statuses.append(
@@ -170,9 +169,7 @@ enum AddressAttacks {
                         for: stage.mallory.signed(.callBack(card), for: stage.victim), patience: 15))
             }
             let asked = bystander.requests.count
-            // Besides the call-backs, each node that learns the card may ask for its proof.
-            let most = (1 + stage.targets.count) * (1 + Int((ContinuousClock.now - start) / callBackPause))
-            #expect((1...most).contains(asked) && statuses.contains(200))
+            #expect((1...questions).contains(asked) && statuses.contains(200))
             await stage.mallory.introduce(to: stage.targets)
             return "\(Set(statuses).sorted()), \(asked) calls"
         }
