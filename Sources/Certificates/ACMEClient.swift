@@ -10,6 +10,8 @@ public struct ACMEClient: Sendable {
     let email: String?
     let acmeAccountKey: ACMEAccountKey
     let send: SendToAuthority
+    /// The certificate that is being renewed. Authorities exempt its successor from their limits (RFC 9773, section 5).
+    public var replaced: IssuedCertificate?
     /// Waits before the authority is asked again. Tests replace this function, so that they do not wait.
     var sleep: @Sendable (Duration) async throws -> Void = { try await Task.sleep(for: $0) }
 

@@ -4,8 +4,8 @@ public enum AdminAPI {
     public static let version = 1
     /// The name of the daemon's socket in its data directory.
     public static let socketName = "node.sock"
-    /// The longest path of a Unix socket on Linux, in bytes. `sun_path` has 108 bytes, but the last must be zero.
-    public static let socketPathLimit = 107
+    /// The longest path of a Unix socket that SwiftNIO takes, in bytes. Linux would take 107.
+    public static let socketPathLimit = 103
     /// The longest body of a request, in bytes. The limit does not apply to posted files.
     public static let requestBodyLimit = 64 << 10
     /// A parameter of the status request. If it is present, the node first checks whether its known problems have been

@@ -1,6 +1,7 @@
 import Edge
 import Glibc
 import Membership
+import Operations
 public import Primitives
 import Storage
 import Synchronization
@@ -18,6 +19,7 @@ public enum LocalNode {
     /// - Throws: a sentence for the operator, for example if a node exists already. In that case, nothing new is left
     ///   on disk.
     public static func initialise(_ settings: Settings, overrides: [String: String]) throws -> NodeID {
+        _ = try AdminAPI.socketPath(dataDirectory: settings.data)
         let rollback = InitRollback(at: settings.data)
         do {
             return try make(settings, overrides)

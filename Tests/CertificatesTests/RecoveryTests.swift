@@ -1,5 +1,6 @@
 import Foundation
 import Primitives
+import Synchronization
 import Testing
 
 @testable import Certificates
@@ -24,6 +25,22 @@ import Testing
         }
         let hosts = [name, .name("refused.example")]
         #expect(try await authority.client().obtainWithFallbacks(hosts, responder: TestResponder()).subjects == [name])
+    }
+
+    @Test(arguments: [false, true]) func `a renewal names its predecessor, unless that is refused`(isRefused: Bool)
+        async throws
+    {
+        let orders = Mutex(0)
+        let authority = MockAuthority { request, answer in
+            guard request == "POST /order", orders.withLock({ exchange(&$0, with: $0 + 1) }) == 1, isRefused else {
+                return
+            }
+            (answer.status, answer.body) = (409, Array(#"{"type":"urn:ietf:params:acme:error:alreadyReplaced"}"#.utf8))
+        }
+        var client = authority.client()
+        client.replaced = try await client.obtain([name], responder: TestResponder())
+        #expect(try await client.obtain([name], responder: TestResponder()).subjects == [name])
+        #expect(authority.order.contains("AQID.AIdlQyE") == !isRefused)
     }
 
     @Test func `a revoked certificate is renewed at once`() async throws {

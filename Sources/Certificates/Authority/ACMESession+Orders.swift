@@ -9,6 +9,21 @@ extension ACMESession {
 
     /// Requests a certificate for these subjects. Returns the order and its URL.
     mutating func order(_ subjects: [CertificateSubject]) async throws(CertificateError) -> (String, ACMEOrder) {
+        guard directory.renewalInfo != nil, let id = client.replaced?.renewalID else {
+            return try await order(subjects, replacing: nil)
+        }
+        do { return try await order(subjects, replacing: id) } catch {
+            // It may be of another account or authority, or an unfinished order may have named it already.
+            switch error {
+            case .refused, .serverError(_, retryAfter: nil): return try await order(subjects, replacing: nil)
+            default: throw error
+            }
+        }
+    }
+
+    private mutating func order(_ subjects: [CertificateSubject], replacing id: String?) async throws(CertificateError)
+        -> (String, ACMEOrder)
+    {
         let hasAddress = subjects.contains { if case .address = $0 { true } else { false } }
         var content = JSONText()
         content.object { content in
@@ -22,6 +37,10 @@ extension ACMESession {
                         content.value("\(subject)")
                     }
                 }
+            }
+            if let id {
+                content.key("replaces")
+                content.value(id)
             }
             if hasAddress, directory.meta?.profiles?[Self.addressProfile] != nil {
                 content.key("profile")

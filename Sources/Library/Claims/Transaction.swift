@@ -53,6 +53,7 @@ struct Transaction {
 
     /// Called once, at the end.
     mutating func writeRecords() throws {
+        records.letCompanionsFollow()
         records.releaseImagesWithTheirEpisodes()
         for (old, new) in records.publications.changes where old?.claim != new?.claim {
             if let old { try remove(old.claim) }

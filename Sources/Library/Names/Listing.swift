@@ -26,10 +26,12 @@ extension Records {
             channel: channel, collections: channel.collection == nil ? collections(of: channel.account) : [],
             cover: imageLink(channel.image, snapshot), site: snapshot.siteURL(of: channel.account),
             offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents,
-            items: listed(in: channel, snapshot).compactMap { publication in
-                publication.link(in: snapshot).map {
-                    Listing.Item(publication: publication, link: $0, image: imageLink(publication.image, snapshot))
-                }
-            })
+            items: listed(in: channel, snapshot).compactMap { item(of: $0, snapshot) })
+    }
+
+    func item(of publication: Publication, _ snapshot: NodeSnapshot) -> Listing.Item? {
+        publication.link(in: snapshot).map {
+            Listing.Item(publication: publication, link: $0, image: imageLink(publication.image, snapshot))
+        }
     }
 }

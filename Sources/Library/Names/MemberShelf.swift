@@ -144,10 +144,12 @@ public struct MemberShelf: Sendable {
         func order(_ item: Listing.Item) -> (WallTime, WallTime, String) {
             (item.publication.shownDate, item.publication.postedAt, item.publication.id)
         }
+        let collections = channel.collection == nil ? try await collections() : []
+        let isShown = channel.shows(beside: collections)
         return Listing(
-            channel: entry.channel, collections: channel.collection == nil ? try await collections() : [],
+            channel: entry.channel, collections: collections,
             cover: entry.cover?.link(at: site, of: name), site: site, offersTorrents: entry.offersTorrents,
-            items: items.filter { channel.collection == nil || $0.publication.collection == channel.collection }
+            items: items.filter { isShown($0.publication) }
                 .sorted { order($0) > order($1) })
     }
 

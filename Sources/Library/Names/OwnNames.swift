@@ -46,8 +46,8 @@ public struct OwnNames: Sendable {
             })
         var plainLinks: [FileID: String] = [:]
         for channel in accounts.compactMap({ records.channels[$0] }) {
-            let items = records.listing(of: channel, snapshot).items.compactMap { item in
-                ItemEntry(item).map { (item.publication.id, $0) }
+            let items = records.listed(by: channel.account, snapshot).compactMap { publication in
+                records.item(of: publication, snapshot).flatMap { ItemEntry($0) }.map { (publication.id, $0) }
             }
             try add(items.map { (NameKey.item.of(channel.account, $0), Array(try encoder.encode($1))) })
             for (_, item) in items where !item.link.namesOwner { plainLinks[item.link.file] = channel.account }

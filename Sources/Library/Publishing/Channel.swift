@@ -26,6 +26,8 @@ public struct Channel: StoredRecord {
     /// Identifies the podcast even after its feed has moved.
     public var guid = ""
     public var isSerial: Bool?
+    /// True for a collection whose files are not on the account's own page and in its feed.
+    public var isOwnShow: Bool?
     /// Nil for the channel's page.
     public var webPage: String?
     /// The URL of the feed at its new host.
@@ -60,6 +62,12 @@ public struct Channel: StoredRecord {
     public var path: String { "/\(key)/" }
     public var feedPath: String { path + StableName.feed }
 
+    /// Tells which of the account's listed publications belong here.
+    func shows(beside collections: [Channel]) -> (Publication) -> Bool {
+        let apart = Set(collections.filter { $0.isOwnShow == true }.map(\.collection))
+        return { collection == nil ? !apart.contains($0.collection) : $0.collection == collection }
+    }
+
     /// The name in links for a collection with this title.
     public static func collectionName(for title: String) -> String {
         let name = Slug.of(title, limit: 40)
@@ -87,7 +95,8 @@ extension Records {
     }
 
     /// - Returns: its name in links.
-    public mutating func addCollection(_ title: String, to account: String, at site: String) throws(AdminError)
+    public mutating func addCollection(_ title: String, to account: String, at site: String, isOwnShow: Bool = false)
+        throws(AdminError)
         -> String
     {
         let taken = Set(collections(of: account).compactMap(\.collection))
@@ -97,7 +106,9 @@ extension Records {
         let stem = Channel.collectionName(for: title)
         var (name, number) = (stem, 1)
         while taken.contains(name) { (name, number) = ("\(stem)-\(number + 1)", number + 1) }
-        channels.save(Channel(account: account, collection: name, title: title, at: site))
+        var channel = Channel(account: account, collection: name, title: title, at: site)
+        channel.isOwnShow = isOwnShow ? true : nil
+        channels.save(channel)
         return name
     }
 

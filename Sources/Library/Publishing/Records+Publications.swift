@@ -14,9 +14,16 @@ extension Records {
 
     /// The publications that readers see on a channel's page and in its feed, the newest first.
     public func listed(in channel: Channel, _ snapshot: NodeSnapshot) -> [Publication] {
-        (index.byAccount[channel.account] ?? []).filter { publication in
-            publication.isListed && (channel.collection == nil || publication.collection == channel.collection)
-                && publication.list == nil && publication.posting(in: snapshot) != nil
+        let isShown = channel.shows(beside: channel.collection == nil ? collections(of: channel.account) : [])
+        return listed(by: channel.account, snapshot, where: isShown)
+    }
+
+    /// In all channels of an account.
+    public func listed(
+        by account: String, _ snapshot: NodeSnapshot, where isWanted: (Publication) -> Bool = { _ in true }
+    ) -> [Publication] {
+        (index.byAccount[account] ?? []).filter {
+            $0.isListed && isWanted($0) && $0.list == nil && $0.posting(in: snapshot) != nil
         }.sorted { ($0.shownDate, $0.postedAt) > ($1.shownDate, $1.postedAt) }
     }
 
@@ -51,6 +58,12 @@ extension Records {
             new.collection == nil || $0.collection == nil || $0.collection == new.collection
         }
         if var same = repeated, new.role != .image, new.episode?.guid == nil {
+            guard same.hold != nil || new.hold == nil else {
+                throw AdminError(
+                    .conflict,
+                    "This file is published already; change its date or its audience on its page, or upload it under another name."
+                )
+            }
             if same.hold != nil {
                 same.date = new.date ?? same.date
                 same.schedule(asDraft: new.hold == .draft, at: new.postedAt)

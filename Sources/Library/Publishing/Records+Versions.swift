@@ -18,8 +18,8 @@ extension Records {
             let earlier = current.retired
             for old in earlierVersions(of: current) + [earlier] {
                 publications[old.id] = old.file == new.file ? nil : old
-                // The earlier files were for another audience.
-                if new.file.isPrivate != current.file.isPrivate {
+                // The earlier files were for a wider audience. Those for a narrower one stay, since people have their links.
+                if new.file.isPrivate, !current.file.isPrivate {
                     publications[old.id]?.isWithdrawn = true
                 }
             }

@@ -78,7 +78,7 @@ public struct ImportView: Codable, Equatable, Sendable {
         }
         guard held == nil else {
             return
-                "This show is private at its old host, so its episodes are drafts here, and nothing of it is public. A feed here "
+                "This show seems to be private at its old host, so its episodes are drafts here, and nothing of it is public. A feed here "
                 + "has no password; to publish the show for everybody, import it again with --publish."
         }
         return (cautions == nil ? "Check the new feed" : "Check the new feed and the points above")

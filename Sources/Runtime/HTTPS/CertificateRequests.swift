@@ -26,7 +26,9 @@ struct CertificateRequests: Sendable {
         logger.info("Asking for a certificate for \(hosts[0]), under \(settings.acme.terms).")
         let responder = ChallengeResponses(
             ports: ports, certificates: certificates, port: settings.listen.port, networkName: networkName)
-        let certificate = try await authority().obtainWithFallbacks(hosts, responder: responder)
+        var authority = try authority()
+        authority.replaced = folder.certificate(for: hosts[0])
+        let certificate = try await authority.obtainWithFallbacks(hosts, responder: responder)
         do {
             try folder.save(certificate, for: hosts[0])
             try folder.save(issuer: settings.acme.directory, for: hosts[0])

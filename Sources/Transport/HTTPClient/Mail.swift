@@ -1,4 +1,5 @@
 import CCurl
+import Glibc
 import Primitives
 
 /// A message for an SMTP server, which libcurl delivers.
@@ -35,7 +36,8 @@ public struct Mail: Equatable, Sendable {
         }
         let encryption = needsTLS ? CURLUSESSL_ALL : isLocal ? CURLUSESSL_NONE : CURLUSESSL_TRY
         let texts = [
-            (CURLOPT_URL, server), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"), (CURLOPT_USERNAME, user),
+            (CURLOPT_URL, "\(server)/\(Self.fullHostName)"), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"),
+            (CURLOPT_USERNAME, user),
             (CURLOPT_PASSWORD, password), (CURLOPT_CAINFO, authority),
         ]
         let numbers = [
@@ -61,5 +63,19 @@ public struct Mail: Equatable, Sendable {
         let code = curl_response_code(handle)
         let cause = code >= 400 ? "it answered \(code)" : String(cString: curl_easy_strerror(result))
         throw Failure(description: "the mail server has not taken it: \(cause)")
+    }
+
+    /// For the greeting, in which strict servers refuse libcurl's name without a domain (RFC 5321, section 2.3.5).
+    private static var fullHostName: String {
+        var buffer = [CChar](repeating: 0, count: 256)
+        gethostname(&buffer, buffer.count - 1)
+        var name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        var (hints, found) = (addrinfo(), UnsafeMutablePointer<addrinfo>?.none)
+        hints.ai_flags = AI_CANONNAME
+        if !name.contains("."), getaddrinfo(name, nil, &hints, &found) == 0 {
+            name = found?.pointee.ai_canonname.map { String(cString: $0) } ?? name
+            freeaddrinfo(found)
+        }
+        return PeerProtocol.percentEncoded(name)
     }
 }

@@ -89,9 +89,10 @@ struct ForeignEpisode: Sendable {
         }
         details.webPage = Credentials.removed(from: feed.keys.hidden(in: link ?? ""))
         // Apps know an episode without a GUID by its enclosure.
-        details.guid = (guid.map(feed.withoutSecrets) ?? enclosure.map { Credentials.removed(from: $0.address) }).map {
-            $0.utf8.count > Self.guidLimit ? Secret.hash($0) : $0
-        }
+        details.guid =
+            (guid.map { feed.publishable(guid: $0) } ?? enclosure.map { Credentials.removed(from: $0.address) }).map {
+                $0.utf8.count > Self.guidLimit ? Secret.hash($0) : $0
+            }
         details.isPermalink =
             item.all("guid").first.map { guid != nil && $0.attributes["isPermaLink"]?.lowercased() != "false" } ?? false
         details.importedAs = String(

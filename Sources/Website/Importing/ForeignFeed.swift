@@ -171,6 +171,13 @@ struct ForeignFeed {
     func withoutSecrets(_ text: String) -> String {
         Credentials.removed(from: keys.hidden(in: text)) { $0.hasPassword || logins.contains($0.text) }
     }
+
+    /// A public show's ID has to stay, or apps would download all episodes again.
+    func publishable(guid: String) -> String {
+        Credentials.removed(from: keys.hidden(in: guid, onlyIfSure: true)) {
+            $0.hasPassword || logins.contains($0.text)
+        }
+    }
 }
 
 extension Element {

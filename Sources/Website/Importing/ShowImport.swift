@@ -95,7 +95,8 @@ final class ShowImport: Sendable {
         let (feed, isHeld) = (show.feed, holds(show))
         let channel = try await site.library.change { [self] records in
             if let collectionTitle, records.channels[key] == nil {
-                _ = try records.addCollection(collectionTitle, to: account, at: snapshot.siteURL(of: account))
+                _ = try records.addCollection(
+                    collectionTitle, to: account, at: snapshot.siteURL(of: account), isOwnShow: true)
             }
             if publishes { records.releaseDetails(of: key) }
             guard var channel = records.channels[key] else { throw HTTPError.notFound }

@@ -18,11 +18,20 @@ enum PlayerKind: String {
     /// Plain HTML for other sites. If the first holder cannot be reached, the link's own node is asked for the bytes.
     /// Without `crossorigin`, browsers refuse to continue a file at another node than the first.
     func snippet(playing link: String, poster: String?) -> Markup {
+        """
+        <\(rawValue) \(markup: attributes(poster: poster)) crossorigin style="\(style(width: Self.usualWidth))">\
+        \(markup: Self.sources(link))</\(rawValue)>
+        """
+    }
+
+    /// The same for this node's pages, which allow no styles in elements.
+    func markup(inList link: String, titled title: String) -> Markup {
+        #"<\#(rawValue) \#(markup: attributes(poster: nil)) crossorigin aria-label="\#(title)">\#(markup: Self.sources(link))</\#(rawValue)>"#
+    }
+
+    private static func sources(_ link: String) -> Markup {
         let direct = link + (link.contains("?") ? "&direct" : "?direct")
-        return """
-            <\(rawValue) \(markup: attributes(poster: poster)) crossorigin style="\(style(width: Self.usualWidth))">\
-            <source src="\(link)"><source src="\(direct)"></\(rawValue)>
-            """
+        return #"<source src="\#(link)"><source src="\#(direct)">"#
     }
 
     /// The embedded player for other sites.

@@ -28,15 +28,13 @@ struct FeedItem: Equatable, Sendable {
         let isShow = files.contains(where: \.isEpisode)
 
         var items = files.filter {
-            $0.publication.feedChoice == .automatic ? !isShow || !$0.isCompanion : $0.publication.feedChoice != .never
+            $0.publication.feedChoice == .automatic
+                ? !isShow || !$0.publication.isDocument : $0.publication.feedChoice != .never
         }
-        let episodes = Dictionary(grouping: items.indices.filter { items[$0].isEpisode }) { items[$0].stem }
+        let companions = Companions(among: items.map(\.publication))
+        let places = Dictionary(items.indices.map { (items[$0].publication.id, $0) }) { first, _ in first }
         for transcript in files where transcriptTypes.contains(transcript.type) {
-            // Many episodes may have the same name.
-            let distances = (episodes[transcript.stem] ?? []).map {
-                (abs(items[$0].date.milliseconds - transcript.date.milliseconds), $0)
-            }
-            guard let (_, index) = distances.min(by: <),
+            guard let index = companions.episode(of: transcript.publication).flatMap({ places[$0.id] }),
                 !items[index].transcripts.contains(where: { $0.type == transcript.type })
             else { continue }
             items[index].transcripts.append(transcript)
@@ -50,15 +48,7 @@ struct FeedItem: Equatable, Sendable {
         return items
     }
 
-    var isEpisode: Bool { PlayerKind(type) != nil }
-
-    private var stem: [String?] {
-        [publication.collection, (publication.originalName ?? publication.name).withoutExtension]
-    }
-
-    private var isCompanion: Bool {
-        ["text/", "image/", "pdf", "json", "subrip", "ttml", "document", "msword", "rtf"].contains(where: type.contains)
-    }
+    var isEpisode: Bool { publication.isEpisode }
 
     func xml(at site: String, withTorrent: Bool) -> Markup {
         let (episode, length) = (publication.episode, publication.length.bytes)

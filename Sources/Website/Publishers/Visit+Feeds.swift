@@ -14,7 +14,7 @@ extension Visit {
             let count = English().files(records.listed(in: channel, snapshot).count)
             return """
                 <li><a href="/-/feeds/\(channel.collection ?? "-")" dir="auto">\(channel.title)</a>\
-                <small>\(channel.collection == nil ? "All your public files" : "Collection") · \(count)</small></li>
+                <small>\(channel.collection == nil ? "Your main feed" : channel.isOwnShow == true ? "A show of its own" : "Collection") · \(count)</small></li>
                 """
         }
         let title = field("Title", "title", "required")
@@ -23,7 +23,7 @@ extension Visit {
             account.role == .owner ? #"<p><a href="/-/import">Import a podcast from another host</a></p>"# : "")
         let new = Markup.section(
             "New collection", "A collection has its own page and feed, for example for one podcast.",
-            postForm(to: "/-/feeds", title, button: "Create"))
+            postForm(to: "/-/feeds", "\(markup: title)\(markup: kindField(isOwnShow: true))", button: "Create"))
         return respond(
             .ok,
             Page(
@@ -31,10 +31,18 @@ extension Visit {
                 content: "\(markup: .list(items))\(markup: new)\(markup: moving)"))
     }
 
+    private func kindField(isOwnShow: Bool) -> Markup {
+        choice(
+            "Kind", "kind", [("show", "A show of its own"), ("part", "Also in your main feed")],
+            chosen: isOwnShow ? "show" : "part")
+    }
+
     func addCollection() async throws -> WebResponse {
         let (account, title) = (account.name, try Self.title(in: form))
         let url = try await site.node.recent().siteURL(of: account)
-        let name = try await site.library.change { try $0.addCollection(title, to: account, at: url) }
+        let name = try await site.library.change { [isOwnShow = form["kind"] == "show"] in
+            try $0.addCollection(title, to: account, at: url, isOwnShow: isOwnShow)
+        }
         return .redirect(to: "/-/feeds/\(name)", .saved)
     }
 
@@ -88,6 +96,7 @@ extension Visit {
         ]
         let fields: [Markup?] = [
             field("Title", "title", value: channel.title, "required"), descriptionField(channel.summary),
+            channel.collection.map { _ in kindField(isOwnShow: channel.isOwnShow == true) },
             field("Author", "author", value: channel.author),
             field(
                 "E-mail address", "email", value: channel.email,
@@ -152,6 +161,7 @@ extension Visit {
             (channel.movedTo, channel.onlyAnnouncesMove) = (try form.url("movedTo"), !form["onlyAnnounces"].isEmpty)
         }
         if form.has("removeExtras") { channel.extras = "" }
+        if form.has("kind"), old.collection != nil { channel.isOwnShow = form["kind"] == "show" ? true : nil }
         channel.isSerial = !form["serial"].isEmpty
         channel.author = try form.line("author", limit: PublishedText.titleLimit)
         channel.email = try form.line("email", limit: 254)
@@ -193,6 +203,8 @@ extension Visit {
             for publication in records.index.byAccount[channel.account] ?? []
             where publication.collection == channel.collection {
                 records.publications[publication.id]?.collection = nil
+                // The subscribers of the main feed have not asked for this show.
+                if channel.isOwnShow == true { records.publications[publication.id]?.feedChoice = .never }
             }
         }
         return .redirect(to: "/-/feeds", .removed)

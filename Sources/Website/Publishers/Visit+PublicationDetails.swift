@@ -104,6 +104,9 @@ extension Visit {
         {
             options.replicas = 0
         }
+        // If this is interrupted, no companion is more public than its episode.
+        let companions = options.changesAudience == true ? records.companions(of: old) : []
+        if options.role != .listed { try await give(companions, audienceOf: options) }
         if let file {
             let owner = old.account
             try await site.library.change { $0.uploads[file.id]?.account = owner }
@@ -126,12 +129,22 @@ extension Visit {
             records.save(withEarlierVersions: new)
         }
         guard options.changesAudience == true else { return .redirect(to: "/-/files/\(old.id)", .saved) }
+        if options.role == .listed { try await give(companions.filter { $0.role != .listed }, audienceOf: options) }
         if options.isPrivate {
             try await hideImage(of: old.id)
             try await hideAttachments(of: old.id)
         }
         let isStillPublic = try await site.node.current().posting(here: old.file) != nil && options.isPrivate
         return .redirect(to: "/-/files/\(old.id)", isStillPublic ? .shared : .saved)
+    }
+
+    private func give(_ companions: [Publication], audienceOf episode: PublishingOptions) async throws {
+        // A private one keeps its link.
+        for companion in companions where !(companion.file.isPrivate && episode.role != .listed) {
+            var options = episode
+            (options.name, options.replaces) = (companion.name, companion.id)
+            _ = try await site.library.publish(site.library.open(companion), for: companion.account, with: options)
+        }
     }
 
     private func hideImage(of id: String) async throws {

@@ -40,8 +40,10 @@ extension Visit {
         }
         return try await respond(caching: "\(request.head.pathText) \(form["page"])") {
             let (text, index, listing) = try await (language, hasIndex ? index() : nil, shelf.listing(of: channel))
-            let (shown, pages) = paginate(listing.items, in: text)
-            let items = shown.map { item(for: $0, in: text) }
+            let companions = Companions(among: listing.items.map(\.publication))
+            let byEpisode = Dictionary(grouping: listing.items) { companions.episode(of: $0.publication)?.id }
+            let (shown, pages) = paginate(byEpisode[nil] ?? [], in: text)
+            let items = shown.map { item(for: $0, with: byEpisode[$0.publication.id] ?? [], in: text) }
             let collections: [Markup] = listing.collections.map {
                 #"<a class="button plain" href="\#($0.path)" dir="auto">\#($0.title)</a>"#
             }
@@ -58,12 +60,16 @@ extension Visit {
         }
     }
 
-    private func item(for item: Listing.Item, in text: any ReaderLanguage) -> Markup {
+    private func item(for item: Listing.Item, with companions: [Listing.Item], in text: any ReaderLanguage) -> Markup {
         let (publication, link, start) = (item.publication, item.link, Notes(item.publication.summary).excerpt)
+        let files: [Markup] = ([item] + companions).map {
+            #" · <a href="\#($0.link.path)" dir="auto">\#($0.link.name)</a>"#
+        }
+        let player = PlayerKind(publication.shownType)?.markup(inList: link.path, titled: publication.shownTitle)
         return """
             <li><a href="\(link.pagePath)" dir="auto">\(publication.shownTitle)</a>\
-            <small>\(text.facts(of: publication)) · <a href="\(link.path)" dir="auto">\(link.name)</a></small>\
-            \(if: !start.isEmpty, #"<p dir="auto">\#(start)</p>"#)</li>
+            <small>\(text.facts(of: publication))\(each: files)</small>\
+            \(if: !start.isEmpty, #"<p dir="auto">\#(start)</p>"#)\(markup: player)</li>
             """
     }
 

@@ -13,7 +13,7 @@ extension Visit {
                 .map {
                     (
                         channel: $0,
-                        count: records.listed(in: $0, snapshot).count + (records.trees[$0.account]?.paths ?? 0)
+                        count: records.listed(by: $0.account, snapshot).count + (records.trees[$0.account]?.paths ?? 0)
                     )
                 }.filter { $0.count > 0 }
                 .sorted { ($1.count, $0.channel.key) < ($0.count, $1.channel.key) }

@@ -1,5 +1,8 @@
 """`run --create`, the command of the container image. The long test `container` runs the image itself."""
 
+import subprocess
+from pathlib import Path
+
 from harness.network import ROOT, Node, Plan, free_ports, until
 from harness.scenes import named, separate
 from harness.tools import output
@@ -29,6 +32,9 @@ def first_start(scene: Scene) -> None:
     """A new node ends until it has joined, and then never needs its friend for a start."""
     [anna], ben = scene.network("anna"), new_node(scene)
     scene.expect("a plain `run` in an empty directory", ben.command("run").returncode, 1)
+    deep = Path(f"{scene.folder}/".ljust(104 - len("/node.sock"), "x"))
+    refusal = subprocess.run([scene.program, "init", "--data", deep, *ben.settings], capture_output=True, text=True, check=False)
+    scene.expect("a directory too long for its socket", ("shorter" in refusal.stderr, deep.exists()), (True, False))
     invite = anna.succeed("invite")
     anna.stop()
     for title, text in ("half an invite", invite[:40]), ("the friend is down", invite):

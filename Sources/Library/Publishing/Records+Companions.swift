@@ -1,0 +1,88 @@
+import Primitives
+
+extension Publication {
+    private static let documentTypes = [
+        "text/", "image/", "pdf", "json", "subrip", "ttml", "document", "msword", "rtf",
+    ]
+
+    public var isEpisode: Bool { ["audio/", "video/", "application/ogg"].contains(where: shownType.hasPrefix) }
+    /// Whether it is of a kind that accompanies episodes, such as a transcript.
+    public var isDocument: Bool { Self.documentTypes.contains(where: shownType.contains) }
+}
+
+/// Finds the episode that a document accompanies: it has the same name with another ending, in the same collection.
+public struct Companions {
+    private let episodes: [[String?]: [Publication]]
+
+    public init(among all: [Publication]) {
+        episodes = Dictionary(grouping: all.filter { $0.standsAlone && !$0.isWithdrawn && $0.isEpisode }, by: Self.stem)
+    }
+
+    /// Many episodes may have one name, so the nearest in time counts.
+    public func episode(of document: Publication) -> Publication? {
+        func distance(_ episode: Publication) -> Int64 {
+            min(
+                abs(episode.shownDate.milliseconds - document.shownDate.milliseconds),
+                abs(episode.postedAt.milliseconds - document.postedAt.milliseconds))
+        }
+        guard let namesakes = episodes[Self.stem(of: document)], document.standsAlone, !document.isWithdrawn,
+            document.isDocument
+        else { return nil }
+        return namesakes.min { distance($0) < distance($1) }
+    }
+
+    fileprivate static func stem(of publication: Publication) -> [String?] {
+        [publication.account, publication.collection, (publication.originalName ?? publication.name).withoutExtension]
+    }
+}
+
+extension Records {
+    public func companions(of episode: Publication) -> [Publication] {
+        Self.companions(of: episode, among: index.byAccount[episode.account] ?? [])
+    }
+
+    /// A companion is listed when and where its episode is. One that its publisher holds back by itself stays so.
+    mutating func letCompanionsFollow() {
+        var byStem: [[String?]: [Publication]]?
+        let all = publications
+        func namesakes(of publication: Publication) -> [Publication] {
+            byStem = byStem ?? Dictionary(grouping: all.all, by: Companions.stem)
+            return byStem?[Companions.stem(of: publication)] ?? []
+        }
+        for case (let old, let new?) in publications.changes where new.standsAlone && !new.isWithdrawn {
+            guard let old else {
+                if new.isListed, new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new),
+                    !episode.isListed
+                {
+                    publications[new.id]?.follow(episode)
+                }
+                continue
+            }
+            guard
+                (old.holdOfCompanions, old.shownDate, old.collection) != (
+                    new.holdOfCompanions, new.shownDate, new.collection
+                )
+            else { continue }
+            for companion in Self.companions(of: old, among: namesakes(of: old)) {
+                publications[companion.id]?.collection = new.collection
+                if companion.hold != .draft || old.holdOfCompanions == .draft {
+                    publications[companion.id]?.follow(new)
+                }
+            }
+        }
+    }
+
+    /// - Parameter episode: as it is, or as it was before the present change.
+    private static func companions(of episode: Publication, among all: [Publication]) -> [Publication] {
+        let companions = Companions(among: all.filter { $0.id != episode.id } + [episode])
+        return all.filter { companions.episode(of: $0)?.id == episode.id }
+    }
+}
+
+extension Publication {
+    fileprivate var holdOfCompanions: Hold? { role == .listed ? hold : .draft }
+
+    fileprivate mutating func follow(_ episode: Publication) {
+        (hold, date) = (role == .listed ? episode.holdOfCompanions : nil, episode.shownDate)
+    }
+}

@@ -1,0 +1,91 @@
+import Catalogue
+import Edge
+import Foundation
+import Primitives
+import Testing
+
+@testable import Library
+@testable import Website
+
+@Suite("What is unpublished stays so")
+struct UnpublishedTests {
+    private let site: Site
+    private let olga: Visitor
+
+    init() async throws {
+        site = try await Site()
+        olga = try await site.person("olga")
+    }
+
+    /// Whether the page and the feed have this text.
+    private func shows(_ text: String, at path: String = "/olga/") async throws -> [Bool] {
+        try await [site.visitor.page(path), site.visitor.page(path + "feed.xml")].map { $0.text.contains(text) }
+    }
+
+    @Test(arguments: [["audience": "private"], ["audience": "draft"], ["date": "2090-01-01T10:00"]], [true, false])
+    func `a transcript follows its episode`(hiding: [String: String], comesLater: Bool) async throws {
+        let episode = try await olga.publish("one.mp3", "sound")
+        if comesLater { try await olga.submitParts(episode.page, hiding) }
+        try await olga.publish("one.vtt", "words")
+        if !comesLater { try await olga.submitParts(episode.page, hiding) }
+        #expect(try await shows("one.vtt") == [false, false])
+        try await olga.submitParts(episode.page, ["audience": "everybody", "date": "2020-01-01T10:00"])
+        #expect(try await shows("one.vtt") == [true, true])
+        let page = try await site.visitor.page("/olga/").text
+        #expect(page.ranges(of: "<li>").count == 1 && page.contains("<audio"))
+    }
+
+    @Test func `only a narrower audience ends links`() async throws {
+        let episode = try await olga.publish("one.mp3", "sound")
+        try await olga.publish("one.vtt", "words")
+        for (audience, wanted) in [("private", [2, 0]), ("everybody", [2, 2])] {
+            try await olga.submitParts(episode.page, ["audience": audience])
+            let files = site.website.library.records.publications.all.filter { !$0.isWithdrawn }.map(\.file)
+            #expect([files.count { $0.isPrivate }, files.count { !$0.isPrivate }] == wanted)
+        }
+    }
+
+    @Test func `a published file cannot be uploaded again as a draft`() async throws {
+        try await olga.publish("one.mp3", "sound")
+        let reply = try await olga.request(
+            "POST", "/-/uploads?name=one.mp3&audience=draft&title=Unannounced", Array("sound".utf8),
+            ["Potluck-Token": olga.token, "Upload-Complete": "?1"])
+        #expect(reply.text.contains("published already"))
+        #expect(try await shows("Unannounced") == [false, false])
+    }
+
+    @Test(arguments: ["show", "part"]) func `only a part of the main feed reaches its subscribers`(kind: String)
+        async throws
+    {
+        try await olga.submit("/-/feeds", ["title": "Night", "kind": kind])
+        try await olga.publish("night.mp3", "sound", ["collection": "night"])
+        #expect(try await shows("night.mp3", at: "/olga/night/") == [true, true])
+        #expect(try await shows("night.mp3") == [kind == "part", kind == "part"])
+        try await olga.submit("/-/feeds/night/remove")
+        #expect(try await shows("night.mp3")[1] == (kind == "part"))
+    }
+
+    @Test func `an address is taken for public only if it has words, or the ID of a public host`() {
+        func isPublic(_ address: String) -> Bool {
+            var keys = ListenerKeys()
+            keys.add(from: URL(string: "https://" + address))
+            return keys.isEmpty
+        }
+        let open = [
+            "a.example/feed/podcast/?feed=rss2&cat=12", "a.example/TheDailyBeeShow/season2024.xml",
+            "a.example/h%C3%B6rspiel-der-woche/mp3",
+            "feeds.simplecast.com/54nAGcIl", "anchor.fm/s/1a2b3c4d/podcast/rss",
+        ]
+        #expect(open.filter { !isPublic($0) } == [])
+        var generator = SeededGenerator(seed: 1)
+        let letters = "abcdefghijklmnopqrstuvwxyz"
+        let tokens = [
+            "0123456789", "0123456789abcdef", letters + "234567", letters + letters.uppercased() + "0123456789-_",
+        ].flatMap { signs in
+            (0..<100).map { _ in String((0..<24).compactMap { _ in signs.randomElement(using: &generator) }) }
+        }
+        #expect(
+            tokens.flatMap { ["a.example/feeds/\($0).rss", "a.example/?\($0)", "anchor.fm/rss?u=\($0)"] }.filter(
+                isPublic) == [])
+    }
+}
