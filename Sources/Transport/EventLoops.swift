@@ -2,9 +2,12 @@ internal import Foundation
 public import NIOCore
 internal import NIOPosix
 
-/// The threads that all servers and datagram sockets of a process share, one for each core that it may use.
+/// The threads that all servers of a process share, one for each core that it may use.
 public enum EventLoops {
     public static var shared: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
+
+    /// One further thread. Behind a crowd's TLS handshakes, members' answers would be late, and they would get none of its readers.
+    public static let datagrams: any EventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
     /// Shared hosts show dozens of cores, and allow only about a hundred threads. `CLinux/cores.c` limits Dispatch.
     private static let threadLimit = 8

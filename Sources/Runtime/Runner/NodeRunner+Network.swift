@@ -90,7 +90,7 @@ extension NodeRunner {
             readers)
         let datagrams = try await listening {
             try await DatagramTransport.bind(
-                to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.shared, identity: identity,
+                to: [datagramEndpoint(beside: server.endpoint)], on: EventLoops.datagrams, identity: identity,
                 statementVerifier: statementVerifier, networkKey: currentNetwork.membership.networkKey,
                 allowance: allowance,
                 refusesPrivate: !settings.isPrivate,
