@@ -91,6 +91,12 @@ final class StoreSweeper: Sendable {
         for (file, upload) in due.isEmpty ? [] : (try? await bucket.unfinishedUploads()) ?? [] where due[file] != nil {
             try await bucket.abort(upload, of: file)
         }
+        try await removeMark(ifUnused: bucket)
+    }
+
+    /// Whoever has deleted something in a former store calls this, since `StoreKeeper.check` renews the mark.
+    func removeMark(ifUnused bucket: BucketStore) async throws {
+        let url = bucket.bucket.settings.url
         guard heap(of: url).new.isEmpty, heap(of: url).kept.isEmpty, context.remote.count(in: url) == 0,
             store.stores[context.settings.current.store?.url ?? ""]?.folder != bucket.folder
         else { return }

@@ -112,6 +112,7 @@ actor StoreVault {
         let vault = BucketVault(store.bucket, of: context.own)
         try await empty(vault)
         try await empty(vault.annex)
+        try await buckets.sweeper.removeMark(ifUnused: store)
     }
 
     private func empty(_ vault: BucketVault) async throws {

@@ -249,6 +249,8 @@ final class VaultService: Service {
         let url = context.settings.current.store?.url
         var written: (url: String, time: WallTime)?
         if let url, let version = versionForStore {
+            // An interrupted first version leaves blocks there, which a move has to remove too.
+            if catchUp.current.state.store == nil { catchUp.handle(.stored(url: url)) }
             written = try await catchUp.stores.write(version.pointer, to: url) ? (url, version.pointer.time) : nil
             catchUp.handle(written == nil ? .doubted(.store(url: url)) : .confirmed)
         }
