@@ -211,6 +211,8 @@ def change_membership(scene: Scene, name: str, change: Membership) -> None:
     until(TIMEOUT, lambda: node.is_up() and standing(node) != before, f"{name} has an effect")
     if name in ("join", "move", "new identity"):
         wait_until_saved(node, 1)
+    if name == "new identity":
+        until(TIMEOUT, lambda: "revoked" in other.succeed("peers"), "the member knows that the old key is revoked")
     wanted = standing(node)
     node.succeed("backup", later)
 
