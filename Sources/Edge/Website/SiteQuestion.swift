@@ -7,6 +7,8 @@ public enum SiteAnswer: Sendable {
     case site
     /// The site may protect the file, and has to decide on a request that comes from the reader.
     case unknown
+    /// A folder does not show what the site protects. The site has to request the link from itself, and then ask again.
+    case unchecked
 }
 
 extension Connection {
@@ -33,7 +35,7 @@ extension Connection {
 
     private func respond(_ answer: SiteAnswer) {
         if isOnThisMachine { waivePageCost() }
-        respond(bare: answer == .node ? .noContent : .forbidden) {
+        respond(bare: answer == .node ? .noContent : answer == .unchecked ? .unauthorized : .forbidden) {
             if answer == .site { $0.write(field: "Potluck-Public: ", "1") }
         }
     }

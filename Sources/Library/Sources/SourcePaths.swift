@@ -30,6 +30,8 @@ actor SourcePaths {
         var crowd: Crowd?
         /// Since when the origin has answered only with a web page.
         var pageSince: Instant?
+        /// Until then, the site is known to answer for the old link.
+        var checkedUntil = Instant.zero
         var usedAt = Instant.zero
     }
 

@@ -134,6 +134,19 @@ def own_locations(scene: Scene) -> None:
             expect("    the inner location", scene.get(f"{site.url}/.potluck/downloads/film.mp4").status, 404)
 
 
+def protected_folder(scene: Scene) -> None:
+    """The source reads the folder, so only nginx knows its rules."""
+    root, expect = scene.folder.folder("protected"), scene.figures.expect
+    rules = {"paid": "internal;", "denied": "deny all;", "members": "auth_basic a; auth_basic_user_file /dev/null;", "own": "if ($http_referer) { return 403; }"}
+    files = {name: {f"{name}/{size}.png": write(root / f"files/{name}/{size}.png", size) for size in (SMALL, LARGE)} for name in rules}
+    scene.add("downloads", root / "files")
+    lines = scene.node.succeed("web-server", "nginx", "--old-links") + "".join(f"\nlocation /files/{name}/ {{ {rule} }}" for name, rule in rules.items())
+    with NginxSite(root, scene.node.port, printed=lines) as site:
+        found = [senders(scene, site, each) for each in files.values()]
+        expect("internal, denied, with a password, open", found, [{404: 2}, {403: 2}, {401: 2}, {"site": 1, "node": 1}])
+        expect("  from another site's page", senders(scene, site, files["own"], Referer="https://other.example/"), {403: 2})
+
+
 def hanging(scene: Scene, site: Site, files: dict[str, bytes]) -> None:
     scene.node.process.send_signal(signal.SIGSTOP)
     try:
