@@ -29,9 +29,21 @@ struct NameServerTests {
         #expect(six[7] == 1 && six.suffix(16) == [0x20, 1, 0x0D, 0xB8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2])
     }
 
+    @Test func `names its servers within one datagram, or else itself`() throws {
+        let question = query("a.b", type: 2)
+        func answer(_ servers: [String]) throws -> [UInt8] {
+            try #require(DNSReply(to: question, name: "a.b", addresses: Self.addresses, servers: servers)).bytes
+        }
+        let head: [UInt8] = [7, 8, 0x85, 0, 0, 1, 0, 1, 0, 0, 0, 0]
+        let start: [UInt8] = head + Array(question[12...]) + [0xC0, 12, 0, 2, 0, 1, 0, 0, 0, 0, 0]
+        #expect(try answer(["c.d"]) == start + [5, 1, 99, 1, 100, 0])
+        #expect(try answer([]) == start + [2, 0xC0, 12])
+        let many = try answer((10..<50).map { "node-\($0).example" })
+        #expect(many[7] == 16 && many.count <= 512)
+    }
+
     @Test func `has no other records, and no names below`() throws {
-        // Authorities ask whether they may issue certificates (CAA).
-        let other = try #require(response(query("cdn.friends.example", type: 2)))
+        let other = try #require(response(query("cdn.friends.example", type: 16)))
         #expect(other[3] == 0 && other[7] == 0 && other[9] == 1)
         let authority = try #require(response(query("cdn.friends.example", type: 6)))
         #expect(authority[7] == 1 && authority[9] == 0 && authority.suffix(4) == [0, 0, 0, 30])

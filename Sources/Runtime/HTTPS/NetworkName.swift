@@ -21,6 +21,8 @@ final class NetworkName: Sendable {
     private let led = Mutex(Led())
 
     private struct Led {
+        /// The own host names of the nodes at `addresses`, as far as they have any.
+        var hosts: [String] = []
         /// The addresses that this node's name server gives for the name. Readers get them if the name's DNS zone is
         /// delegated to this node.
         var addresses: [IPAddress] = []
@@ -83,6 +85,7 @@ final class NetworkName: Sendable {
 
     /// The addresses of the nodes that answered at the last check and are still alive.
     var live: [IPAddress] { led.withLock(\.addresses) }
+    var liveHosts: [String] { led.withLock(\.hosts) }
 
     /// Updates `live`, so that it has only the addresses of nodes that are alive. Returns false if the addresses have
     /// to be checked again at once. Such a check is needed after an address was removed. It is also needed if another
@@ -100,8 +103,14 @@ final class NetworkName: Sendable {
         // only if the name resolves to that node.
         let secure = answering.filter { $0.answer == .secure }
         let addresses = (secure.isEmpty ? answering : secure).compactMap { IPAddress($0.address) }
+        let urls = await inbox.ask { [ids = answering.compactMap(\.node?.id)] overlay in
+            ids.compactMap {
+                ($0 == overlay.membership.own.id ? overlay.membership.own : overlay.membership[$0])?.card.value.url
+            }
+        }
+        let hosts = Set((urls ?? []).compactMap { NodeURL($0)?.authority }.filter { $0.address == nil }.map(\.host))
         return led.withLock { led in
-            defer { led = Led(addresses: addresses, present: present) }
+            defer { led = Led(hosts: hosts.sorted(), addresses: addresses, present: present) }
             let isLacking = secure.count < NetworkNameService.wanted || report.isForeign == true
             return Set(led.addresses).isSubset(of: addresses) && !(isLacking && !present.isSubset(of: led.present))
         }

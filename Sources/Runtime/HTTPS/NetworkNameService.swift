@@ -57,6 +57,8 @@ struct NetworkNameService: Service {
                     // A node that has just started knows no addresses of other nodes yet, so it returns its own
                     // addresses.
                     name.live.isEmpty && name.answeredURL != nil ? card.endpoints.map(\.address) : name.live
+                } servers: { [name] in
+                    name.liveHosts
                 }
                 addresses = Set(current)
             }

@@ -17,11 +17,13 @@ struct DNSReply {
 
     private enum RecordType: UInt16 {
         case address = 1
+        case server = 2
         case authority = 6
         case address6 = 28
     }
 
     private static let headerLength = 12
+    private static let lengthLimit = 512
     /// The bits that mark a pointer to an earlier name in the message (RFC 1035, section 4.1.4). In this reply, all
     /// pointers lead to the name in the question.
     private static let pointer: UInt16 = 0xC000
@@ -33,7 +35,8 @@ struct DNSReply {
     /// - Parameters:
     ///   - name: in lower case.
     ///   - addresses: the name's addresses. Most readers will use the first one.
-    init?(to query: [UInt8], name: String, addresses: [IPAddress]) {
+    ///   - servers: the host names of the nodes at these addresses.
+    init?(to query: [UInt8], name: String, addresses: [IPAddress], servers: [String] = []) {
         // Refuses responses, which have the first bit of the flags set, and messages without exactly one question.
         guard query.count > Self.headerLength, query[2] & 0x80 == 0, query[4] == 0, query[5] == 1 else { return nil }
         var labels: [(start: Int, text: String)] = []
@@ -53,18 +56,22 @@ struct DNSReply {
         let isQuery = query[2] & 0x78 == 0
         let answers = isQuery && isName ? Self.answers(addresses, type) : []
         let code: Code = !isQuery ? .unsupported : !isKnown ? .refused : isName ? .found : .unknownName
-        let hasAuthority = isQuery && isKnown && answers.isEmpty
+        let isAskedForServers = isQuery && isName && type == RecordType.server.rawValue
+        let servers = isAskedForServers ? Self.encoded(servers, room: Self.lengthLimit - position - 5) : []
+        let hasAuthority = isQuery && isKnown && answers.isEmpty && servers.isEmpty
         let isAskedForAuthority = hasAuthority && isName && type == RecordType.authority.rawValue
 
         // Marks the answer as authoritative. Copies the "recursion desired" bit of the query, as the RFC demands,
         // although this server offers no recursion.
         bytes = [query[0], query[1], 0x84 | query[2] & 0x79, code.rawValue]
-        let counts = isAskedForAuthority ? [1, 1, 0, 0] : [1, answers.count, hasAuthority ? 1 : 0, 0]
+        let counts = isAskedForAuthority ? [1, 1, 0, 0] : [1, answers.count + servers.count, hasAuthority ? 1 : 0, 0]
         for count in counts { append(UInt16(count)) }
         bytes += query[Self.headerLength..<position + 5]
         guard isQuery, isKnown else { return }
         let start = UInt16(labels[labels.count - zone.count].start)
         for address in answers { append(address, at: start) }
+        // Resolvers must go on using the delegation, since nodes do not know which of them it names.
+        for server in servers { append(.server, at: start, server, lifetimeSeconds: 0) }
         // If the name has no addresses at the moment, resolvers should not remember the empty answer.
         if hasAuthority { appendAuthority(at: start, lifetimeSeconds: addresses.isEmpty ? 0 : Self.lifetimeSeconds) }
     }
@@ -73,8 +80,20 @@ struct DNSReply {
         switch RecordType(rawValue: type) {
         case .address: Array(addresses.filter { if case .v4 = $0 { true } else { false } }.prefix(addressLimit))
         case .address6: Array(addresses.filter { if case .v6 = $0 { true } else { false } }.prefix(addressLimit))
-        case .authority, nil: []
+        case .server, .authority, nil: []
         }
+    }
+
+    /// Those that fit into `room` bytes as records. Without any, the name itself stands for them, since it leads to its servers.
+    private static func encoded(_ hosts: [String], room: Int) -> [[UInt8]] {
+        var room = room
+        let names = hosts.compactMap { host -> [UInt8]? in
+            let labels = host.utf8.split(separator: UInt8(ascii: "."))
+            room -= 12 + host.utf8.count + 2
+            return room >= 0 && labels.allSatisfy { $0.count < 64 }
+                ? labels.flatMap { [UInt8($0.count)] + $0 } + [0] : nil
+        }
+        return names.isEmpty ? [[UInt8(pointer >> 8), UInt8(headerLength)]] : names
     }
 
     private mutating func append(_ value: UInt16) { bytes += [UInt8(value >> 8), UInt8(value & 255)] }

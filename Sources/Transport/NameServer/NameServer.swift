@@ -19,11 +19,12 @@ public final class NameServer: Sendable {
 
     /// Opens port 53 at these addresses of this machine. Nil if none can be opened.
     /// - Parameter current: returns the name's present addresses. Called for each question.
+    /// - Parameter servers: the same for the host names of the nodes there.
     public static func open(
         at addresses: [IPAddress], port: UInt16 = 53, for name: String, _ allowance: LockedAllowance,
-        current: @escaping @Sendable () -> [IPAddress]
+        current: @escaping @Sendable () -> [IPAddress], servers: @escaping @Sendable () -> [String] = { [] }
     ) async -> NameServer? {
-        let zone = NameServerZone(name: name, allowance: allowance, current: current)
+        let zone = NameServerZone(name: name, allowance: allowance, current: current, servers: servers)
         var channels: [any Channel] = []
         for address in addresses {
             let datagrams = DatagramBootstrap(group: EventLoops.shared).channelInitializer { channel in
@@ -64,14 +65,19 @@ private final class NameServerZone: Sendable {
     private let name: String
     private let allowance: LockedAllowance
     private let current: @Sendable () -> [IPAddress]
+    private let servers: @Sendable () -> [String]
     private let bucket = Mutex(TokenBucket())
     private let budget = SideBudget(percent: sharePercent)
     private let connectionCount = Atomic<Int>(0)
 
-    init(name: String, allowance: LockedAllowance, current: @escaping @Sendable () -> [IPAddress]) {
+    init(
+        name: String, allowance: LockedAllowance, current: @escaping @Sendable () -> [IPAddress],
+        servers: @escaping @Sendable () -> [String]
+    ) {
         self.name = name
         self.allowance = allowance
         self.current = current
+        self.servers = servers
     }
 
     /// Counts one more connection. Returns false if there are too many.
@@ -88,7 +94,7 @@ private final class NameServerZone: Sendable {
         let now = Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds))
         guard bucket.withLock({ $0.spend(Self.rate, at: now) }),
             let response = DNSReply(
-                to: Array(query.readableBytesView), name: name, addresses: current().shuffled()),
+                to: Array(query.readableBytesView), name: name, addresses: current().shuffled(), servers: servers()),
             pay(ByteCount(Int64(response.bytes.count) + headers), at: now)
         else { return nil }
         return ByteBuffer(bytes: response.bytes)
