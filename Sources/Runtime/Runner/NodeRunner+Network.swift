@@ -192,6 +192,6 @@ extension NodeRunner {
         guard server.address.isLoopback,
             card.isProvisional || card.endpoints.contains(where: { !$0.address.isLoopback })
         else { return server }
-        return Endpoint(address: server.address.isIPv4 ? .v4(0) : .v6(high: 0, low: 0), port: server.port)
+        return Endpoint(address: Settings.listenDefault.address, port: server.port)
     }
 }
