@@ -1,6 +1,6 @@
 public import Edge
 public import Operations
-import Primitives
+public import Primitives
 import Synchronization
 
 /// The library's access to its running node. The public server starts before the rest of the node, so the node is
@@ -78,8 +78,15 @@ extension NodeSnapshot {
     /// The URL at which people can sign in.
     public var signInURL: String {
         guard !siteURL.hasPrefix("https:"), let listen = Endpoint(facts.listen) else { return siteURL }
-        let isOtherLoopback = listen.address.isLoopback && !["127.0.0.1", "::1"].contains("\(listen.address)")
-        return isOtherLoopback ? "http://\(listen)" : "http://localhost:\(listen.port)"
+        return listen.localURL
+    }
+}
+
+extension Endpoint {
+    /// Where a browser on this machine reaches a node that listens here.
+    public var localURL: String {
+        let isOtherLoopback = address.isLoopback && !["127.0.0.1", "::1"].contains("\(address)")
+        return isOtherLoopback ? "http://\(self)" : "http://localhost:\(port)"
     }
 }
 

@@ -1,5 +1,7 @@
 import Allowance
 public import Catalogue
+import Indexes
+import Library
 public import Operations
 import Overlay
 import Primitives
@@ -20,6 +22,20 @@ extension LocalNode {
         let database = try Database(at: DataDirectory(existing: data).databasePath)
         guard let membership = try database.membership(), membership.certificate == nil else { return nil }
         return try database.hadMembers(besides: membership.founder)
+    }
+
+    /// The recovery key of a new node, and the link for its owner's first sign-in.
+    public static func welcomeOwner(_ settings: Settings) throws -> (key: String, link: String) {
+        let directory = try DataDirectory(existing: settings.data)
+        let lock = try directory.lock()
+        defer { withExtendedLifetime(lock) {} }
+        let database = try Database(at: directory.databasePath)
+        let (identity, path) = (
+            try Identity(in: directory, database), try database.addOwnersLink(at: SystemClock.wallTime)
+        )
+        try database.set("\(identity.nodeID)", for: .shownRecoveryKey)
+        let site = settings.url.flatMap { $0.hasPrefix("https:") ? $0 : nil } ?? settings.listen.localURL
+        return (RecoveryKey(seed: identity.signingSecret).text, site + path)
     }
 
     /// The node's postings, without those that have expired.

@@ -11,7 +11,7 @@ public final class Website: Sendable {
     public struct Settings: Sendable {
         public var node: NodeID
         public var name: String
-        public var details = OperatorDetails()
+        public var details: @Sendable () -> OperatorDetails = { OperatorDetails() }
         /// The host name that several nodes share; nil if there is none.
         public var networkName: String?
         /// The two-letter code of an address's country.

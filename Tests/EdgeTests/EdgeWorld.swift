@@ -80,7 +80,7 @@ final class EdgeWorld: Sendable {
             untilAffordable: { _ in .seconds(4321) },
             verification: isVerifying ? try Self.verifier(of: file, content) : verification)
         services.networkNameAnswers = networkName.map { NetworkNameAnswers(name: $0, own: own.nodeID) }
-        services.operatorDetails = details
+        services.operatorDetails = { details }
         services.moves = moves
         services.accessLog = { [records] line in
             records.accessLog.withLock { $0.append(String(decoding: line, as: UTF8.self)) }

@@ -236,7 +236,7 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
         return members.map { ReportRecipientView(node: $0, outcome: $0.id == Sample.founder ? .unreached : .told) }
     }
 
-    let fields = [(key: "share", label: "Share", hint: "Such as 80GB.", value: "8.0 GB")]
+    let fields = [SettingField(key: "share", label: "Share", hint: "Such as 80GB.", value: "8.0 GB", in: .allowance)]
 
     func change(_ values: [String: String]) async throws -> [String] { values.map { "\($0) is \($1)." } }
 

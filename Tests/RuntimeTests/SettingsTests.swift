@@ -103,7 +103,7 @@ private func complaint(
             "tlsKey": "/tls/a.key", "tlsAuthority": "/tls/ours.pem",
             "accessLog": "/var/log/access.log", "periodStarts": "fri", "counts": "In + Out", "accrues": "yes",
             "interface": "eth0", "notify": "logger -t 'a: b'", "torrents": "no", "standardPorts": "yes",
-            "crawlers": "refuse", "memory": "192 MiB",
+            "crawlers": "refuse", "memory": "192 MiB", "notifyAddress": "mailto:me@example.org",
         ]
         #expect(Set(values.keys) == Set(Settings.Key.allCases.filter { !$0.isInFileOnly }.map(\.rawValue)))
         let keyed = try values.map { name, text in (try #require(Settings.Key(rawValue: name)), text) }

@@ -133,7 +133,8 @@ import Testing
             let writer = try #require(FileHandle(forWritingAtPath: path))
             try writer.seekToEnd()
             try writer.write(contentsOf: Data([1]))
-            try await Task.sleep(for: .milliseconds(100))
+            // A suspended task may wait behind other tests for longer than `StableFile.rest`.
+            usleep(100_000)
             let source = try source(path)
             await #expect(throws: CommandError.self) { try await StableFile.open(source, patience: .zero) }
             try writer.close()

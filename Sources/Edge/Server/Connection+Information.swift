@@ -10,7 +10,7 @@ extension Connection {
     func answerFrontPage() {
         if head.acceptsHTML, let website = services.website { return pass(to: website, segments: []) }
         waiveOwnRequestCost()
-        respond(.ok, text: services.frontPage().text(services.operatorDetails)) {
+        respond(.ok, text: services.frontPage().text(services.operatorDetails())) {
             $0.write(field: "Cache-Control: ", "no-cache")
             $0.write(field: "Vary: ", "Accept")
         }

@@ -51,7 +51,7 @@ extension Connection {
     ) {
         // While the allowance record cannot be written, few bytes are left for errors, so the details are omitted.
         let hasDetails = status.rawValue >= 400 && isFromReader && !services.allowance.cannotLease
-        let text = text + "\n" + (hasDetails ? services.operatorDetails.lines : "")
+        let text = text + "\n" + (hasDetails ? services.operatorDetails().lines : "")
         respond(
             status, isStranger: isStranger, contentType: "text/plain; charset=utf-8", body: Array(text.utf8)
         ) {

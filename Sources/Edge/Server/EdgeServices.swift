@@ -168,7 +168,7 @@ public struct EdgeServices: Sendable {
     /// The URL at which others reach this node.
     public var url: @Sendable () -> String
     public var frontPage: @Sendable () -> FrontPage
-    public var operatorDetails = OperatorDetails()
+    public var operatorDetails: @Sendable () -> OperatorDetails = { OperatorDetails() }
     /// Without a website, browsers get the same plain texts as other programs.
     public var website: (any WebsiteBackend)?
     public var applications: (any ApplicationBackend)?

@@ -14,6 +14,9 @@ public struct Account: StoredRecord {
     public var limits: AccountLimits
     /// The name as its owner has typed it, in lower case; nil if that is `name`.
     var typedName: String?
+    /// For an owner: the identity whose recovery key it says it has saved.
+    public var savedKeyOf: NodeID?
+    public var hidesFirstSteps: Bool?
 
     public init(name: String, role: AccountRole, password: PasswordHash? = nil, limits: AccountLimits) {
         (self.name, self.role, self.password, self.limits) = (name, role, password, limits)
@@ -34,6 +37,8 @@ public struct AccessLink: StoredRecord {
     /// The limits of the invited account.
     public var limits = AccountLimits()
     public var expires: WallTime
+    /// Whether the invite makes the node's first owner. It ends when there is one.
+    public var isForOwner: Bool?
 }
 
 /// A browser that has signed in.

@@ -1,5 +1,6 @@
 public import Operations
 public import Primitives
+public import Storage
 
 // The rules for accounts, their links and their sessions.
 extension Records {
@@ -55,13 +56,35 @@ extension Records {
 
     /// - Parameter account: nil for an invite.
     /// - Returns: the link's path.
-    public mutating func addAccessLink(for account: String?, limits: AccountLimits = .init(), at now: WallTime)
+    public mutating func addAccessLink(
+        for account: String?, limits: AccountLimits = .init(), isForOwner: Bool? = nil, at now: WallTime
+    )
         -> String
     {
         let secret = Secret.make()
         accessLinks.save(
-            AccessLink(key: Secret.hash(secret), account: account, limits: limits, expires: now + AccessLink.lifetime))
+            AccessLink(
+                key: Secret.hash(secret), account: account, limits: limits, expires: now + AccessLink.lifetime,
+                isForOwner: isForOwner))
         return "/-/welcome/\(secret)"
+    }
+
+    public var hasOwner: Bool { accounts.all.contains { $0.role == .owner } }
+
+    /// Makes the link for the owner's first sign-in, in place of an earlier one. Returns its path.
+    public mutating func addOwnersLink(at now: WallTime) throws(AdminError) -> String {
+        guard !hasOwner else { throw AdminError(.conflict, "This node has an owner already.") }
+        accessLinks.removeAll { $0.isForOwner == true }
+        return addAccessLink(for: nil, isForOwner: true, at: now)
+    }
+
+    /// That of an account which a command adds without naming one.
+    public func usualRole(at now: WallTime) -> AccountRole {
+        hasOwner || accessLinks.all.contains { $0.isForOwner == true && $0.expires > now } ? .publisher : .owner
+    }
+
+    public mutating func endOwnersLinkIfOwned() {
+        if hasOwner { accessLinks.removeAll { $0.isForOwner == true } }
     }
 
     public func accessLink(secret: String, at now: WallTime) -> AccessLink? {
@@ -83,5 +106,15 @@ extension Records {
         accessLinks.removeAll { $0.expires <= now }
         uploads.removeAll { $0.expires <= now }
         traffic.removeAll { $0.day < now.day - TrafficSample.keptDays }
+    }
+}
+
+extension Database {
+    /// `Records.addOwnersLink` for a node that does not run.
+    public func addOwnersLink(at now: WallTime) throws -> String {
+        var records = try Records(websiteRecords())
+        let path = try records.addOwnersLink(at: now)
+        try write(website: records.takeChanges())
+        return path
     }
 }

@@ -48,6 +48,23 @@ extension Library: PublishingOperations {
 
     public var holdsWithdrawals: Bool { gate.isClosed }
 
+    /// See `Database.operatorsLinks`.
+    public func operatorsLinks(containing text: String, limit: Int) async throws -> [(
+        file: FileID, link: FileLink, length: ByteCount, since: WallTime
+    )] {
+        let claims = try await database.perform { [now = now()] in
+            try $0.operatorsLinks(containing: text, limit: limit, at: now)
+        }
+        guard !claims.isEmpty else { return [] }
+        let snapshot = try await node.current()
+        return claims.compactMap { claim in
+            guard let link = claim.link(in: snapshot), let posting = snapshot.posting(here: claim.file) else {
+                return nil
+            }
+            return (claim.file, link, posting.length, claim.since)
+        }
+    }
+
     /// The earliest first.
     func liveClaims(on file: FileID) async throws -> [Claim] {
         let now = now()

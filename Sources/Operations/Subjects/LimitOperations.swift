@@ -1,7 +1,7 @@
 /// Changes settings while the node runs.
 public protocol LimitOperations: Sendable {
-    /// The settings that can be changed, each with its key in `node.yaml` and its present value.
-    var fields: [(key: String, label: String, hint: String, value: String)] { get }
+    /// The settings that can be changed, with their present values.
+    var fields: [SettingField] { get }
     /// Applies values that are written as in `node.yaml`, and saves them for later starts. Returns advice for the
     /// operator, for example to remove a flag that would override them at the next start.
     func change(_ values: [String: String]) async throws -> [String]

@@ -67,6 +67,8 @@ public struct AccountRequest: Codable, Equatable, Sendable {
         case add, remove
         /// Ends the account's password and sessions, and makes a link for a new password.
         case reset
+        /// Makes a link at which the first owner chooses a name and a password. `name` is not used.
+        case welcome
     }
 
     public var action: Action

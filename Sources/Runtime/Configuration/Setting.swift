@@ -1,3 +1,4 @@
+import Operations
 import Primitives
 
 /// The declaration of one setting. See `SettingDeclarations`.
@@ -91,8 +92,12 @@ extension SettingSyntax<Bool> {
 }
 
 extension SettingSyntax<String?> {
-    static let readerText = text(
-        { SettingValueParser.readerText($0).map { .some($0) } },
+    static func optionalText(_ parse: @escaping @Sendable (String) -> String?, or complaint: String) -> Self {
+        text({ $0 == SettingField.noText ? .some(nil) : parse($0).map { .some($0) } }, or: complaint)
+    }
+
+    static let readerText = optionalText(
+        SettingValueParser.readerText,
         or: "cannot be shown to readers; write 1 to \(Settings.readerTextLimit) bytes of text on one line")
 
     static func hostName(like example: String) -> Self {

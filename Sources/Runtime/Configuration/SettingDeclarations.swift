@@ -22,11 +22,17 @@ public struct SettingDeclarations: Sendable {
 
     public let contact: Setting<String?> = Setting(
         "contact", example: "you@example.org", .readerText,
+        change: .byCommand(
+            .readers, "Contact", "An e-mail address, a link or a short text. It stands below every page."
+        ) { $0.contact ?? "" },
         "How readers can reach you, for example to complain about a file: an e-mail address, a URL or a short text, up "
             + "to 1,000 bytes. It is on this node's web page, and in the errors that readers get. Default: none.")
 
     public let notice: Setting<String?> = Setting(
         "notice", example: "https://example.org/legal-notice", .readerText,
+        change: .byCommand(
+            .readers, "Legal notice", "Your name and address or a link to them, if your country requires that."
+        ) { $0.notice ?? "" },
         "The legal notice that many countries require of a publisher, such as a name and an address: a text or a URL, "
             + "up to 1,000 bytes. It appears in the same places as 'contact'. Default: none.")
 
@@ -119,7 +125,9 @@ public struct SettingDeclarations: Sendable {
             or: "is not an amount per period of at least \(Settings.quotaMinimum); write for example 10GB/month, "
                 + "200GiB/week or 2GB/day, or unlimited"),
         default: { _ in Settings.Quota(limit: .gigabytes(10), period: .month) },
-        change: .byCommand("Allowance", "All that this machine may send, such as 100GB/month, or unlimited.") {
+        change: .byCommand(
+            .allowance, "Allowance", "All that this machine may send, such as 100GB/month, or unlimited."
+        ) {
             $0.allowance.limit.asLimit
                 + ($0.allowance.limit == BillingTerms.unlimited ? "" : "/\($0.allowance.period.rawValue)")
         },
@@ -133,7 +141,7 @@ public struct SettingDeclarations: Sendable {
             $0.allowance.limit.percent(
                 $0.allowance.limit == BillingTerms.unlimited ? 100 : Settings.shareDefaultPercent)
         },
-        change: .byCommand("Share", "The part of the allowance that is for Potluck, such as 80GB.") {
+        change: .byCommand(.allowance, "Share", "The part of the allowance that is for Potluck, such as 80GB.") {
             $0.share.asLimit
         },
         "How much of the allowance is for the network; the rest stays yours. Potluck never sends more than this. One "
@@ -145,7 +153,7 @@ public struct SettingDeclarations: Sendable {
         .optional(
             "bytes", { ByteCount($0) }, unless: "auto", or: "is not an amount; write for example 2GB, 0, or auto"),
         change: .byCommand(
-            "Keep", "The part of the share that is only for your own readers, such as 2GB, 0, or auto.",
+            .limits, "Keep", "The part of the share that is only for your own readers, such as 2GB, 0, or auto.",
             noun: "amount to keep"
         ) { $0.keep.map { NumberFormat.size($0) } ?? "auto" },
         "How much of the share is only for readers of the files posted here; the rest is lent to other members. "
@@ -156,7 +164,7 @@ public struct SettingDeclarations: Sendable {
         .optional(
             "bytes", SettingValueParser.dailyAmount, unless: "unlimited",
             or: "is not an amount; write for example 500MB, or unlimited"),
-        change: .byCommand("Daily limit", "Such as 5GB, or unlimited.", noun: "daily limit") {
+        change: .byCommand(.limits, "Daily limit", "Such as 5GB, or unlimited.", noun: "daily limit") {
             $0.daily.map { NumberFormat.size($0) } ?? "unlimited"
         },
         "How much of the share may be sent in one day, from midnight to midnight in 'timeZone'. Default: unlimited.")
@@ -166,7 +174,7 @@ public struct SettingDeclarations: Sendable {
         .optional(
             "bits", { BitRate($0) }, unless: "unlimited",
             or: "is not a rate; write for example 100Mbit, 800kbit or 1Gbit, or unlimited"),
-        change: .byCommand("Rate", "Such as 100Mbit, or unlimited.", noun: "speed limit") {
+        change: .byCommand(.limits, "Speed limit", "Such as 100Mbit, or unlimited.", noun: "speed limit") {
             $0.rate?.description ?? "unlimited"
         },
         "How fast this node may send, all downloads together, headers included: bits a second, such as 100Mbit. "
@@ -186,7 +194,8 @@ public struct SettingDeclarations: Sendable {
         .optional(
             "day", { PeriodStart($0) }, or: "is not a day; write a number from 1 to 31, or a weekday such as Monday"),
         change: .byCommand(
-            "Period starts", "The day on which your provider’s month begins, such as 17; a weekday for weeks.",
+            .provider, "Period starts",
+            "The day on which your provider’s month begins, such as 17; a weekday for weeks.",
             noun: "first day"
         ) {
             $0.periodStarts?.description ?? ($0.allowance.period == .week ? "Monday, in UTC" : "1, in UTC")
@@ -199,7 +208,8 @@ public struct SettingDeclarations: Sendable {
         .value("zone", SettingValueParser.timeZone, or: "is not a time zone; write for example Europe/Berlin, or UTC"),
         default: { _ in .gmt },
         change: .byCommand(
-            "Time zone", "For the first day and the daily limit, such as Europe/Berlin.", noun: "time zone"
+            .provider, "Time zone",
+            "For the first day, the daily limit and the dates of episodes, such as Europe/Berlin.", noun: "time zone"
         ) {
             $0.timeZone == .gmt ? "UTC" : $0.timeZone.identifier
         },
@@ -209,7 +219,10 @@ public struct SettingDeclarations: Sendable {
         "counts", example: "out",
         .value("out|in+out|max", SettingValueParser.directions, or: "is not a way to count; write out, in+out or max"),
         default: { _ in .out },
-        change: .byCommand("Provider counts", "out, in+out, or max for the larger direction.", noun: "way to count") {
+        change: .byCommand(
+            .provider, "Provider counts", "Your provider’s price list says which.", noun: "way to count",
+            choices: ["out": "What is sent", "in+out": "What is sent and received", "max": "The larger of the two"]
+        ) {
             $0.counts.rawValue
         },
         "What the provider counts: 'out' for sent bytes, 'in+out' for both directions, or 'max' for the larger one. "
@@ -218,7 +231,9 @@ public struct SettingDeclarations: Sendable {
     public let accrues: Setting<Bool> = Setting(
         "accrues", example: "false", .yesOrNo(), default: { _ in false },
         change: .byCommand(
-            "Granted hour by hour", "yes if your provider bills what is ahead of 1/672 an hour, or no.", noun: "accrual"
+            .provider, "Granted hour by hour",
+            "Your provider grants 1/672 of the month’s allowance each hour, and bills what is ahead of that.",
+            noun: "accrual"
         ) { $0.accrues ? "yes" : "no" },
         "Whether the provider grants the allowance hour by hour, a month in 672 hours. Default: false.")
 
@@ -227,7 +242,11 @@ public struct SettingDeclarations: Sendable {
         .optional(
             "name", SettingValueParser.interface, unless: "none",
             or: "is not a network interface; write for example eth0, up to 16 names with commas, auto, or none"),
-        change: .byCommand("Interface", "auto or names such as eth0,eth1, to count the whole machine; or none.") {
+        change: .byCommand(
+            .provider, "Traffic to count",
+            "With the whole machine, the node sends less when your other programs need more.",
+            choices: ["none": "Only Potluck’s", "auto": "That of the whole machine"]
+        ) {
             $0.interface ?? "none"
         },
         "The network interfaces that the provider meters, such as 'eth0' or '[eth0, eth1]', or 'auto' for all that lead "
@@ -243,6 +262,25 @@ public struct SettingDeclarations: Sendable {
         "Where to report each new problem of '\(program) status', and its end: the URL of a webhook or a mail server, "
             + "'mailto:' with an address, or a shell command "
             + "that reads the message from its input. Default: none.")
+
+    public let notifyAddress: Setting<String?> = Setting(
+        "notifyAddress", example: "mailto:me@example.org",
+        .optionalText(
+            {
+                SettingValueParser.readerText($0).flatMap {
+                    (try? NotificationTarget(publicAddress: $0)) == nil ? nil : $0
+                }
+            },
+            or:
+                "is not the public address of a webhook or a mail server; use the setting “notify” on the server instead"
+        ),
+        change: .byCommand(
+            .notifications, "Notifications", "The node can tell you of each new problem, and of its end."
+        ) {
+            $0.notifyAddress.flatMap { try? NotificationTarget($0).withoutSecrets } ?? ""
+        },
+        "Takes the place of 'notify' if that is not set. The website can change it, so it runs no command, and reaches no "
+            + "private address. Default: none.")
 
     public let disk: Setting<ByteCount?> = Setting(
         "disk", example: "20GB",
@@ -261,7 +299,7 @@ public struct SettingDeclarations: Sendable {
         "replicas", example: "3",
         .value("n", { UInt8($0) }, or: "is not a number of copies; write a whole number from 0 to \(UInt8.max)"),
         default: { _ in 3 },
-        change: .byCommand("Copies", "How many other nodes hold each new file.") { "\($0.replicas)" },
+        change: .byCommand(.limits, "Copies", "How many other nodes hold each new file.") { "\($0.replicas)" },
         "How many copies of a file posted here the network should keep, besides this node's own. Default: 3.")
 
     public let torrents: Setting<Bool> = Setting(
@@ -274,7 +312,14 @@ public struct SettingDeclarations: Sendable {
         .value(
             "limit|allow|refuse", { CrawlerPolicy(rawValue: $0.lowercased()) },
             or: "is no choice for crawlers; write limit, allow or refuse"),
-        default: { _ in .limit }, change: .byReloading,
+        default: { _ in .limit },
+        change: .byCommand(
+            .readers, "Crawlers get", "These are the robots of search engines and AI companies.",
+            noun: "rule for crawlers",
+            choices: [
+                "limit": "A twentieth of what is left", "allow": "As much as other readers", "refuse": "No files",
+            ]
+        ) { $0.crawlers.rawValue },
         "What known crawlers get of your files: with 'limit', a twentieth of what is left, with 'allow', as much as other readers, "
             + "and with 'refuse', nothing. Other nodes never serve them for you. Default: limit.")
 

@@ -1,4 +1,5 @@
 import Foundation
+import Operations
 import Primitives
 
 extension Settings {
@@ -27,7 +28,9 @@ extension Settings {
             /// SIGHUP.
             case byReloading
             /// The socket's API, or a field on the website. Sentences use `noun` in place of the key.
-            case byCommand(_ label: String, _ hint: String, noun: String? = nil, shown: @Sendable (Settings) -> String)
+            case byCommand(
+                _ group: SettingField.Group, _ label: String, _ hint: String, noun: String? = nil,
+                choices: KeyValuePairs<String, String> = [:], shown: @Sendable (Settings) -> String)
         }
 
         /// The key in `node.yaml`.
@@ -59,6 +62,19 @@ extension Settings {
         var isInFileOnly: Bool { shape == .parts }
         var needsRestart: Bool { if case .byRestarting = change { true } else { false } }
         var hasCommand: Bool { if case .byCommand = change { true } else { false } }
+
+        /// Nil unless it has a command.
+        func field(in settings: Settings) -> SettingField? {
+            guard case .byCommand(let group, let label, let hint, _, let choices, let shown) = change else {
+                return nil
+            }
+            let options = choices.map { (value: $0, text: $1) }
+            let input: SettingField.Input =
+                shape == .text
+                ? .text : value(settings).value is Bool ? .toggle : options.isEmpty ? .value : .choice(options)
+            return SettingField(
+                key: rawValue, label: label, hint: hint, value: shown(settings), input: input, in: group)
+        }
 
         /// The words of the camel-case raw value, in lower case.
         private var words: [String] {

@@ -27,7 +27,8 @@ extension Settings {
 
     /// What variables have set, by the keys of `node.yaml`. `notify` is left out: a variable keeps its password out of that file.
     var fromVariables: [String: String] {
-        Key.allCases.filter { !$0.isInFileOnly && $0 != Key.notify }.reduce(into: [:]) { values, key in
+        Key.allCases.filter { !$0.isInFileOnly && ![Key.notify, Key.notifyAddress].contains($0) }.reduce(into: [:]) {
+            values, key in
             if let text = launchOptions.environment[key.environmentVariable], !text.isEmpty {
                 values[key.rawValue] = text
             }

@@ -48,7 +48,7 @@ extension Settings.LaunchOptions {
         } else {
             return nil
         }
-        let what = if case .byCommand(_, _, let noun?, _) = key.change { noun } else { key.rawValue }
+        let what = if case .byCommand(_, _, _, let noun?, _, _) = key.change { noun } else { key.rawValue }
         return "The new \(what) applies until the node is started \(start) again; to keep it, remove that from the "
             + "command or service that starts the node."
     }

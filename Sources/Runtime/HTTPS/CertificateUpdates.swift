@@ -221,9 +221,9 @@ struct CertificateUpdates: Service {
 
     private func tell(_ renewal: CertificateRenewal, _ purpose: CertificatesInUse.Purpose) {
         guard let problem = renewal.problem(at: SystemClock.wallTime) else { return }
-        // If `domain` is not set and this node never had a certificate, perhaps the operator does not need one. So the
-        // problem is only logged.
-        if purpose == .networkName || settings.domain != nil || renewal.certificate != nil {
+        // A node without `domain` and the standard ports that never had a certificate may not need one. So its problem is
+        // only logged.
+        if purpose == .networkName || settings.domain != nil || settings.standardPorts || renewal.certificate != nil {
             alerts.raise(purpose.alert, problem)
         } else {
             logger.notice("\(problem)")

@@ -12,8 +12,10 @@ struct NotificationSender: NotificationOperations {
     let settings: SendingLimits
     let client: PeerClient
 
-    func sendTest() async throws {
-        guard let target = settings.current.notify else {
+    var target: String? { settings.current.notify ?? settings.current.notifyAddress }
+
+    func sendTest(to address: String?) async throws {
+        guard let target = address ?? target else {
             throw AdminError(
                 .conflict, "The node sends no notifications; set “notify” in node.yaml, and reload or restart the node."
             )
@@ -22,21 +24,24 @@ struct NotificationSender: NotificationOperations {
             try await send(
                 "This is a test. Problems will be reported here.", to: target, problem: "test", state: "test")
         } catch {
-            throw AdminError(.failed, Self.advice(after: error))
+            throw AdminError(address == nil ? .failed : .unusable, advice(after: error))
         }
     }
 
-    static func advice(after error: any Error) -> String {
-        "A notification could not be delivered (\(error)); check “notify” in node.yaml."
+    func advice(after error: any Error) -> String {
+        let place =
+            settings.current.notify == nil
+            ? "the address on the page Settings, which has to be public" : "“notify” in node.yaml"
+        return "A notification could not be delivered (\(error)); check \(place)."
     }
 
     func send(_ sentence: String, to target: String, problem: String, state: String) async throws {
         let subject = "Potluck on \(settings.current.name)"
-        let text = "\(subject): \(sentence)"
-        switch try NotificationTarget(target) {
+        let (text, isTrusted) = ("\(subject): \(sentence)", target == settings.current.notify)
+        switch try isTrusted ? NotificationTarget(target) : NotificationTarget(publicAddress: target) {
         case .webhook(let url):
             var request = try NotificationTarget.request(to: url, text)
-            request.timeLimit = .seconds(Self.timeLimitSeconds)
+            (request.timeLimit, request.refusesPrivate) = (.seconds(Self.timeLimitSeconds), !isTrusted)
             let answer = try await client.sendToOwner(request)
             guard answer.status / 100 != 2 else { return }
             // Services explain a refusal in a short text, and web servers in a page.

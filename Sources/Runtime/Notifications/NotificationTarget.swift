@@ -40,6 +40,31 @@ enum NotificationTarget: Equatable {
         }
     }
 
+    /// For a text from the website. `mailto:` is allowed, since it cannot choose its server.
+    init(publicAddress text: String) throws(NotificationFailure) {
+        try self.init(text)
+        let host = URLComponents(string: text)?.host?.filter { !"[]".contains($0) }
+        guard host?.lowercased() != "localhost", host.flatMap({ IPAddress($0) })?.isPrivate != true else {
+            throw NotificationFailure(description: "only the setting “notify” on the server may have a private address")
+        }
+        switch self {
+        case .command: throw NotificationFailure(description: "it does not begin with https://")
+        case .webhook: break
+        case .mail(var mail):
+            mail.refusesPrivate = !text.lowercased().hasPrefix("mailto:")
+            self = .mail(mail)
+        }
+    }
+
+    /// The path of a webhook is its password.
+    var withoutSecrets: String {
+        switch self {
+        case .webhook(let url): "a webhook at \(URLComponents(string: url)?.host ?? "an unknown host")"
+        case .mail(let mail): mail.recipient
+        case .command: "a command"
+        }
+    }
+
     /// Telegram and Gotify are known by their paths, and chat programs by “hook”. ntfy wants the text itself.
     static func request(to url: String, _ text: String) throws -> HTTPClientRequest {
         let parts = URLComponents(string: url)

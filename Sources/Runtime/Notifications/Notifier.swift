@@ -24,7 +24,7 @@ struct Notifier: Service {
             var failure: (target: String, backoff: Backoff)?
             let worker = Worker()
             await worker.run(after: interval) {
-                let target = sender.settings.current.notify
+                let target = sender.target
                 if failure?.target != target { failure = nil }
                 if failure == nil { alerts.clear(.notify) }
                 guard let target, failure?.backoff.isOver(at: worker.now) ?? true else { return interval }
@@ -34,7 +34,7 @@ struct Notifier: Service {
                 } catch {
                     failure = failure ?? (target, Backoff(from: interval * 2))
                     failure?.backoff.begin(upTo: interval * Self.longestPause, at: worker.now)
-                    alerts.raise(.notify, NotificationSender.advice(after: error))
+                    alerts.raise(.notify, sender.advice(after: error))
                 }
                 return interval
             }

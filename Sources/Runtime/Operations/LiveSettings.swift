@@ -97,21 +97,18 @@ final class LiveSettings: LimitOperations {
         return old
     }
 
-    var fields: [(key: String, label: String, hint: String, value: String)] {
-        let hint = "What this machine had used in this period before Potluck counted, such as 3.2GB; or auto."
-        let spent = (
-            key: OwnersFigures.spentKey, label: "Spent before", hint: hint, value: bill.bill.declared?.asLimit ?? "auto"
-        )
-        let shown = (
+    var fields: [SettingField] {
+        let spent = SettingField(
+            key: OwnersFigures.spentKey, label: "Spent before",
+            hint: "What this machine had used in this period before Potluck counted, such as 3.2GB; or auto.",
+            value: bill.bill.declared?.asLimit ?? "auto", in: .provider)
+        let shown = SettingField(
             key: OwnersFigures.shownKey, label: "My provider shows now",
             hint:
                 "The traffic of this period on your provider's page, such as 3.2GB. It replaces the count of the machine.",
-            value: ""
-        )
-        return Settings.Key.allCases.compactMap { key in
-            guard case .byCommand(let label, let hint, _, let shown) = key.change else { return nil }
-            return (key.rawValue, label, hint, shown(current))
-        } + [spent, shown]
+            value: "", in: .provider)
+        let declared = Settings.Key.allCases.compactMap { $0.field(in: current) }
+        return declared.filter { $0.group != .notifications || current.notify == nil } + [spent, shown]
     }
 
     func change(_ values: [String: String]) async throws(AdminError) -> [String] {

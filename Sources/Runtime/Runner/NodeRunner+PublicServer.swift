@@ -80,7 +80,7 @@ extension NodeRunner {
                     guard let manifest = copies.folder.manifest(of: file) else { throw DamagedPiece(0) }
                     return manifest
                 }, isOutside: PieceFolder.isOutside))
-        services.operatorDetails = OperatorDetails(contact: settings.contact, notice: settings.notice)
+        services.operatorDetails = { [live = self.limits] in live.current.operatorDetails }
         services.website = website
         services.paths = library
         services.downloads = website

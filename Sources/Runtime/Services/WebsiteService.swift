@@ -52,10 +52,14 @@ extension WebsiteService: OldHostAccess {
 
 extension DurableWriteQueue: DatabaseAccess {}
 
+extension Settings {
+    var operatorDetails: OperatorDetails { OperatorDetails(contact: self.contact, notice: self.notice) }
+}
+
 extension Website.Settings {
     init(_ settings: Settings, node: NodeID, _ locator: AddressLocator, live: SendingLimits) {
         self.init(node: node, name: settings.name)
-        details = OperatorDetails(contact: settings.contact, notice: settings.notice)
+        details = { live.current.operatorDetails }
         networkName = settings.networkName
         timeZone = { live.current.timeZone }
         country = { locator.country(of: $0) }

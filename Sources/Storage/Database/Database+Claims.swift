@@ -43,6 +43,16 @@ extension Database {
         try claims(where: "owner = ?", [owner.name ?? ""]).filter { $0.owner == owner }
     }
 
+    /// The operator's live links that have the text in their names, the newest first.
+    /// - Complexity: reads the whole table.
+    public func operatorsLinks(containing text: String, limit: Int, at now: WallTime) throws(StorageError) -> [Claim] {
+        let condition = """
+            kind = ? AND owner = '' AND NOT is_withdrawn AND (expires IS NULL OR expires > ?) AND instr(lower(name), lower(?))
+            ORDER BY since DESC LIMIT ?
+            """
+        return try claims(where: condition, [Claim.Kind.link.rawValue, now.milliseconds, text, limit])
+    }
+
     private func claims(where condition: String, _ arguments: StatementArguments) throws(StorageError) -> [Claim] {
         try read { database in
             let query = try database.cachedStatement(sql: "\(Self.selection) WHERE \(condition)")

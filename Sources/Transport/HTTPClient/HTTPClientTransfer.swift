@@ -359,7 +359,7 @@ final class HTTPClientTransfer {
 }
 
 extension IPAddress {
-    fileprivate init?(_ address: UnsafeMutablePointer<curl_sockaddr>) {
+    init?(_ address: UnsafeMutablePointer<curl_sockaddr>) {
         var bytes = [UInt8](repeating: 0, count: 16)
         let count = curl_address_bytes(address, &bytes)
         self.init(networkOrder: bytes.prefix(Int(count)))

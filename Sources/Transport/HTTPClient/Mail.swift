@@ -20,6 +20,8 @@ public struct Mail: Equatable, Sendable {
     public var needsTLS = false
     /// A mail server on this machine rarely has a certificate for its loopback address.
     public var isLocal = false
+    /// See `HTTPClientRequest.refusesPrivate`.
+    public var refusesPrivate = false
 
     public init(server: String, sender: String, recipient: String) {
         (self.server, self.sender, self.recipient) = (server, sender, recipient)
@@ -53,6 +55,13 @@ public struct Mail: Equatable, Sendable {
             UnsafeMutableRawBufferPointer(start: buffer, count: part.count).copyBytes(from: part)
             rest.pointee.removeFirst(part.count)
             return part.count
+        }
+        if refusesPrivate {
+            let opening = curl_set_open_socket_callback(handle) { _, _, address in
+                guard let address, IPAddress(address)?.isPrivate == false else { return -1 }
+                return socket(address.pointee.family, address.pointee.socktype, address.pointee.protocol)
+            }
+            results.append(opening)
         }
         var rest = message[...]
         let result = withUnsafeMutablePointer(to: &rest) { rest in

@@ -20,7 +20,7 @@ extension PeerClient {
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         var request = request
-        request.refusesPrivate = refusesPrivate
+        request.refusesPrivate = refusesPrivate || PrivateAddresses.areForbidden
         let size = request.method == "HEAD" ? .zero : request.range.map { ByteCount($0.count) } ?? .mebibytes(1)
         return try await download(
             request, with: size < .mebibytes(1) ? httpClient : fileClient ?? httpClient,

@@ -12,9 +12,9 @@ extension Visit {
             \(markup: .field("Password", "password", Self.passwordAttributes))
             """
         let advice: Markup =
-            records.accounts.all.contains { $0.role == .owner }
+            records.hasOwner
             ? "If you have forgotten your password, ask the owner of this node for a new link."
-            : "There is no owner yet. Run <code>\(program) account add &lt;name&gt;</code> on the node’s machine."
+            : "There is no owner yet. Run <code>\(program) account add --owner &lt;name&gt;</code> on the node’s machine."
         let page = Page(
             title: "Sign in",
             content: """
@@ -107,12 +107,18 @@ extension Visit {
         let typed = form["name"]
         let session = try await site.library.change { records in
             let link = try Self.accessLink(secret, in: records, at: now)
-            if link?.account == nil {
+            if link?.isForOwner == true, records.accounts[name] != nil, records.accounts[name]?.password == nil {
+                // `post --as` has made the account before the owner came.
+                records.endAccess(of: name)
+                records.accounts[name]?.role = .owner
+            } else if link?.account == nil {
                 guard !records.registration.retiredNames.contains(name) else {
                     throw AdminError(.conflict, "The name “\(name)” was in use before; choose another.", field: "name")
                 }
                 let limits = link?.limits ?? records.registration.limits
-                try records.add(Account(name: name, role: .publisher, limits: limits), typedAs: typed, at: url(name))
+                try records.add(
+                    Account(name: name, role: link?.isForOwner == true ? .owner : .publisher, limits: limits),
+                    typedAs: typed, at: url(name))
             }
             if let link { records.accessLinks[link.key] = nil }
             records.accounts[name]?.password = password
@@ -159,7 +165,7 @@ extension Visit {
             Page(
                 title: account.name, lead: account.role == .owner ? "You own this node." : "You publish at this node.",
                 content: """
-                    <div class="actions">\(markup: button("Sign out", to: "/-/sign-out"))</div>
+                    <div class="actions"><a class="button plain" href="/-/tokens">Tokens</a>\(markup: button("Sign out", to: "/-/sign-out"))</div>
                     \(markup: .figures(figures))\(markup: password)
                     """))
     }

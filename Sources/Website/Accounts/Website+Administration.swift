@@ -18,12 +18,13 @@ extension Website: AccountAdministration {
             return view
         }
         return try await library.change { records in
-            var account: Account
-            if request.action == .add {
-                let hasOwner = records.accounts.all.contains { $0.role == .owner }
+            var (account, path) = (Account(name: "", role: .owner, limits: AccountLimits()), String?.none)
+            if request.action == .welcome {
+                path = try records.addOwnersLink(at: now)
+            } else if request.action == .add {
                 account = Account(
-                    name: try StableName.account(typed: request.name),
-                    role: request.role ?? (hasOwner ? .publisher : .owner), limits: request.limits ?? AccountLimits())
+                    name: try StableName.account(typed: request.name), role: request.role ?? records.usualRole(at: now),
+                    limits: request.limits ?? AccountLimits())
                 try self.refuseSourceName(account.name)
                 try records.add(account, typedAs: request.name, at: snapshot.siteURL(of: account.name))
             } else {
@@ -33,8 +34,9 @@ extension Website: AccountAdministration {
                 records.endAccess(of: account.name)
                 records.tokens.removeAll { $0.account == account.name }
             }
+            records.endOwnersLinkIfOwned()
             var view = self.view(of: account, records, snapshot)
-            view.link = snapshot.signInURL + records.addAccessLink(for: account.name, at: now)
+            view.link = snapshot.signInURL + (path ?? records.addAccessLink(for: account.name, at: now))
             view.linkExpires = now + AccessLink.lifetime
             return view
         }

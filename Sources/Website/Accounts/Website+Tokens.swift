@@ -5,6 +5,7 @@ import Primitives
 extension Website {
     public func perform(_ request: TokenRequest) async throws -> [TokenView] {
         let (url, now) = (try await node.current().signInURL, now())
+        if request.action == .add { try await addAccountIfMissing(StableName.account(typed: request.account)) }
         return try await library.change { records in
             func view(_ token: Token) -> TokenView { TokenView(id: token.id, createdAt: token.createdAt, node: url) }
             let name = try records.account(named: request.account).name

@@ -54,7 +54,9 @@ struct OldHost: Sendable {
         for scheme in ["https", url.scheme?.lowercased() ?? ""] { logins["\(scheme) \(url.server)"] = login.text }
     }
 
-    func mayBePrivate(_ url: URL) -> Bool { trustsAll || url.host() == trusted?.host() && url.port == trusted?.port }
+    func mayBePrivate(_ url: URL) -> Bool {
+        !PrivateAddresses.areForbidden && (trustsAll || url.host() == trusted?.host() && url.port == trusted?.port)
+    }
 
     func fetch(_ first: URL, limit: ByteCount) async throws -> Answer {
         var (url, attempts, host) = (first, 1, self)

@@ -45,7 +45,7 @@ struct English: ReaderLanguage {
         case .checkCommandAdvice: "If you have Potluck, this command checks every piece while it downloads:"
         case .helpHeading: "Help serve this"
         case .helpAdvice:
-            "Do you have a server with bandwidth to spare? It can send these files to other readers. Open its port 8080, "
+            "Do you have a server with bandwidth to spare? It can send these files to other readers. Open its ports 80, 443 and 8080, "
                 + "copy Potluck’s Debian package there, and make your offer:"
         case .helpTerms:
             "You choose how much your server sends in a month, and it never sends more. It begins once the publisher accepts. "

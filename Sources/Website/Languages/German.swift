@@ -45,8 +45,8 @@ struct German: ReaderLanguage {
         case .checkCommandAdvice: "Wenn Sie Potluck haben, prüft dieser Befehl jedes Stück schon beim Herunterladen:"
         case .helpHeading: "Beim Ausliefern helfen"
         case .helpAdvice:
-            "Haben Sie einen Server mit freier Bandbreite? Er kann diese Dateien an andere ausliefern. Öffnen Sie seinen Port "
-                + "8080, kopieren Sie das Debian-Paket von Potluck dorthin, und bieten Sie Ihre Hilfe an:"
+            "Haben Sie einen Server mit freier Bandbreite? Er kann diese Dateien an andere ausliefern. Öffnen Sie seine Ports "
+                + "80, 443 und 8080, kopieren Sie das Debian-Paket von Potluck dorthin, und bieten Sie Ihre Hilfe an:"
         case .helpTerms:
             "Sie bestimmen, wie viel Ihr Server im Monat sendet, und mehr sendet er nie. Er beginnt, sobald der Herausgeber "
                 + "zustimmt. Mit --named darf diese Seite Ihnen danken."

@@ -23,7 +23,8 @@ extension Visit {
         let form = Markup.folded(
             "Add a mirror", isOpen: false, postForm(to: Self.networkPath, fields, button: "Try and add"))
         return .section(
-            "Mirrors", "A mirror is any web server that has copies of your public files. Nothing is installed there.",
+            "Mirrors", id: "mirrors",
+            "A mirror is any web server that has copies of your public files. Nothing is installed there.",
             "\(markup: .list(items))\(markup: form)")
     }
 

@@ -22,7 +22,7 @@ extension Visit {
         let notice: Markup? = invite.map {
             .section(
                 "Your new invite", "Send it privately. It lets one node join within a week.",
-                .copyable("Command for the other machine", "potluck join \($0)"))
+                .copyable("Command for the other machine", "sudo potluck join \($0)"))
         }
         return respond(
             .ok,
@@ -49,7 +49,8 @@ extension Visit {
             """
         }
         return .section(
-            "Invites for other nodes", "Members hold copies of each other’s files, and serve each other’s readers.",
+            "Invites for other nodes", id: "invites",
+            "Members hold copies of each other’s files, and serve each other’s readers.",
             #"\#(markup: action("Make an invite", "invite", on: ""))\#(markup: .list(items))"#
         )
     }
@@ -67,14 +68,9 @@ extension Visit {
             let publisher = publication?.account ?? (file.isOwn ? "this node" : snapshot.name(of: file.publisher).shown)
             let change =
                 snapshot.posting(here: file.id) != nil
-                ? action(
-                    "Withdraw", "withdraw", on: "\(file.id)",
-                    asking: "Withdraw “\(file.name)” for good, under all its names and in all accounts?")
+                ? withdrawal(of: file.id, named: file.name)
                 : action("Deny", "deny", on: "\(file.id)", asking: "Stop holding and serving “\(file.name)”?")
-            let question = "Add “\(file.name)” to your files? Unless it is restricted, your page and feed then list it."
-            let adoption =
-                publication == nil && file.isOwn
-                ? action("Add to my files", "adopt", on: "\(file.id)", asking: question) : nil
+            let adoption = publication == nil && file.isOwn ? adoption(of: file.id, named: file.name) : nil
             let complaints: [Markup] = (reports[file.id] ?? []).prefix(3).map {
                 #"<p class="problem"><bdi>\#($0.reporter.shown)</bdi> reports: <bdi>\#($0.reason)</bdi></p>"#
             }
@@ -84,7 +80,7 @@ extension Visit {
                 """
         }
         return .section(
-            "Files at this node",
+            "Files at this node", id: "files",
             items.isEmpty ? "There are none yet." : "Those posted here, and copies held for others.",
             "\(markup: .list(items))\(markup: pages)")
     }

@@ -6,46 +6,85 @@ import Primitives
 
 // The owner's page for the settings that can change while the node runs.
 extension Visit {
+    static let settingsPath = "/-/settings"
+
     /// - Parameter notes: the node's advice after a change.
     func settingsPage(notes: [String] = []) async throws -> WebResponse {
-        let fields = try site.node.operations.limits.fields.map { setting -> Markup in
-            // A value with a clause describes a default, and cannot be typed.
-            let value = setting.value.contains(", ") ? "" : setting.value
-            let input = field(
-                setting.label, setting.key, value: value, hint: setting.hint, #"placeholder="\#(setting.value)""#)
-            return "\(markup: input)\(markup: .hidden("was-" + setting.key, value))"
+        // The page's other forms send none of these fields.
+        var own = self
+        if request.head.pathText != Self.settingsPath { own.refusal = nil }
+        let all = try site.node.operations.limits.fields
+        let groups = SettingField.Group.allCases.compactMap { group in
+            own.markup(of: group, all.filter { $0.group == group })
         }
+        let elsewhere = Markup.section(
+            "More", nil,
+            """
+            <p><a href="/-/tokens">Tokens</a> let build jobs publish.</p>
+            <p class="take">Addresses, ports, sources and the recovery key can be changed or read only on the server, so that a stolen \
+            password does not open the machine.</p>
+            """)
         return respond(
             .ok,
             Page(
-                title: "Settings",
-                lead:
-                    "Changes apply at once, and are saved in <code>node.yaml</code>. Bytes that were sent still count.",
+                title: "Settings", lead: "Changes apply at once, and are saved in <code>node.yaml</code>.",
                 content: """
                     \(each: notes.map { #"<p class="problem">\#($0)</p>"# })
-                    \(markup: postForm(to: "/-/settings", "\(each: fields)", button: "Save"))
-                    <h2>Notifications</h2>
-                    <p>The node reports its problems to the address that <code>notify</code> in <code>node.yaml</code> names.</p>
-                    \(markup: postForm(to: "/-/settings/notify", "", button: "Send a test"))
+                    \(markup: postForm(to: Self.settingsPath, "\(each: groups)", button: "Save"))
+                    \(markup: try notificationsSection())\(markup: elsewhere)
                     """, notice: notes.isEmpty ? nil : Notice.saved.markup))
     }
 
-    func sendTestNotification() async throws -> WebResponse {
-        try await site.node.operations.sendTestNotification()
-        return .redirect(to: "/-/settings", .notified)
+    private func markup(of group: SettingField.Group, _ settings: [SettingField]) -> Markup? {
+        let (fields, isOpen): (Markup, Bool) = (
+            "\(each: settings.map(input))", settings.contains { $0.key == refusal?.error.field }
+        )
+        return switch group {
+        case .allowance: .section("How much to send", nil, fields)
+        case .readers: .section("Readers", nil, fields)
+        case .provider: .folded("How your provider counts", isOpen: isOpen, fields)
+        case .limits: .folded("Further limits", isOpen: isOpen, fields)
+        case .notifications: nil
+        }
+    }
+
+    private func input(for setting: SettingField) -> Markup {
+        var (value, input) = (setting.value, Markup())
+        switch setting.input {
+        case .value:
+            // A value with a clause describes a default, and cannot be typed.
+            if value.contains(", ") { value = "" }
+            input = field(
+                setting.label, setting.key, value: value, hint: setting.hint, #"placeholder="\#(setting.value)""#)
+        case .text: input = field(setting.label, setting.key, value: value, hint: setting.hint)
+        case .toggle: input = checkbox(setting.label, setting.key, isOn: value == "yes", hint: setting.hint)
+        case .choice(let options):
+            let written = options.contains { $0.value == value } ? [] : [(value: value, text: value)]
+            input = choice(setting.label, setting.key, written + options, chosen: value, hint: setting.hint)
+        }
+        return "\(markup: input)\(markup: .hidden("was-" + setting.key, value))"
     }
 
     func changeSettings() async throws -> WebResponse {
-        let limits = try site.node.operations.limits
-        if let emptied = limits.fields.first(where: { form[$0.key].trimmed.isEmpty && !form["was-" + $0.key].isEmpty })
-        {
-            throw AdminError(.unusable, "Enter a value.", field: emptied.key)
+        let fields = try site.node.operations.limits.fields
+        return try await save(fields.compactMap { field in try newValue(of: field).map { (field.key, $0) } })
+    }
+
+    /// Nil unless it was changed, since shown values are rounded, or follow from others.
+    private func newValue(of setting: SettingField) throws(AdminError) -> String? {
+        var (value, old) = (try form.line(setting.key, limit: 1000), form["was-" + setting.key])
+        guard value != old else { return nil }
+        switch setting.input {
+        case .toggle: value = value.isEmpty ? "no" : value == "on" ? "yes" : value
+        case .text: if value.isEmpty { value = SettingField.noText }
+        case .value, .choice: if value.isEmpty { throw AdminError(.unusable, "Enter a value.", field: setting.key) }
         }
-        // Shown values are rounded, or follow from others, so only changed ones are saved.
-        let values = try limits.fields.map { ($0.key, try form.line($0.key, limit: 100)) }.filter {
-            !$1.isEmpty && $1 != form["was-" + $0]
-        }
+        return value == old ? nil : value
+    }
+
+    func save(_ values: [(key: String, value: String)]) async throws -> WebResponse {
         let notes: [String]
+        let limits = try site.node.operations.limits
         do {
             notes = values.isEmpty ? [] : try await limits.change(Dictionary(uniqueKeysWithValues: values))
         } catch let error as AdminError {
@@ -53,12 +92,12 @@ extension Visit {
             let flag = error.sentence.prefixMatch(of: #/--([a-z-]+): /#)
             let cause =
                 values.first { key, _ in key.lowercased() == flag?.1.filter { $0 != "-" } }
-                ?? values.first { error.sentence.contains($0.1) }
+                ?? values.first { error.sentence.contains($0.value) }
             let sentence = error.sentence.dropFirst(flag?.0.count ?? 0).replacing(#/\swith --[a-z-]+/#, with: "")
             throw AdminError(
-                error.kind, sentence.prefix(1).uppercased() + sentence.dropFirst(), field: (cause ?? values[0]).0)
+                error.kind, sentence.prefix(1).uppercased() + sentence.dropFirst(), field: (cause ?? values[0]).key)
         }
         site.node.forgetSnapshot()
-        return notes.isEmpty ? .redirect(to: "/-/settings", .saved) : try await settingsPage(notes: notes)
+        return notes.isEmpty ? .redirect(to: Self.settingsPath, .saved) : try await settingsPage(notes: notes)
     }
 }

@@ -4,9 +4,9 @@ import Primitives
 
 // The parts that several pages are made of.
 extension Markup {
-    static func section(_ title: String, _ advice: String? = nil, _ content: Markup) -> Markup {
+    static func section(_ title: String, id: String? = nil, _ advice: String? = nil, _ content: Markup) -> Markup {
         """
-        <section><h2>\(title)</h2>\(markup: advice.map { #"<p class="take">\#($0)</p>"# })
+        <section\(markup: id.map { #" id="\#($0)""# })><h2>\(title)</h2>\(markup: advice.map { #"<p class="take">\#($0)</p>"# })
         \(markup: content)</section>
 
         """
@@ -74,16 +74,19 @@ extension Markup {
     }
 
     static func choice(
-        _ label: String, _ name: String, _ options: [(value: String, text: String)], chosen: String = ""
+        _ label: String, _ name: String, _ options: [(value: String, text: String)], chosen: String = "",
+        hint: String? = nil
     ) -> Markup {
         let options: [Markup] = options.map {
             #"<option value="\#($0.value)"\#(if: $0.value == chosen, " selected")>\#($0.text)</option>"#
         }
-        return labelled(label, nil, #"<select name="\#(name)">\#(each: options)</select>"#)
+        return labelled(label, hint, #"<select name="\#(name)">\#(each: options)</select>"#)
     }
 
-    static func checkbox(_ label: String, _ name: String, isOn: Bool) -> Markup {
-        #"<label class="check"><input type="checkbox" name="\#(name)"\#(if: isOn, " checked")> \#(label)</label>"#
+    static func checkbox(_ label: String, _ name: String, isOn: Bool, hint: String? = nil) -> Markup {
+        let hint: Markup? = hint.map { "<small>\($0)</small>" }
+        return
+            #"<label class="check"><input type="checkbox" name="\#(name)"\#(if: isOn, " checked")> \#(label)\#(markup: hint)</label>"#
     }
 
     static func hidden(_ name: String, _ value: String) -> Markup {

@@ -56,7 +56,7 @@ struct Page {
         \(markup: lead.map { #"<p class="lead">\#(markup: $0)</p>"# })</div></div>
         \(markup: content)
         </main>
-        \(markup: footer(site.details))
+        \(markup: footer(site.details()))
         </html>
 
         """

@@ -74,14 +74,17 @@ extension Visit {
         .warning(image.flatMap { records.publications[$0]?.media?.image?.coverWarning })
     }
 
-    func choice(_ label: String, _ name: String, _ options: [(value: String, text: String)], chosen: String = "")
+    func choice(
+        _ label: String, _ name: String, _ options: [(value: String, text: String)], chosen: String = "",
+        hint: String? = nil
+    )
         -> Markup
     {
-        .choice(label, name, options, chosen: entered(name) ?? chosen)
+        .choice(label, name, options, chosen: entered(name) ?? chosen, hint: hint)
     }
 
-    func checkbox(_ label: String, _ name: String, isOn: Bool) -> Markup {
-        .checkbox(label, name, isOn: refusal?.entered.has(name) ?? isOn)
+    func checkbox(_ label: String, _ name: String, isOn: Bool, hint: String? = nil) -> Markup {
+        .checkbox(label, name, isOn: refusal?.entered.has(name) ?? isOn, hint: hint)
     }
 
     /// Lets the publisher remove what an import has passed on.

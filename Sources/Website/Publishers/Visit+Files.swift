@@ -25,10 +25,12 @@ extension Visit {
         let own = Set((records.index.byAccount[account.name] ?? []).map(\.statisticsID)).compactMap {
             exchange.byFile[$0]
         }
+        let (status, posted) = (snapshot.status(), try await postedSection())
+        let steps = firstSteps(snapshot, status)
         let summary = MonthSummary(
             allowance: allowance,
             savings: account.role == .owner ? SavingsView(exchange.byDay.values) : SavingsView(own),
-            hasMembers: snapshot.status().members.alive > 0, isForOwner: account.role == .owner)
+            hasMembers: status.members.alive > 0, isForOwner: account.role == .owner)
         let list = Markup.section(
             (found.count < all.count ? "\(found.count) of " : "") + English().files(all.count), nil,
             "\(markup: searchForm)\(markup: .list(items))\(markup: pages)")
@@ -41,11 +43,11 @@ extension Visit {
             .ok,
             Page(
                 title: "Your files",
-                lead: all.isEmpty && foldersSection == nil
+                lead: all.isEmpty && foldersSection == nil && posted == nil && steps == nil
                     ? "Publish your first file. You get a link, and other nodes make copies." : nil,
                 content: """
-                    \(markup: summary.markup)\(if: troubles > 0 && account.role == .owner, warning)
-                    \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(markup: foldersSection)\(if: !all.isEmpty, list)
+                    \(markup: steps)\(markup: summary.markup)\(if: troubles > 0 && account.role == .owner, warning)
+                    \(markup: uploadFields(snapshot))\(markup: unfinishedUploads)\(markup: foldersSection)\(if: !all.isEmpty, list)\(markup: posted)
                     """, hasScript: true))
     }
 

@@ -82,6 +82,10 @@ struct Route: Sendable {
         Route("POST", "/-/account", .publisher, .form) { visit in
             try await visit.saving(visit.form, or: { try await $0.ownAccountPage() }, visit.changePassword)
         },
+        Route("GET", "/-/tokens", .publisher) { $0.tokensPage() },
+        Route("POST", "/-/tokens", .publisher, .form) { visit in
+            try await visit.saving(visit.form, or: { $0.tokensPage() }, visit.changeTokens)
+        },
 
         Route("POST", "/-/uploads", .publisher, .bytes) { try await $0.createUpload() },
         Route("HEAD", "/-/uploads/:id", .publisher) { try await $0.uploadOffset() },
@@ -112,13 +116,13 @@ struct Route: Sendable {
         Route("POST", "/-/feeds/:name/remove", .publisher, .form) { try await $0.removeCollection() },
 
         Route("GET", "/-/import", .owner) { $0.importPage() },
-        Route("POST", "/-/import", .owner, .multipart) { try await $0.changeImport() },
+        Route("POST", "/-/import", .owner, .multipart) { try await $0.callingOut($0.changeImport) },
         Route("GET", "/-/import/events", .owner) { try await $0.importEvents() },
         Route("GET", "/-/node", .owner) { try await $0.dashboardPage() },
         Route("GET", "/-/node/exchange.csv", .owner) { try await $0.exchangeTable() },
         Route("GET", "/-/node/events", .owner) { try await $0.dashboardEvents() },
         Route("GET", "/-/network", .owner) { try await $0.networkPage() },
-        Route("POST", "/-/network", .owner, .form) { try await $0.changeNetwork() },
+        Route("POST", "/-/network", .owner, .form) { try await $0.callingOut($0.changeNetwork) },
         Route("GET", "/-/readers", .owner) { try $0.heavyReadersPage() },
         Route("POST", "/-/readers", .owner, .form) { visit in
             try await visit.saving(visit.form, or: { try $0.heavyReadersPage() }, visit.changeBlocks)
@@ -132,8 +136,10 @@ struct Route: Sendable {
             try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.changeSettings)
         },
         Route("POST", "/-/settings/notify", .owner, .form) { visit in
-            try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.sendTestNotification)
+            try await visit.saving(visit.form, or: { try await $0.settingsPage() }, visit.changeNotifications)
         },
+        Route("POST", "/-/first-steps", .owner, .form) { try await $0.confirmFirstStep() },
+        Route("POST", "/-/purge", .owner, .form) { try await $0.purgeFromForm() },
 
         Route("GET", "/:account", .anyone) { try await $0.channelPage() },
         Route("GET", "/:account/feed.xml", .anyone) { try await $0.feed() },

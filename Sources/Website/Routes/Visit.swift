@@ -1,7 +1,9 @@
 import Drawing
 import Edge
+import Foundation
 import Library
 import Operations
+import Transport
 
 /// A request that may use its route. The handlers of the routes are its methods.
 struct Visit {
@@ -79,6 +81,13 @@ struct Visit {
         }
     }
 
+    /// For a change that makes the node call a server of the visitor's choice. Only the visitors of a node with a private address
+    /// are in its network already.
+    func callingOut(_ change: () async throws -> WebResponse) async throws -> WebResponse {
+        let isPublic = try await URL(web: site.node.recent().facts.url)?.isPrivate != true
+        return try await PrivateAddresses.$areForbidden.withValue(isPublic) { try await change() }
+    }
+
     private var navigation: Markup {
         var links = [("/", "Files"), ("/-/feeds", "Feeds"), ("/-/statistics", "Statistics")]
         if account.role == .owner {
@@ -98,7 +107,7 @@ struct Visit {
 
 /// The confirmation on the page that follows a change. The link names it, so that no text from a link is ever shown.
 enum Notice: String {
-    case saved, posted, withdrawn, shared, removed, notified, joined
+    case saved, posted, withdrawn, shared, removed, notified, joined, purged
 
     var markup: Markup {
         switch self {
@@ -108,6 +117,7 @@ enum Notice: String {
         case .shared: "The file is off your pages. Its copies stay, since the same content is also published here."
         case .removed: "It is removed."
         case .joined: "This node is now a member of that network."
+        case .purged: "The node reads these files from their source again."
         case .notified: "The test notification was delivered."
         }
     }

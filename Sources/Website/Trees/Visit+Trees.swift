@@ -63,6 +63,15 @@ extension Visit {
             .sorted { $0 < $1 }
         let tree = records.trees[account.name].flatMap { $0.paths > 0 ? $0 : nil }
         if let tree { folders.insert((account.name, "\(English().files(tree.paths)) · \(tree.stored.shown)"), at: 0) }
+        let hasSources = account.role == .owner && !site.library.sources.settings.isEmpty
+        if account.role == .owner {
+            // Commands and build jobs publish for these, and nobody signs in to see it.
+            let others = records.accounts.all.filter { $0.password == nil }.map(\.name).sorted()
+            folders += others.compactMap { name in
+                let count = (records.trees[name]?.paths ?? 0) + (records.index.byAccount[name]?.count ?? 0)
+                return count > 0 ? (name, English().files(count)) : nil
+            }
+        }
         guard !folders.isEmpty else { return nil }
         let items: [Markup] = folders.map {
             #"<li><a href="/\#($0.name)/">\#($0.name)/</a><small>\#($0.facts)</small></li>"#
@@ -71,9 +80,13 @@ extension Visit {
             "Folder or file", "path", hint: "Its path below \(account.name)/. It is deleted at once.", "required")
         let deletion: Markup =
             "<details><summary>Delete</summary>\(markup: postForm(to: "/-/trees/delete", path, button: "Delete"))</details>"
+        let changed = Markup.field(
+            "Source, folder or file", "path", hint: "Such as downloads/1.0/. Readers then get what the source has now.",
+            "required")
+        let purge = Markup.folded("Purge changed files", postForm(to: "/-/purge", changed, button: "Purge"))
         return .section(
             "Folders", nil,
-            #"\#(markup: .list(items))<p><a href="/-/trees/downloads.csv">Downloads of each path as CSV</a></p>\#(if: tree != nil, deletion)"#
+            #"\#(markup: .list(items))<p><a href="/-/trees/downloads.csv">Downloads of each path as CSV</a></p>\#(if: tree != nil, deletion)\#(if: hasSources, purge)"#
         )
     }
 
@@ -81,6 +94,16 @@ extension Visit {
     func purgeSource() async throws -> WebResponse {
         guard account.role == .owner else { throw HTTPError(.forbidden, "Only an owner's token may purge a source.") }
         return try await json(site.library.purge(form["path"]))
+    }
+
+    func purgeFromForm() async throws -> WebResponse {
+        let view = try await site.library.purge(form.line("path", limit: 2000))
+        guard view.files > 0 else {
+            throw AdminError(
+                .unusable,
+                "The node remembers no file that begins with “\(view.path.excerpt)”, so there is nothing to purge.")
+        }
+        return .redirect(to: "/", .purged)
     }
 
     func deletePath() async throws -> WebResponse {

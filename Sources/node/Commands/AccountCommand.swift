@@ -30,7 +30,8 @@ struct AccountCommand: AsyncParsableCommand {
             try await commonOptions.show(AdminAPI.Path.accounts) { (accounts: [AccountView]) in
                 guard !accounts.isEmpty else {
                     return Terminal.remark(
-                        "This node has no accounts; create yours with `\(program) account add\(option) <name>`.")
+                        "This node has no accounts; create yours with `\(program) account add\(option) --owner <name>`."
+                    )
                 }
                 Terminal.print(AccountCommand.table(accounts))
             }
@@ -40,7 +41,9 @@ struct AccountCommand: AsyncParsableCommand {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create an account, and print a link at which its password can be set once.",
-            discussion: "The first account owns the node. Later ones are publishers, unless you add --owner.")
+            discussion:
+                "The account is a publisher, unless you add --owner, or the node has neither an owner nor an unused link for one. "
+                + "For a build job, use `\(program) account token` instead.")
 
         @Argument(help: "The account's name. Its links have it in letters from a to z, digits and hyphens.")
         var name: String
@@ -99,7 +102,8 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print a new token, with which a program can publish for one account.",
             discussion:
-                "It is for `\(program) post --node` and `curl -T`, and holds until you revoke it or reset the account.")
+                "It is for `\(program) post --node` and `curl -T`, and holds until you revoke it or reset the account. "
+                + "A missing account is created as a publisher.")
 
         @Argument(help: "The account's name.") var name: String
         @Flag(help: "List the IDs of the account's tokens instead.") var list = false
@@ -120,7 +124,8 @@ struct AccountCommand: AsyncParsableCommand {
                     Terminal.print(first.token ?? "")
                     Terminal.remark(
                         "This token has the ID \(first.id), and is shown only once. With it in \(RemoteNode.tokenVariable), "
-                            + "`\(program) post --node \(first.node)` publishes files and folders.")
+                            + "`\(program) post --node \(first.node)` publishes files and folders for the account “\(name)”."
+                    )
                 }
             }
         }
@@ -142,12 +147,7 @@ struct AccountCommand: AsyncParsableCommand {
             if request.action == .add, account.role == .publisher, account.limits == AccountLimits() {
                 Terminal.remark("The account may use all of this node's disk and share; the page Accounts sets limits.")
             }
-            guard link.hasPrefix("http:"), let port = link.split(separator: "/")[1].split(separator: ":").last else {
-                return
-            }
-            Terminal.remark(
-                "The node has no certificate for https, so the link works only on this machine. From another one, "
-                    + "first run `ssh -L \(port):localhost:\(port) <this machine>`.")
+            if let advice = FirstSignIn.tunnelAdvice(for: link) { Terminal.remark(advice) }
         }
     }
 

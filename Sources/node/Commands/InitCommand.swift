@@ -34,10 +34,12 @@ struct InitCommand: AsyncParsableCommand {
         if let obstacle = await LocalNode.obstacle(settings) { Terminal.remark(obstacle) }
         guard !PackagedService.runs(settings.data) else {
             try await PackagedService.waitUntilItRuns(try options.data.daemon())
-            return Terminal.remark("It is running; `\(program) status` shows how it is doing.")
+            Terminal.remark("It is running; `\(program) status` shows how it is doing.")
+            return await FirstSignIn.show(through: try options.data.daemon(), settings)
         }
         let run = "\(program) run\(try options.data.option())"
         Terminal.remark("Check the settings in \(settings.data)/node.yaml, then start the node with `\(run)`.")
+        try FirstSignIn.show(for: settings)
     }
 
     /// The error message if there is a node already. This command cannot change the settings of an existing node, so

@@ -121,7 +121,10 @@ struct JoinCommand: AsyncParsableCommand {
                 try await LocalNode.join(goal, settings, overrides: overrides, isStanding: self.peer == nil) {
                     [terms] in
                     if let terms { Terminal.remark(terms) }
-                    if case .join = goal { Task { await Self.checkLinks(through: daemon) } }
+                    Task {
+                        if case .join = goal { await Self.checkLinks(through: daemon) }
+                        await FirstSignIn.show(through: daemon, settings)
+                    }
                     guard !saved.isEmpty else { return }
                     let isSaved = Settings.save(saved, in: settings.data)
                     Terminal.remark(Self.sentence(on: saved, in: settings.data, isSaved: isSaved))
@@ -143,6 +146,7 @@ struct JoinCommand: AsyncParsableCommand {
             Terminal.print((try await daemon.tell(AdminAPI.Path.ownSupport, offer) as SupportedView).sentence())
         case .join(let peer): try await Self.join(peer, through: daemon)
         }
+        await FirstSignIn.show(through: daemon, try? options.settings())
     }
 
     static func join(_ peer: String, through daemon: DaemonClient) async throws {

@@ -27,7 +27,7 @@ struct NodeCommand: AsyncParsableCommand {
               \(program) status                    shows how your node is doing
 
             To publish from your browser, and to watch your node there:
-              \(program) account add <name>        prints a link at which you choose your password
+              \(program) account add --owner <name>   prints a link for your first sign-in
 
             To download a file from several nodes at once, with every piece verified:
               \(program) get <link>

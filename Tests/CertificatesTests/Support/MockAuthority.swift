@@ -91,6 +91,7 @@ final class MockAuthority: Sendable {
         case "order" where parts.count == 1:
             state.order = String(decoding: payload, as: UTF8.self)
             state.subjects = content["identifiers"] as? [[String: String]] ?? []
+            state.certificate = ""
             state.checks = state.subjects.map { known.contains($0["value"] ?? "") ? "valid" : "pending" }
             return created(orderDocument(&state), at: "/order/1")
         case "order": return json(orderDocument(&state))

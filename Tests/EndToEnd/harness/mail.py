@@ -15,6 +15,8 @@ class Session(socketserver.StreamRequestHandler):
     def handle(self) -> None:
         self.wfile.write(b"220 mailbox\r\n")
         for line in self.rfile:
+            if line.upper().startswith(b"EHLO"):
+                self.server.greetings.append(line[4:].decode().strip())
             if line.upper().startswith(b"DATA"):
                 self.wfile.write(b"354 go on\r\n")
                 text = b"".join(iter(self.rfile.readline, b".\r\n"))
@@ -27,14 +29,15 @@ class Mailbox(socketserver.ThreadingTCPServer):
 
     daemon_threads = True
 
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Session)
+    def __init__(self, host: str) -> None:
+        super().__init__((host, 0), Session)
+        self.greetings: list[str] = []
         self.messages: list[EmailMessage] = []
 
 
 @contextmanager
-def mailbox() -> Iterator[Mailbox]:
-    with Mailbox() as server:
+def mailbox(host: str = "127.0.0.1") -> Iterator[Mailbox]:
+    with Mailbox(host) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server
         server.shutdown()

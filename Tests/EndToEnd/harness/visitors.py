@@ -61,7 +61,7 @@ class Visitor:
     def page(self, path: str, fields: dict | None = None) -> Reply:
         return self.request("GET", path, fields=PAGE | (fields or {}))
 
-    def submit(self, path: str, **form: str) -> Reply:
+    def submit(self, path: str, /, **form: str) -> Reply:
         body = urlencode({"token": self.token} | form).encode()
         return self.request("POST", path, body, PAGE | {"Content-Type": "application/x-www-form-urlencoded"})
 

@@ -40,6 +40,7 @@ def measure(program: str, folder: Folder, figures: Figures) -> None:
             {
                 "file": owner.page("/").find(r'href="(/-/files/\w+)"'),
                 "settings": "/-/settings",
+                "tokens": "/-/tokens",
             },
             owner,
         )

@@ -18,7 +18,9 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     private static let limits = AllowanceLimits(share: .gigabytes(8))
 
     let identity: Identity
-    let fields = [(key: "daily", label: "Daily limit", hint: "Such as 5GB.", value: "unlimited")]
+    let fields = [
+        SettingField(key: "daily", label: "Daily limit", hint: "Such as 5GB.", value: "unlimited", in: .limits)
+    ]
     let changes = Mutex<[[String: String]]>([])
     let usualCopies = 3
     let refusesWithdrawals = Mutex(false)
@@ -51,7 +53,7 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
             routes: NoNetwork(), lifecycle: NoNetwork(), notifications: self, readers: NoReaders())
     }
 
-    func sendTest() {}
+    func sendTest(to address: String?) {}
 
     func reading() -> NodeSnapshot {
         let facts = NodeFacts(

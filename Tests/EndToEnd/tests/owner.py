@@ -1,0 +1,172 @@
+"""A new owner: the first sign-in, settings and tokens in the browser, and what a password to the website cannot reach."""
+
+import os
+import re
+import shlex
+import socket
+import subprocess
+import threading
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from harness.authorities import Authority
+from harness.figures import Figures, Skipped
+from harness.machines import Machine
+from harness.mail import mailbox
+from harness.network import ENVIRONMENT, Folder, Node, Plan, free_ports, until
+from harness.origins import Origin
+from harness.scenes import single
+from harness.shows import Show
+from harness.visitors import PASSWORD, Visitor, account
+
+TIMEOUT = 90
+# It is not in a private range. The test's machine has it on its loopback interface, and no other interface.
+PUBLIC = "192.175.48.1"
+
+
+def on_terminal(node: Node, *words: str) -> str:
+    command = shlex.join([node.program, *words, "--data", str(node.data)])
+    return subprocess.check_output(["script", "-qec", command, "/dev/null"], env=ENVIRONMENT, stdin=subprocess.DEVNULL, text=True)
+
+
+def new_node(program: str, folder: Folder, name: str) -> Node:
+    return Node(program, Plan(name, "DE"), folder.path, free_ports(1)[0])
+
+
+@contextmanager
+def running(node: Node, *flags: str) -> Iterator[Node]:
+    node.create()
+    node.start("run", *flags)
+    try:
+        until(TIMEOUT, node.is_up, f"{node.name} answers")
+        yield node
+    finally:
+        node.stop()
+
+
+def open_steps(owner: Visitor) -> list[str]:
+    return re.findall(r"<li><b>(\w+)", owner.page("/").text)
+
+
+def first_sign_in(program: str, folder: Folder, figures: Figures) -> None:
+    anna, ben, expect = new_node(program, folder, "anna"), new_node(program, folder, "ben"), figures.expect
+    said, quiet = on_terminal(anna, "init", "--no-certificate", *anna.settings), ben.command("init", *ben.settings)
+    expect("secrets without a terminal", re.findall("potluck-key|/welcome/", quiet.stdout + quiet.stderr), [])
+    with running(anna), running(ben):
+        expect("`init` has printed the key", anna.succeed("recovery-key") in said, True)
+        anna.succeed("account", "add", "job")
+        anna.succeed("account", "token", "project")
+        [link] = re.findall(r"/-/welcome/\w+", said)
+        owner = Visitor(anna).enter(link, "Anna")
+        roles = {each["name"]: each["role"] for each in anna.ask("account", "list")}
+        expect("roles", roles, {"anna": "owner", "job": "publisher", "project": "publisher"})
+        expect("the link a second time", Visitor(anna).submit(link, name="eve", password=PASSWORD).status, 410)
+        expect("the first steps", open_steps(owner), ["Let", "Save", "Publish", "Add"])
+
+        owner.submit("/-/first-steps", step="key")
+        anna.succeed("post", str(folder.file("<b>.zip", 1000)))
+        anna.succeed("post", "--as", "project/a.zip", str(folder.file("a.zip", 1000)))
+        said = on_terminal(ben, "join", anna.succeed("invite"))
+        until(TIMEOUT, lambda: open_steps(owner) == ["Let"], "only https is missing")
+        pages = [each.page("/").text for each in (owner, account(anna, "guest"))]
+        found = [[words in page for words in ("&lt;b&gt;.zip", 'href="/project/"', "First steps")] for page in pages]
+        expect("posted files and steps: for the owner, for a publisher", found, [[True] * 3, [False] * 3])
+        owner.submit("/-/first-steps", step="all")
+        expect("hidden steps", open_steps(owner), [])
+
+        [link] = re.findall(r"/-/welcome/\w+", said)
+        expect("`join` has printed key and link", (ben.succeed("recovery-key") in said, Visitor(ben).page(link).status), (True, 200))
+        ben.succeed("account", "add", "ben", "--owner")
+        expect("  the link once there is an owner", Visitor(ben).page(link).status, 410)
+
+
+def forms(program: str, folder: Folder, figures: Figures) -> None:
+    with running(new_node(program, folder, "anna")) as node:
+        owner, guest, expect = account(node, "anna"), account(node, "guest"), figures.expect
+        notice = 'Anna "A": <Weg> 1 # Zürich'
+        owner.submit("/-/settings", notice=notice, counts="in+out", accrues="on", crawlers="refuse")
+        page = owner.page("/-/settings")
+        expect("choices and switches", re.findall(r'"([\w+]+)" (?:selected|checked)', page.text), ["refuse", "in+out", "accrues", "none"])
+        expect("the notice in a footer and an error", (page.find("Legal notice: (.*?)</p>"), notice in Visitor(node).request("GET", "/").text), (notice, True))
+        owner.submit("/-/settings", **{"notice": "", "was-notice": notice, "was-accrues": "yes"})
+        expect("  removed again", re.findall("Zürich|<footer| checked", owner.page("/-/settings").text), [])
+
+        token = owner.submit("/-/tokens", account="project").find(r"(potluck_project_\w+)")
+        job = Visitor(node, {"Authorization": f"Bearer {token}"})
+        expect("a token publishes", job.request("PUT", "/project/1/a.txt", b"a").status, 201)
+        name = owner.page("/-/tokens").find(r'name="revoke" value="(\w+)"')
+        tries = [guest.submit("/-/tokens", account="project", **more).status for more in ({}, {"revoke": name})]
+        expect("  another publisher sees it; makes or revokes one", (name in guest.page("/-/tokens").text, tries), (False, [403, 403]))
+        owner.submit("/-/tokens", account="project", revoke=name)
+        expect("  revoked", job.request("PUT", "/project/1/b.txt", b"b").status, 403)
+
+        (folder.folder("site") / "a.txt").write_text("a")
+        node.succeed("source", "add", "site", str(folder.path / "site"))
+        Visitor(node).request("GET", "/site/a.txt")
+        expect("purges of a known and an unknown path", [owner.submit("/-/purge", path=path).status for path in ("site/", "site/b")], [303, 400])
+
+
+class Webhook(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.hosts.append(self.headers["Host"].partition(":")[0])
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_) -> None:
+        pass
+
+
+def confinement(program: str, folder: Folder, figures: Figures) -> None:
+    """The node listens on loopback, as behind a web server, so its commands may reach private addresses."""
+    if os.geteuid() != 0:
+        raise Skipped("network namespaces take root")
+    hosts, mark, expect = folder.path / "hosts", folder.path / "mark", figures.expect
+    hosts.write_text(f"127.0.0.1 localhost inner.test\n{PUBLIC} outer.test {socket.gethostname()}\n")
+    with ExitStack() as stack:
+        machine = Machine(stack, {Path("/etc/hosts"): hosts})
+        machine.run(f"ip address add {PUBLIC} dev lo")
+        stack.enter_context(machine.entered())
+        authority = Authority(folder.path)
+        certificate, key = map(str, authority.certify("outer.test"))
+        flags = "--url", "https://outer.test", "--tls-certificate", certificate, "--tls-key", key
+        node = stack.enter_context(running(new_node(program, folder, "anna"), *flags))
+        other = stack.enter_context(running(new_node(program, folder, "ben")))
+        origin, mail = stack.enter_context(Origin()), stack.enter_context(mailbox("0.0.0.0"))
+        webhook = stack.enter_context(HTTPServer(("0.0.0.0", 0), Webhook))
+        webhook.hosts = []
+        threading.Thread(target=webhook.serve_forever, daemon=True).start()
+        stack.callback(webhook.shutdown)
+        owner = Visitor(node, {"Host": "outer.test"}, authority.certificate)
+        owner.context.check_hostname = False
+        owner.enter(node.succeed("account", "add", "anna"))
+
+        def notify(host: str) -> list[int]:
+            fields = {"to": "a+b@example.org", "server": f"{host}:{mail.server_address[1]}", "url": f"http://{host}:{webhook.server_port}/hush"}
+            return [owner.submit("/-/settings/notify", way=way, **fields).status for way in ("mail", "webhook")]
+
+        expect("notifications to private addresses", [notify(host) for host in ("127.0.0.1", "inner.test", "2130706433")], [[400, 400]] * 3)
+        for target in f"touch {mark}", f"http://inner.test:{webhook.server_port}/":
+            owner.submit("/-/settings", notify=target, notifyAddress=target)
+            owner.submit("/-/settings/notify")
+        expect("  commands that have run, webhooks, mails", (mark.exists(), webhook.hosts, mail.greetings), (False, [], []))
+        expect("to public ones", (notify("outer.test"), set(webhook.hosts), mail.messages[0]["To"]), ([303, 303], {"outer.test"}, "a+b@example.org"))
+        expect("  the greeting has a domain", "." in mail.greetings[0], True)
+        expect("  the page has the host; the secret", [words in owner.page("/-/settings").text for words in ("at outer.test", "hush")], [True, False])
+        owner.submit("/-/settings/notify", way="off")
+        expect("  turned off", "sends no notifications" in node.command("notify").stderr, True)
+
+        feed = urlsplit(Show(origin, "show", 1).publish())
+        owner.submit_files("/-/import", url=f"http://inner.test:{feed.port}{feed.path}", **{"as": "show"})
+        until(TIMEOUT, lambda: 'class="problem"' in owner.page("/-/import").text, "the import fails")
+        node.succeed("post", "--as", "anna/files/a.zip", str(folder.file("a.zip", 200_000)))
+        owner.submit("/-/network", action="add-mirror", what=origin.url, **{"for": "anna/files/"})
+        owner.submit("/-/network", action="join", what=other.succeed("invite"))
+        expect("private feeds, mirrors and invites: requests, mirrors, members", (origin.requests, node.ask("mirror", "list"), len(other.ask("peers"))), ([], [], 1))
+        expect("  the command imports", node.command("import", feed.geturl(), "--as", "show").returncode, 0)
+
+
+SCENES = [single("first_sign_in", first_sign_in), single("forms", forms), single("confinement", confinement, "iproute2")]
