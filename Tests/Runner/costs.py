@@ -18,6 +18,11 @@ class Cost:
         """How many processors the job keeps busy. The least value bounds the number of jobs at a time."""
         return max(0.15, self.processor_seconds / max(1, self.seconds))
 
+    def slowed(self, factor: float) -> "Cost":
+        """On a slower processor, the job computes for longer, and waits as long as before."""
+        added = self.processor_seconds * max(0, factor - 1)
+        return Cost(self.seconds + added, self.processor_seconds + added)
+
 
 UNKNOWN = Cost(60, 20)
 

@@ -25,6 +25,8 @@ SCENES = LOGS / "scenes.txt"
 RELEASED = "../shared/released/8e25bc46/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 SCENARIO_PARTS = 8
+# A debug build needs a whole processor to finish this crowd's handshakes within the node's time limit.
+SENSITIVE_SCENES = {("resources", "crowd")}
 
 
 class Run:
@@ -70,7 +72,7 @@ class Run:
             yield Job(f"random scenarios {part}", command, Timing.VIRTUAL)
         for test, scene in map(str.split, SCENES.read_text().splitlines()):
             command = [sys.executable, "Tests/EndToEnd/run", test, "--part", scene, "--node", node]
-            yield Job(f"as a user: {test} {scene}", command)
+            yield Job(f"as a user: {test} {scene}", command, Timing.SENSITIVE if (test, scene) in SENSITIVE_SCENES else Timing.REAL)
 
     def test(self, built: Path) -> Processes:
         with self.timed("tests"):

@@ -107,7 +107,7 @@ class Processes:
     def finish(self, process: Process) -> None:
         results, cost = process.collect()
         self.running.remove(process)
-        self.schedule.end(process.job)
+        self.schedule.end(process.job, cost)
         self.free_ports.append(process.port)
         self.results += results
         if all(result.verdict == "passed" for result in results):

@@ -12,6 +12,8 @@ class Schedule:
         # Sensitive jobs come first, while there are still enough in virtual time to use the processors beside them.
         self.waiting = sorted(jobs, key=lambda job: (job.timing is not Timing.SENSITIVE, -self.length(job)))
         self.running: list[Job] = []
+        # The processor seconds of the jobs that have ended, and their recorded ones. The first value steadies their ratio.
+        self.used = self.expected = 10.0
 
     @property
     def has_jobs_in_real_time(self) -> bool:
@@ -24,8 +26,11 @@ class Schedule:
             self.running.append(job)
         return job
 
-    def end(self, job: Job) -> None:
+    def end(self, job: Job, cost: Cost | None = None) -> None:
         self.running.remove(job)
+        if cost and job.name in self.costs:
+            self.used += cost.processor_seconds
+            self.expected += self.cost(job).processor_seconds
 
     def has_room(self, job: Job) -> bool:
         real = [other for other in self.running if other.timing is not Timing.VIRTUAL]
@@ -33,7 +38,7 @@ class Schedule:
             return len(self.running) - len(real) < self.processors
         if any(each.timing is Timing.SENSITIVE for each in [job, *real]):
             return not real
-        return sum(self.cost(other).load for other in real) < self.processors
+        return sum(self.cost(other).slowed(self.used / self.expected).load for other in real) < self.processors
 
     def cost(self, job: Job) -> Cost:
         return self.costs.get(job.name, UNKNOWN)

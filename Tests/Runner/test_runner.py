@@ -91,6 +91,14 @@ class RunnerTests(unittest.TestCase):
             schedule.end(jobs[ending])
         self.assertEqual(started, [["s1", "v1"], ["s2"], ["long", "middle"], ["v2"], ["short"]])
 
+    def test_a_slower_machine_runs_fewer_jobs_at_a_time(self):
+        costs, counts = {str(number): Cost(400, 100) for number in range(9)}, []
+        for seconds in 50, 100, 400:
+            schedule = Schedule([Job(name, []) for name in costs], costs, 1)
+            schedule.end(schedule.start_next(), Cost(400, seconds))
+            counts.append(len(list(iter(schedule.start_next, None))))
+        self.assertEqual(counts, [4, 4, 2])
+
     def test_batches_have_each_test_once(self):
         sizes = {"A.one": 60, "A.two": 40, "A.three": 101, "B.one": 1, "NetworkTests.one": 1}
         suites = [Suite(name, [], tests=[f"{name}/{number}" for number in range(size)]) for name, size in sizes.items()]
