@@ -46,6 +46,7 @@ class Host(Machine):
     def __init__(self, internet: "Internet", number: int, country: str, families: Sequence[int]) -> None:
         super().__init__(internet.stack, internet.replacements)
         self.internet, self.number, self.country = internet, number, country
+        self.is_connected = True
         offsets = {4: number, 6: number << 80 | 1}
         self.addresses = {family: str(BLOCKS[country][family][offsets[family]]) for family in families}
         internet.relay.send(Relay.ATTACH, number, self.pid)
@@ -146,10 +147,16 @@ class Internet(AbstractContextManager):
             raise Broken(f"the internet has addresses for {MOST_HOSTS} hosts")
         host = Host(self, len(self.hosts) + 1, country, families)
         host.set_line(up, down)
-        for other in self.hosts:
-            host.set_path(other, loss=0 if other.country == country else self.loss)
+        self.connect(host)
         self.hosts.append(host)
         return host
+
+    def connect(self, host: Host, is_connected: bool = True) -> None:
+        """Gives a host the usual paths to all others, or paths that lose every packet."""
+        host.is_connected = is_connected
+        for other in self.hosts:
+            usual = 0 if other.country == host.country else self.loss
+            host.set_path(other, loss=usual if is_connected and other.is_connected else 1)
 
     def name(self, domain: str, *addresses: str) -> None:
         with (self.folder / "hosts").open("a") as file:

@@ -1,6 +1,5 @@
-"""Everything together: eight nodes for half an hour, with publishers, readers and mishaps, judged from outside."""
+"""Everything together: nine nodes and a mirror for half an hour, with publishers, readers and mishaps, judged from outside."""
 
-import os
 import random
 import subprocess
 import time
@@ -8,13 +7,14 @@ from collections.abc import Callable
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from contextlib import ExitStack
 
-from harness.figures import Broken, Figures
+from harness.figures import Figures
+from harness.internet import NEEDS
 from harness.network import ROOT, Folder, until
-from harness.releases import Release
 from harness.s3 import SERVE
 from harness.torrent_clients import libtorrent
 
 from . import sabotage
+from .audience import KINDS
 from .mishaps import Mishaps
 from .publishers import Publishers
 from .readers import Readers
@@ -26,25 +26,24 @@ SEED = 1
 MINUTES = 30.0
 # Whether faults are put in on purpose. Then each check has to fail.
 IS_SABOTAGED = False
-BROWSERS = 6
-WAYS = "link", "private", "listed", "name", "tree", "source", "episode", "feed", "torrent"
+# About so many seconds pass before the first reader comes.
+SETUP = 45
+BROWSERS = 12
+WAYS = "link", "private", "listed", "name", "tree", "source", "episode", "feed", "torrent", "crawler"
 
 
 def measure(program: str, folder: Folder, figures: Figures) -> None:
-    if os.geteuid() != 0 or not Release.V0_3.exists():
-        raise Broken(f"this takes root, and the program of version 0.3.0 in {Release.V0_3.archive}")
-    subprocess.run([ROOT / "deploy/packages", "gcc", "iproute2", "nginx", "procps"], check=True)
+    subprocess.run([ROOT / "deploy/packages", *NEEDS, "nginx", "procps", "rsync"], check=True)
     subprocess.run([SERVE, "--install"], check=True)
     libtorrent()
     figures.title(f"Everything together: {MINUTES:.0f} minutes, seed {SEED}")
     with ExitStack() as stack:
-        world = World(program, folder, stack, seconds_to_midnight=MINUTES * 30)
+        world = World(program, folder, stack, seconds_to_midnight=SETUP + MINUTES * 30)
         if IS_SABOTAGED:
             sabotage.before_start(world)
         world.start()
         record = Record()
-        stack.callback(record.is_over.set)
-        world.internet.among_readers(lambda: run(world, record, figures))
+        run(world, record, figures)
     figures.heading("Checks")
     for check, faults in record.faults.items():
         figures.promise(check.value, str(len(faults)), "some" if IS_SABOTAGED else "0", bool(faults) == IS_SABOTAGED)
@@ -59,18 +58,25 @@ def run(world: World, record: Record, figures: Figures) -> None:
     publishers, readers = Publishers(world, record, chance()), Readers(world, record)
     watch = Watch(world, record, readers)
     mishaps = Mishaps(world, record, publishers, readers, watch, seconds)
+    publishers.begin()
+    record.began = time.monotonic()
     if IS_SABOTAGED:
         sabotage.after_start(world, record, publishers)
     tasks: list[tuple[Callable[..., None], ...]] = [
-        (publishers.work,), (watch.sample,), (watch.await_period_end,),
-        *((task, chance()) for task in [readers.browse] * BROWSERS + [readers.listen, readers.share, readers.pry]),
+        (publishers.work,), (publishers.fill_mirror,), (watch.sample,), (watch.await_period_end,),
+        (readers.alone.sample_shares, record.is_over),
+        *((task, chance()) for task in [readers.browse] * BROWSERS + [readers.listen, readers.share, readers.pry, readers.crawl]),
         *((watch.follow_failures, server) for server in world.members),
         *((mishaps.happen, series, chance()) for series in mishaps.series()),
+        # Each request takes some round trips, so one who pries would try too few.
+        *((readers.pry, chance()) for _ in range(2)),
     ]  # fmt: skip
     with ThreadPoolExecutor(len(tasks)) as pool:
         running = [pool.submit(*task) for task in tasks]
-        wait(running, seconds, FIRST_EXCEPTION)
-        record.is_over.set()
+        try:
+            wait(running, seconds, FIRST_EXCEPTION)
+        finally:
+            record.is_over.set()
     for task in running:
         task.result()
 
@@ -82,7 +88,8 @@ def run(world: World, record: Record, figures: Figures) -> None:
     for what, count in sorted(record.counts.items()):
         figures.figure(what, str(count))
     if not IS_SABOTAGED:
-        wanted = [*(f"downloads by {way}" for way in WAYS), *(f"downloads from {name}" for name in world.servers)]
+        wanted = [*(f"downloads by {way}" for way in WAYS), *(f"downloads from {name}" for name in world.sites)]
+        wanted += [*(f"downloads to {kind} readers" for kind in KINDS), "readers within the share of the publisher alone"]
         wanted += ["requests for withdrawn files", "requests for private files"]
         figures.expect("what has not been tried", [what for what in wanted if not record.counts[what]], [])
         figures.expect("mishaps", record.counts["mishaps"], sum(map(len, mishaps.series())))

@@ -1,4 +1,4 @@
-"""Nodes are killed, updated, cut off and restored, disks fill, and crowds come."""
+"""Nodes are killed, updated, cut off, restored and rolled back, disks fill, and crowds come."""
 
 import itertools
 import math
@@ -6,18 +6,20 @@ import os
 import random
 import shutil
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 from harness.figures import Broken
 from harness.network import until
+from tests.versions import take_snapshot
 
 from .publishers import Publishers
 from .readers import Readers
 from .record import Record
-from .servers import TIMEOUT, Server, World
+from .servers import TIMEOUT, MirrorSite, Server, Site, World
 from .watch import Watch
 
-Mishap = tuple[Callable[[Server], None], str]
+Mishap = tuple[Callable[..., None], str]
 
 
 class Mishaps:
@@ -32,12 +34,13 @@ class Mishaps:
         return [
             [
                 (self.kill, "founder"), (self.fill, "founder"), (self.cut, "founder"), (self.restore_backup, "founder"),
-                (self.kill, "supporter"), (self.cut, "supporter"), (self.kill, "old"), (self.fill, "slow"),
+                (self.roll_back, "founder"), (self.kill, "supporter"), (self.cut, "supporter"), (self.kill, "old"),
             ],
             [
                 (self.kill, "stored"), (self.restore_by_key, "stored"), (self.fill, "stored"), (self.update, "updated"),
                 (self.kill, "updated"), (self.cut, "updated"), (self.cut, "proxied"), (self.cut, "small"),
             ],
+            [(self.fill, "slow"), (self.kill, "previous"), (self.kill, "mirror"), (self.cut, "mirror")],
             [(self.crowd, "small"), (self.crowd, "founder"), (self.crowd, "proxied"), (self.crowd, "old")],
         ]  # fmt: skip
 
@@ -48,21 +51,21 @@ class Mishaps:
             if self.record.is_over.wait(max(0, due - time.monotonic())):
                 return
             self.record.say(f"{name}: {mishap.__doc__}")
-            mishap(self.world[name])
+            mishap(self.world.sites[name])
             self.record.count("mishaps")
 
     def last(self) -> None:
         """Most mishaps last for longer than a minute."""
         self.record.is_over.wait(self.seconds / 20)
 
-    def kill(self, server: Server) -> None:
+    def kill(self, server: Server | MirrorSite) -> None:
         """is killed"""
-        server.steady_since = math.inf
+        server.note_outage()
         server.kill()
         self.last()
         server.begin()
 
-    def cut(self, server: Server) -> None:
+    def cut(self, server: Site) -> None:
         """is cut off"""
         self.world.connect(server, False)
         self.last()
@@ -70,7 +73,7 @@ class Mishaps:
 
     def fill(self, server: Server) -> None:
         """its disk is full"""
-        self.publishers.troubled.add(server)
+        server.has_room_since = math.inf
         with (ballast := server.disk / "ballast").open("wb", buffering=0) as file:
             end = time.monotonic() + self.seconds / 20
             while time.monotonic() < end and not self.record.is_over.is_set():
@@ -80,12 +83,12 @@ class Mishaps:
                     time.sleep(0.5)
         ballast.unlink()
         time.sleep(10)
-        self.publishers.troubled.discard(server)
+        server.has_room_since = time.monotonic()
 
     def update(self, server: Server) -> None:
         """is updated"""
         with self.publishers.locks[server.name]:
-            server.steady_since = math.inf
+            server.note_outage()
             server.stop()
             server.program = self.world.program
             server.begin()
@@ -111,23 +114,43 @@ class Mishaps:
         self.last()
         self.replace_disk(server, lambda: ["--used", str(self.watch.used(server)), str(backup)], made=made)
 
+    def roll_back(self, server: Server) -> None:
+        """its machine will be set back to a snapshot"""
+        made, snapshot = time.monotonic(), take_snapshot(server, self.world.folder.path / "snapshot")
+        self.last()
+        # A change before the members' first answer would be a fork, on which the owner has to decide.
+        with self.losing_data(server, made, pause=15):
+            # The other files keep their inodes, so that nothing tells the node of the snapshot.
+            for path in list(server.data.rglob("*")):
+                if not path.is_dir() and not (snapshot / path.relative_to(server.data)).exists():
+                    path.unlink()
+            shutil.copytree(snapshot, server.data, dirs_exist_ok=True)
+
     def replace_disk(self, server: Server, options: Callable[[], list[str]], key: str = "", made: float = math.inf) -> None:
-        with self.publishers.locks[server.name]:
-            # The vault is usually current within ten seconds.
-            time.sleep(20)
-            server.steady_since = math.inf
-            server.kill()
+        with self.losing_data(server, made):
             shutil.rmtree(server.data)
-            # Nothing can bring back a file that was neither in the backup nor at a member.
-            for link in self.record.live(server):
-                version = link.versions[-1]
-                if version.since > made - 5 and not any(other.holds(version.content) for other in self.world.members):
-                    link.is_certain = False
-                    self.record.count("files that die with their only disk")
             for _ in self.world.members:
                 outcome = server.command("restore", *options(), text=key)
                 if "try another member" not in outcome.stderr:
                     break
             if outcome.returncode != 0:
                 raise Broken(f"restoring {server.name}: {outcome.stderr.strip()}")
+
+    @contextmanager
+    def losing_data(self, server: Server, made: float, pause: float = 0) -> Iterator[None]:
+        """The node is dead meanwhile, and gets the data of the time `made`. Its publisher goes on `pause` seconds after its start."""
+        with self.publishers.locks[server.name]:
+            # The vault is usually current within ten seconds.
+            time.sleep(20)
+            server.note_outage()
+            server.kill()
+            yield
+            # Nothing can bring back a file that was neither in the backup nor at a member.
+            for link in self.record.live(server):
+                version = link.versions[-1]
+                if version.since > made - 5 and not any(other.holds(version.content) for other in self.world.members):
+                    link.is_certain = False
+                    self.record.count("files that die with their only disk")
             server.begin()
+            server.restored_at = time.monotonic()
+            time.sleep(pause)

@@ -20,9 +20,12 @@ MOST_LINKS = 8
 EXPIRY = 120
 # Copies of a folder's files end within two minutes.
 SOURCE_GRACE = 180
+# Seconds between two updates of the mirror, which is stale meanwhile.
+MIRROR_INTERVAL = 30
 HABITS = {
     "founder": ("link", "link", "private", "listed", "expiring", "name", "tree"), "proxied": ("episode", "episode", "source"),
     "stored": ("link", "private", "name", "tree"), "small": ("link",), "updated": ("link", "private", "tree"), "old": ("link",),
+    "previous": ("link", "private", "tree"),
 }  # fmt: skip
 
 
@@ -33,8 +36,22 @@ class Publishers:
         self.folder = world.folder.folder("drafts")
         # Whoever holds a server's lock keeps its publisher from working.
         self.locks = {name: threading.Lock() for name in HABITS}
-        # The servers whose commands may fail.
-        self.troubled: set[Server] = set()
+        self.mirrored = {"founder": (self.folder / "founder", "founder-files"), "proxied": (world.source, "downloads")}
+
+    def begin(self) -> None:
+        """Each publishes one of each of its kinds, and two add the mirror."""
+        for name, kinds in HABITS.items():
+            for kind in dict.fromkeys(kinds):
+                self.step(self.world[name], kind, is_new=True)
+        for name, (folder, account) in self.mirrored.items():
+            self.world.mirror.copy(folder, account)
+            self.world[name].succeed("mirror", "add", f"{self.world.mirror.url}/{account}/", "--for", account)
+
+    def fill_mirror(self) -> None:
+        while not self.record.is_over.wait(MIRROR_INTERVAL):
+            for name, (folder, account) in self.mirrored.items():
+                with self.locks[name]:
+                    self.world.mirror.copy(folder, account)
 
     def work(self) -> None:
         while not self.record.is_over.wait(3):
@@ -61,11 +78,11 @@ class Publishers:
 
     def run(self, server: Server, *arguments: str) -> str | None:
         """What a command prints, if it succeeds."""
-        began, was_troubled = time.monotonic(), server in self.troubled
+        began = time.monotonic()
         outcome = server.command(*arguments)
         self.record.count("commands that succeed" if outcome.returncode == 0 else "commands that fail")
         # A restored node takes no changes until it has caught up.
-        if outcome.returncode != 0 and server.steady_since < began - 60 and not (was_troubled or server in self.troubled):
+        if outcome.returncode != 0 and server.steady_since < began - 60 and server.has_room_since < began:
             self.record.fault(Check.RUNNING, f"`{arguments[0]}` at {server.name}: {outcome.stderr.strip()[-300:]}")
         return outcome.stdout if outcome.returncode == 0 else None
 

@@ -1,75 +1,38 @@
 """Readers use links, paths, feeds and torrents, and try those that must not work."""
 
-import http.client
 import random
 import re
 import shutil
 import time
-from contextlib import closing
-from dataclasses import dataclass, field
-from urllib.parse import urljoin, urlsplit
+from urllib.parse import urlsplit
 from xml.etree import ElementTree
 
 from harness.torrent_clients import Client
 
+from .alone import CATCHING_UP, Alone
+from .audience import Reader, Reading
 from .record import Check, Link, Record
 from .servers import Server, World
 
-REDIRECTS = 5
-# Seconds without a byte.
-SILENCE = 15
-# For so many seconds after a node's return, it may still have the paths of an older backup.
-CATCHING_UP = 60
-
-
-@dataclass
-class Reading:
-    began: float = field(default_factory=time.monotonic)
-    # The last one that was asked for.
-    url: str = ""
-    status: int | str = ""
-    body: bytes = b""
-    is_whole: bool = False
-
-    @property
-    def is_file(self) -> bool:
-        return self.status in (200, 206)
+# How often a reader opens a link, if a node may be excused for the failures.
+ATTEMPTS = 3
 
 
 class Readers:
     def __init__(self, world: World, record: Record) -> None:
         self.world, self.record = world, record
+        self.audience, self.alone = world.audience, Alone(world)
         # The latest failure of a link, for each publisher.
         self.failures: dict[Server, tuple[Link, Reading]] = {}
         # The link that a crowd wants.
         self.favourite: Link | None = None
 
-    def get(self, url: str, start: int = 0) -> Reading:
-        reading, address = Reading(url=url), random.choice(self.world.internet.readers)
-        try:
-            for _ in range(REDIRECTS + 1):
-                parts = urlsplit(reading.url)
-                with closing(http.client.HTTPConnection(parts.netloc, timeout=SILENCE, source_address=(address, 0))) as connection:
-                    connection.request("GET", f"{parts.path}?{parts.query}".rstrip("?"), headers={"Range": f"bytes={start}-"} if start else {})
-                    response = connection.getresponse()
-                    reading.status = response.status
-                    if response.status // 100 == 3:
-                        reading.url = urljoin(reading.url, response.headers["Location"])
-                        continue
-                    while chunk := response.read1(1 << 18):
-                        reading.body += chunk
-                    reading.is_whole = not response.length
-                    break
-        except (OSError, http.client.HTTPException) as error:
-            reading.status = reading.status if reading.is_file else type(error).__name__
-        return reading
+    def get(self, url: str) -> Reading:
+        return random.choice(self.audience.unrestricted).get(url)
 
-    def server_of(self, reading: Reading) -> Server:
-        return next(server for server in self.world.servers.values() if server.address == urlsplit(reading.url).hostname)
-
-    def read(self, link: Link, url: str | None = None, start: int = 0) -> tuple[bool, Reading]:
+    def read(self, link: Link, url: str | None = None, start: int = 0, reader: Reader | None = None) -> tuple[bool, Reading]:
         """Downloads a link's file and judges the bytes. Returns whether all of them have arrived."""
-        reading = self.get(url or link.url, start)
+        reading = (reader or random.choice(self.audience.unrestricted)).get(url or link.url, start)
         if not reading.is_file:
             return False, reading
         start = start if reading.status == 206 else 0
@@ -86,6 +49,35 @@ class Readers:
                 self.record.fault(Check.WITHDRAWN, f"{link.url} gives a version that ended {reading.began - found[-1].until:.0f} s ago")
         return bool(found) and reading.is_whole, reading
 
+    def visit(self, link: Link, chance: random.Random, url: str | None = None, start: int = 0) -> bool:
+        """One more reader wants a file. Returns whether it gets it, and judges a failure."""
+        entrance = self.world.at(url or link.url)
+        reader = chance.choice([reader for reader in self.audience.readers if reader.reaches(entrance.machine, entrance.role.port)])
+        is_owed = self.alone.admit(link, reader) and entrance is link.publisher
+        self.record.count("readers within the share of the publisher alone" if is_owed else "other readers")
+        failed: list[Reading] = []
+        while True:
+            is_served, reading = self.read(link, url, start, reader)
+            if is_served:
+                self.record.count(f"downloads from {self.world.at(reading.url).name}")
+                self.record.count(f"downloads to {reader.kind} readers")
+                return True
+            self.record.count(f"readers who get {reading.status}")
+            if url is None:
+                self.failures[link.publisher] = link, reading
+            if not (is_owed and self.alone.is_available(link, reading.began)):
+                return False
+            if self.alone.is_of_released_nodes(reading):
+                self.record.count("readers whom only released nodes have failed")
+                return False
+            excuse = self.alone.excuse(link, reader, reading, failed, is_crowded=self.favourite is not None)
+            failed.append(reading)
+            if not excuse or len(failed) == ATTEMPTS:
+                self.record.fault(Check.ALONE, f"{reader} fails with {link.url}: {'; then '.join(map(str, failed))}")
+                return False
+            self.record.count(f"readers who try again: {excuse}")
+            time.sleep(1)
+
     def browse(self, chance: random.Random) -> None:
         while not self.record.is_over.wait(0.4 if self.favourite else 2):
             if not (links := self.record.live()):
@@ -94,12 +86,19 @@ class Readers:
             url, kind = None, link.kind
             if kind == "link" and way < 0.3:
                 url, kind = chance.choice(self.world.members).url + link.path, "link at another member"
-            is_served, reading = self.read(link, url, start=10_000 if way > 0.9 else 0)
-            self.record.count(f"downloads by {kind}" if is_served else f"readers who get {reading.status}")
-            if is_served:
-                self.record.count(f"downloads from {self.server_of(reading).name}")
-            elif url is None:
-                self.failures[link.publisher] = link, reading
+            if self.visit(link, chance, url, start=10_000 if way > 0.9 else 0):
+                self.record.count(f"downloads by {kind}")
+
+    def crawl(self, chance: random.Random) -> None:
+        """A crawler asks for pages and public files without end, and ignores refusals and half of the redirects."""
+        while not self.record.is_over.wait(1):
+            if not (links := self.record.live(None, "link", "name", "episode", "tree", "source")):
+                continue
+            link, crawler = chance.choice(links), self.audience.crawler
+            crawler.get(link.publisher.url + "/")
+            reading = self.read(link, reader=crawler)[1] if chance.random() < 0.5 else crawler.get(link.url, redirects=0)
+            self.alone.spend(link.publisher, crawler, len(reading.body))
+            self.record.count("downloads by crawler" if reading.is_file else f"crawlers who get {reading.status}")
 
     def listen(self, chance: random.Random) -> None:
         """A podcast app."""
@@ -118,7 +117,7 @@ class Readers:
                     self.record.fault(Check.WITHDRAWN, f"the feed has {title}")
             if known := sorted(items.keys() & episodes.keys()):
                 title = chance.choice(known)
-                if self.read(episodes[title], items[title])[0]:
+                if self.visit(episodes[title], chance, items[title]):
                     self.record.count("downloads by feed")
 
     def share(self, chance: random.Random) -> None:
@@ -132,7 +131,11 @@ class Readers:
             source = self.get(link.url + chance.choice([".torrent", ".v1.torrent", ".v1.magnet"] if is_new else [".torrent", ".magnet"]))
             if not (source.is_file and source.is_whole):
                 continue
-            client = Client(folder, chance.choice(self.world.internet.readers)).add(source.body)
+            reader = chance.choice(self.audience.unrestricted)
+            self.alone.admit(link, reader)
+            # The client's threads stay on the machine.
+            with reader.machine.entered():
+                client = Client(folder, reader.machine.addresses[4]).add(source.body)
             while not client.is_done() and time.monotonic() < client.began + 45 and not self.record.is_over.wait(0.5):
                 pass
             is_done = client.is_done()
@@ -159,7 +162,7 @@ class Readers:
             return
         reading = self.get((server if gone.path.startswith("/f/") else gone.publisher).url + gone.path)
         self.record.count("requests for withdrawn files")
-        sender = self.server_of(reading)
+        sender = self.world.at(reading.url)
         if reading.body == gone.content and reading.began - max(sender.steady_since, gone.publisher.steady_since) > gone.grace:
             self.record.fault(Check.WITHDRAWN, f"{sender.name} serves {gone.path} of {gone.publisher.name} after {reading.began - gone.since:.0f} s")
 

@@ -16,6 +16,7 @@ class Check(Enum):
     WITHDRAWN = "withdrawn files that are served"
     PRIVATE = "private files that are exposed"
     LOST = "accepted files that are lost"
+    ALONE = "readers who fail, but not with the publisher alone"
     STATUS = "failures that `status` does not explain"
     MEMORY = "nodes whose memory keeps growing"
     FILES = "nodes whose open files keep growing"

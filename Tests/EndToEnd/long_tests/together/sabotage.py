@@ -4,11 +4,10 @@ import signal
 import time
 
 from harness.lan import must
-from harness.websites import run
 
 from .publishers import Publishers, file_path
 from .record import Link, Record, Version
-from .servers import MB, World
+from .servers import MB, Site, World
 
 LEAK = """
 #include <fcntl.h>
@@ -48,12 +47,20 @@ def after_start(world: World, record: Record, publishers: Publishers) -> None:
         return link
 
     posted("small", "private")
-    publishers.ended(posted("small", "link"))
+    for name in "small", "old", "previous":
+        publishers.ended(posted(name, "link"))
     world["small"].succeed("unpost", posted("small", "link").url)
 
-    # A firewall that lets only the members in, so that the node notices nothing.
-    run("ip", "-n", world["slow"].space, "rule", "add", "pref", "100", "to", "10.0.0.0/8", "lookup", "main")
-    run("ip", "-n", world["slow"].space, "rule", "add", "pref", "101", "to", world.internet.readers[0], "lookup", "main")
-    run("ip", "-n", world["slow"].space, "rule", "add", "pref", "102", "blackhole")
+    # Readers fail at a holder that seems well to their publisher.
+    admit_only_servers(world, world["supporter"])
+
+    # A publisher fails, and notices nothing.
+    admit_only_servers(world, world["slow"])
     posted("slow", "link")
     world["slow"].process.send_signal(signal.SIGABRT)
+
+
+def admit_only_servers(world: World, site: Site) -> None:
+    for family, protocol in (4, "ip"), (6, "ip6"):
+        known = ", ".join(other.machine.addresses[family] for other in world.sites.values() if family in other.role.families)
+        site.machine.firewall("input", f"iifname wan {protocol} saddr != {{ {known} }} tcp dport {site.role.port} reject with tcp reset")

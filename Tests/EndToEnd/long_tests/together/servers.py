@@ -1,24 +1,35 @@
-"""Eight servers on an internet of their own, whose clocks are shortly before the end of a month."""
+"""Nine nodes and a mirror on the small internet. The nodes' clocks are shortly before the end of a month."""
 
 import json
 import math
 import os
+import shutil
 import subprocess
+import threading
 import time
 from contextlib import ExitStack
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from harness.fast_clock import FastClock
 from harness.figures import Broken
+from harness.internet import Internet
+from harness.lan import DOMAIN
+from harness.mirrors import Mirror
 from harness.network import ENVIRONMENT, Folder, Node, Plan, until
 from harness.releases import Release
 from harness.s3 import SERVE
-from harness.websites import Internet, Nginx, run
+from harness.websites import Nginx, run
+
+from .audience import Audience
 
 MB = 1_000_000
 TIMEOUT = 120
+# Between continents, in each direction.
+LOSS = 0.001
+ETHERNET_HEADER = 14
 
 
 @dataclass(frozen=True)
@@ -28,42 +39,94 @@ class Role:
     megabits: int
     # For a trial of half an hour.
     allowance: int
+    port: int = 8080
+    # A site with both families has a name.
+    families: tuple[int, ...] = (4, 6)
+    release: Release | None = None
 
 
 ROLES = (
-    Role("founder", "DE", 100, 1000 * MB), Role("proxied", "US", 50, 400 * MB), Role("stored", "DE", 200, 800 * MB),
-    Role("small", "BR", 20, 150 * MB), Role("slow", "ZA", 5, 500 * MB), Role("updated", "JP", 50, 500 * MB),
-    Role("old", "US", 30, 400 * MB), Role("supporter", "JP", 100, 250 * MB),
-)  # fmt: skip
+    Role("founder", "DE", 100, 1000 * MB, port=80),
+    Role("proxied", "US", 50, 400 * MB, port=80),
+    Role("stored", "DE", 200, 800 * MB),
+    Role("small", "US", 20, 150 * MB, port=80),
+    Role("slow", "DE", 5, 500 * MB, families=(4,)),
+    Role("updated", "JP", 50, 500 * MB, release=Release.V0_3),
+    Role("old", "US", 30, 400 * MB, families=(4,), release=Release.V0_3),
+    Role("previous", "JP", 50, 400 * MB, port=80, release=Release.V0_4),
+    Role("supporter", "JP", 100, 250 * MB, port=80),
+)
+MIRROR = Role("mirror", "US", 100, 0, port=80)
 
 
-class Server(Node):
-    """A machine with a line and a disk of its own."""
+class Site:
+    """A machine to which readers may be sent."""
 
-    def __init__(self, program: str, role: Role, world: "World") -> None:
-        self.disk = world.folder.folder(f"disk-{role.name}")
-        run("mount", "-t", "tmpfs", "-o", "size=2g", "potluck", str(self.disk))
-        world.stack.callback(run, "umount", "--lazy", str(self.disk))
-        super().__init__(program, Plan(role.name, role.country), self.disk, 8080)
-        self.log = world.folder.path / f"{role.name}.log"
-        self.allowance = role.allowance
-        self.space, self.address = world.internet.machine(role.name, f"{role.name}.example.net")
-        self.url = f"http://{self.address}" + ("" if role.name == "proxied" else ":8080")
-        self.prefix = ["ip", "netns", "exec", self.space, *world.clock]
+    def __init__(self, role: Role, internet: Internet) -> None:
+        self.role, self.name = role, role.name
+        self.machine = internet.host(role.country, role.families, up=role.megabits)
+        self.domain = f"{role.name}.{DOMAIN}"
+        internet.name(self.domain, *self.machine.addresses.values())
+        host = self.domain if 6 in role.families else self.machine.addresses[4]
+        self.url = f"http://{host}" + ("" if role.port == 80 else f":{role.port}")
         # Since when it has been running and connected; infinite while it is not.
         self.steady_since = math.inf
-        queue = "tbf", "rate", f"{role.megabits}mbit", "burst", "64k", "latency", "200ms"
-        run("tc", "-n", self.space, "qdisc", "del", "dev", "wire", "root")
-        run("tc", "-n", self.space, "qdisc", "add", "dev", "wire", "root", *queue)
+        # When its latest outage began.
+        self.failed_at = -math.inf
+
+    def note_outage(self) -> None:
+        self.failed_at, self.steady_since = time.monotonic(), math.inf
+
+
+class MirrorSite(Site):
+    """nginx, and nothing of Potluck."""
+
+    def __init__(self, world: "World") -> None:
+        super().__init__(MIRROR, world.internet)
+        folder, empty = world.folder.path / "mirror", world.folder.folder("empty")
+        self.nginx = world.stack.enter_context(Mirror(folder, empty, listen="[::]:80 ipv6only=off", inside=self.machine.inside))
+        self.steady_since = time.monotonic()
+
+    def kill(self) -> None:
+        self.nginx.stop()
+
+    def begin(self) -> None:
+        self.nginx.start()
+        self.steady_since = time.monotonic()
+
+    def copy(self, original: Path, name: str) -> None:
+        """Uses the command in the manual."""
+        run("rsync", "-rtl", "--safe-links", "--delete", "--delay-updates", "--exclude", ".*", f"{original}/", f"{self.nginx.files / name}/")
+
+
+class Server(Site, Node):
+    """A node with a disk of its own."""
+
+    def __init__(self, role: Role, world: "World") -> None:
+        self.disk = world.folder.folder(f"disk-{role.name}")
+        # A machine sees only the mounts that are older than itself.
+        run("mount", "-t", "tmpfs", "-o", "size=2g", "potluck", str(self.disk))
+        world.stack.callback(run, "umount", "--lazy", str(self.disk))
+        program = role.release.program() if role.release else world.program
+        Node.__init__(self, program, Plan(role.name, role.country), self.disk, role.port)
+        Site.__init__(self, role, world.internet)
+        self.log, self.geo = world.folder.path / f"{role.name}.log", str(world.internet.folder)
+        self.allowance, self.share = role.allowance, role.allowance * 98 // 100
+        self.prefix = [*self.machine.inside, *world.clock]
+        # When it last came back with older data.
+        self.restored_at = -math.inf
+        # Since when its disk has had room; infinite while it is full.
+        self.has_room_since = -math.inf
         world.stack.callback(self.stop)
 
     @property
     def settings(self) -> list[str]:
-        listening = ["127.0.0.1:8080", "--trusted-proxies", "127.0.0.1"] if self.name == "proxied" else ["0.0.0.0:8080"]
+        everywhere = "[::]" if 6 in self.role.families else "0.0.0.0"
+        listening = "127.0.0.1:8080" if self.name == "proxied" else f"{everywhere}:{self.port}"
         return [
             "--name", self.name, "--url", self.url, "--location", self.plan.country, "--geo", self.geo, "--disk", "300MB",
-            "--allowance", f"{self.allowance // MB}MB/month", "--share", str(self.allowance * 98 // 100), "--pulse", "5s",
-            "--private", "--no-certificate", "--listen", *listening,
+            "--allowance", f"{self.allowance // MB}MB/month", "--share", str(self.share), "--pulse", "5s",
+            "--private", "--no-certificate", "--listen", listening, "--trusted-proxies", "127.0.0.1",
         ]  # fmt: skip
 
     def command(self, *arguments: str, text: str = "") -> subprocess.CompletedProcess:
@@ -80,8 +143,9 @@ class Server(Node):
         self.steady_since = time.monotonic()
 
     def sent(self) -> int:
-        """The bytes that have left its interface."""
-        return json.loads(run("tc", "-n", self.space, "-s", "-j", "qdisc", "show", "dev", "wire"))[0]["bytes"]
+        """The bytes that have left its interface, as if that were Ethernet."""
+        counts = json.loads(self.machine.run("ip -json -statistics link show wan"))[0]["stats64"]["tx"]
+        return counts["bytes"] + ETHERNET_HEADER * counts["packets"]
 
     def holds(self, content: bytes) -> bool:
         """Whether a file on its disk has these bytes."""
@@ -98,22 +162,27 @@ class Server(Node):
 class World:
     def __init__(self, program: str, folder: Folder, stack: ExitStack, seconds_to_midnight: float) -> None:
         self.program, self.folder, self.stack = program, folder, stack
-        self.released = Path(Release.V0_3.program())
-        self.internet = stack.enter_context(Internet(600, folder.path / "hosts"))
+        self.internet = stack.enter_context(Internet(program, folder, LOSS))
+        self.audience = Audience(self.internet)
+        # The relay takes one command at a time.
+        self.relay_lock = threading.Lock()
         later = datetime.fromtimestamp(time.time() + 86_400, UTC)
         midnight = datetime(later.year + later.month // 12, later.month % 12 + 1, 1, tzinfo=UTC).timestamp()
         clock = FastClock(folder.path, speed=1)
         self.clock = clock.after(midnight - seconds_to_midnight - time.time())
         self.period_end = time.monotonic() + midnight - round(clock.ahead) - time.time()
-        self.servers = {
-            role.name: Server(str(self.released) if role.name in ("updated", "old") else program, role, self)
-            for role in ROLES
-        }
+        self.servers = {role.name: Server(role, self) for role in ROLES}
+        self.mirror = MirrorSite(self)
+        self.sites: dict[str, Site] = {**self.servers, self.mirror.name: self.mirror}
         self.members = [server for server in self.servers.values() if server.name != "supporter"]
         self.source = folder.folder("downloads")
 
     def __getitem__(self, name: str) -> Server:
         return self.servers[name]
+
+    def at(self, url: str) -> Site:
+        host = urlsplit(url).hostname
+        return next(site for site in self.sites.values() if host in (site.domain, *site.machine.addresses.values()))
 
     def start(self) -> None:
         for server in self.servers.values():
@@ -145,15 +214,23 @@ class World:
             file.write(f"\nstore: {json.dumps(self.store | {'free': True, 'cache': '10MB'})}\n")
 
     def add_nginx(self, server: Server) -> None:
-        self.nginx = Nginx(self.folder.folder("nginx"), server.space, server.address)
+        space, folder = f"potluck-{server.name}-{os.getpid()}", self.folder.folder("nginx")
+        run("ip", "netns", "attach", space, str(server.machine.pid))
+        self.stack.callback(run, "ip", "netns", "delete", space)
+        for file, name in zip(self.internet.authority.certify(server.domain), ("fullchain.pem", "privkey.pem"), strict=True):
+            shutil.copy(file, folder / name)
+        self.nginx = Nginx(folder, space, server.domain)
         self.nginx.printed = server.succeed("web-server", "nginx")
         self.nginx.launch()
         self.stack.callback(self.nginx.stop)
         probe = [*server.prefix, "curl", "--disable", "--silent", "--fail", "--output", "/dev/null", server.url]
         until(TIMEOUT, lambda: subprocess.run(probe, check=False, env=ENVIRONMENT).returncode == 0, "nginx answers")
 
-    def connect(self, server: Server, is_connected: bool) -> None:
+    def connect(self, site: Site, is_connected: bool) -> None:
         """Without a connection, packets get no answer."""
-        verb = "delete" if is_connected else "add"
-        self.internet.route([f"rule {verb} blackhole {direction} {server.address}" for direction in ("from", "to")])
-        server.steady_since = time.monotonic() if is_connected else math.inf
+        if not is_connected:
+            site.note_outage()
+        with self.relay_lock:
+            self.internet.connect(site.machine, is_connected)
+        if is_connected:
+            site.steady_since = time.monotonic()

@@ -9,7 +9,8 @@ from contextlib import suppress
 
 from harness.figures import Figures, mebibytes, megabytes
 
-from .readers import Readers, Reading
+from .audience import Reading
+from .readers import Readers
 from .record import Check, Link, Record
 from .servers import Server, World
 
@@ -92,7 +93,7 @@ class Watch:
             while link.is_live and not is_served and time.monotonic() < first.began + MINUTE and not self.record.is_over.wait(4):
                 is_served, last = self.readers.read(link)
                 # A node that has been cut off meanwhile gets a minute to notice that.
-                if last.status == "OSError" != first.status:
+                if not (site := self.world.at(last.url)).machine.is_connected and site.failed_at > first.began:
                     first = last
             if is_served or not link.is_live or self.record.is_over.is_set():
                 continue
@@ -105,8 +106,8 @@ class Watch:
 
     def reasons(self, link: Link, reading: Reading) -> set[str]:
         """What `status` says at the publisher and at the node that has failed the reader."""
-        reasons, failing = set(), self.readers.server_of(reading)
-        for server in {link.publisher, failing}:
+        reasons, failing = set(), self.world.at(reading.url)
+        for server in {link.publisher, failing} - {self.world.mirror}:
             outcome = server.command("status", "--json")
             if outcome.returncode != 0:
                 reasons |= {"is not running"} if "running" in outcome.stderr else set()
