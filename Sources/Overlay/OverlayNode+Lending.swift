@@ -70,6 +70,8 @@ extension OverlayNode {
             lendable, spare: spare, limits, share: membership.own.card.value.monthlyShare, in: lending.pool,
             partOfPeriodLeft: state.period.partLeft(at: wall))
         lending.withheld.forVouching = limits.most.percent(Lending.vouchingPercent)
+        lending.withheld.lastsForOwnReaders =
+            catalogue.hasPosted && lending.demand.isCovered(by: remaining, in: state.period, at: wall)
         lending.withheld.heldBack = division.heldBack
         lending.withheld.kept -= division.released
         lending.forOwnFiles -= division.released

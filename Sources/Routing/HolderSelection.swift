@@ -213,11 +213,14 @@ struct HolderSelection {
     mutating func avoidUnlikelyHolders() { keep { $0.reach != .unlikely } }
 
     /// Doubtful holders get readers only if the sure ones are full, or their allowance is about to end.
-    mutating func preferSureHolders(ownRemaining: ByteCount) {
+    /// - Parameter ownLasts: whether this node has kept enough for the file's readers, however much it has lent.
+    mutating func preferSureHolders(ownRemaining: ByteCount, ownLasts: Bool) {
         guard first(where: { $0.reach == .doubtful }) != nil else { return }
         let remaining = { (holder: Option) in holder.isOwn ? ownRemaining : holder.remaining }
         let sure = options[..<count].filter { $0.reach == .sure }
-        let lasting = sure.filter { remaining($0) - size >= nodes[$0.position].node.share / Self.reserveParts }
+        let lasting = sure.filter {
+            $0.isOwn && ownLasts || remaining($0) - size >= nodes[$0.position].node.share / Self.reserveParts
+        }
         if let most = sure.map(remaining).max(), !(hasCandidate(own) && (isRedirected || isSmall)) {
             if lasting.isEmpty {
                 keep { remaining($0) > most }

@@ -8,6 +8,8 @@ public struct WithheldAllowance: Equatable, Sendable {
     public var heldBack: [NodeID?: ByteCount]
     /// Kept for this node's files that vouch for others, but only while it has holders outside the network.
     public var forVouching: ByteCount
+    /// Whether this node alone can probably serve its own readers until the period ends.
+    public var lastsForOwnReaders = false
 
     public init(kept: ByteCount = .zero, heldBack: [NodeID?: ByteCount] = [:], forVouching: ByteCount = .zero) {
         self.kept = kept

@@ -41,7 +41,8 @@ extension Router {
         if let node = query.staysAt { selection.prefer { $0.id.short == node } }
         if !isLastResort {
             let ownRemaining = query.ownRemaining - withheld(from: file)
-            selection.preferSureHolders(ownRemaining: ownRemaining)
+            selection.preferSureHolders(
+                ownRemaining: ownRemaining, ownLasts: file.publisher == own && withheld.lastsForOwnReaders)
             if !query.mirrors.isEmpty { selection.preferMirrors(ownRemaining: ownRemaining) }
             selection.spareLowHolders(ownRemaining: ownRemaining)
         }

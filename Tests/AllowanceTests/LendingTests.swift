@@ -29,6 +29,14 @@ import Testing
         }
     }
 
+    @Test func `is enough if it covers the rest of the month, and at least a day`() {
+        let demand = learned(megabytes: Array(repeating: 10, count: 20))
+        let covered = [Self.day * 20, Self.day * 30 - .seconds(60)].map { time in
+            [9, 11, 90, 110].map { demand.isCovered(by: .megabytes($0), in: month, at: month.starts + time) }
+        }
+        #expect(covered == [[false, false, false, true], [false, true, true, true]])
+    }
+
     @Test func `is a shrinking floor without a history, and a fiftieth without files`() {
         #expect([0, 15, 29].map { kept(OwnDemand(), onDay: $0) } == [17, 8, 4])
         #expect(kept(OwnDemand(), onDay: 0, hasPosted: false) == 1)

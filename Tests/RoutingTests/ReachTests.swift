@@ -26,6 +26,21 @@ import Testing
         #expect(router.choice(query) == friend, "nobody is refused")
     }
 
+    @Test(arguments: [(UInt64(0), true, UInt64(0)), (0, false, 2), (1, true, 2)])
+    mutating func `gets none from a publisher that has lent most, and kept enough`(
+        publisher: UInt64, lasts: Bool, wanted: UInt64
+    ) {
+        var withheld = WithheldAllowance()
+        withheld.lastsForOwnReaders = lasts
+        router.apply(.withheld(withheld))
+        router.apply(
+            .file(
+                Table.file(holders: [RoutingHolder(id: friend, isComplete: true)], own: .complete, publisher: publisher)
+            ))
+        (query.port, query.ownRemaining) = (.standard, .megabytes(120))
+        #expect(router.choice(query) == Table.id(wanted))
+    }
+
     @Test mutating func `gets readers when the sure one's line is full`() {
         query.port = .standard
         router.apply(.node(Table.node(0, Table.sydney, line: KnownLine(LineReport(speed: .measured(.megabits(20)))))))

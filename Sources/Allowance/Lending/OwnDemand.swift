@@ -62,6 +62,14 @@ public struct OwnDemand: Hashable, Sendable {
         ByteCount(clamping: Double(taken.bytes) * period.partLeft(at: now) * ((period.ends - period.starts) / window))
     }
 
+    /// Whether so many bytes are probably enough for the rest of a period, and at least for a day like the last ones.
+    public func isCovered(by remaining: ByteCount, in period: Period, at now: WallTime) -> Bool {
+        remaining
+            > max(
+                expected(in: period, at: now),
+                ByteCount(clamping: Double(taken.bytes) * (Self.shortestObservation / window)))
+    }
+
     /// How much of what it may send to readers now the node does not lend. It can be more than is left.
     /// - Parameters:
     ///   - hasPosted: whether the node offers any file of its own.
