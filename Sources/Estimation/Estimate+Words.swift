@@ -108,7 +108,7 @@ extension Estimate {
     public func html(with plots: String) -> String {
         Markup.report(titled: "Estimate") { page in
             page.element("header") { page in
-                page.element("h1", words: headline)
+                page.element("h1", words: headline.replacing(" %", with: "\u{A0}%"))
                 for (name, value) in facts { page.add(("<p><b>\(name):</b> \(value)</p>" as Markup).text) }
             }
             page.element("main") { page in

@@ -104,6 +104,8 @@ struct EstimateTests {
             // The publisher cannot send more than its share, and sends at least three downloads and a copy.
             #expect((0.46...0.987).contains(networks[1].saving))
         }
+        // Friends take nearly all readers from a publisher that lends nothing.
+        #expect(results.allSatisfy { $0[1].saving > 0.8 })
         #expect(results[0][1].served >= 297 && results[1][1].served == results[1][0].served)
     }
 

@@ -9,6 +9,7 @@ import re
 import subprocess
 import time
 from collections import Counter
+from functools import partial
 from pathlib import Path
 from urllib.parse import unquote
 
@@ -53,9 +54,9 @@ def given_log() -> Path:
     return Path(os.environ["POTLUCK_LOG"])
 
 
-def replay(program: str, folder: Folder, figures: Figures) -> None:
+def replay(gigabytes: int, program: str, folder: Folder, figures: Figures) -> None:
     log, root = given_log(), folder.folder("site")
-    estimate = json.loads(output(program, "estimate", "--json", "--allowance", "1TB", "--friends", "2", log))
+    estimate = json.loads(output(program, "estimate", "--json", "--allowance", f"{gigabytes}GB", "--friends", "2", log))
     other = json.loads(output("goaccess", log, "--log-format=COMBINED", "--output=json"))["general"]
     total = estimate["total"]["bytes"]
     figures.expect("requests and bytes, as in GoAccess", (estimate["requests"], total), (other["valid_requests"], other["bandwidth"]))
@@ -67,8 +68,8 @@ def replay(program: str, folder: Folder, figures: Figures) -> None:
     for path in sorted(lengths, reverse=True):
         file = root / os.path.normpath(unquote(path)).lstrip("/")
         write(file / "index.html" if path.endswith("/") or file.is_dir() else file, lengths[path])
-    # Days pass in minutes here. With a small allowance, the node would take that for a crowd, and keep its share for later.
-    plans = [Plan(name, "DE", "1TB") for name in ("site", "anna", "ben")]
+    # The nodes take the whole replay for one day, so their allowances are as many times larger as the log has days.
+    plans = [Plan(name, "DE", f"{gigabytes * estimate['coveredDays']:.0f}GB") for name in ("site", "anna", "ben")]
     with Network(program, plans, folder.folder("nodes")) as network:
         node, sources = network.nodes[0], re.findall(r"source add (\S+) (\S+)", output(program, "estimate", log))
 
@@ -116,6 +117,7 @@ def ten_million(program: str, folder: Folder, figures: Figures) -> None:
 
 SCENES = [
     single("forms", forms, "bzip2"),
-    single("replay", replay, "nginx", "goaccess", tier=Tier.LONG),
+    single("replay", partial(replay, 30), "nginx", "goaccess", tier=Tier.LONG),
+    single("ample_replay", partial(replay, 300), "nginx", "goaccess", tier=Tier.LONG),
     single("ten_million", ten_million, tier=Tier.LONG),
 ]
