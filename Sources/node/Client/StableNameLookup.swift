@@ -58,7 +58,31 @@ enum StableNameLookup {
     /// The ID of the file that the text leads to, if it is a stable name or link. Otherwise the text itself.
     static func resolve(_ text: String, at daemon: DaemonClient?) async throws -> String {
         if let file = await file(named: text, at: daemon) { return file.description }
+        if let daemon, let path = try? StableName(checking: text),
+            let sources: [SourceView] = try? await daemon.ask(AdminAPI.Path.sources),
+            sources.contains(where: { $0.name == path.account })
+        {
+            // Otherwise its last part would be taken for the name of another file.
+            guard let file = try await file(claimedAs: path, at: daemon) else {
+                throw CommandError(
+                    "The source “\(path.account)” has no posted file “\(path.name.excerpt)”; it posts a file when somebody has downloaded it."
+                )
+            }
+            return file.description
+        }
         return try await link(behind: text)?.description ?? text
+    }
+
+    /// For drafts, private episodes and the files of sources, which only their claims tell from files with the same name.
+    static func file(claimedAs path: StableName, at daemon: DaemonClient) async throws -> FileID? {
+        let namesakes = try await daemon.files(
+            matching: FileSearch(names: Array(TreePath.segments(of: path.name).suffix(1))))
+        var claimed: [FileID] = []
+        for file in namesakes where file.isPostedHere {
+            let detail: FileDetailView = try await daemon.ask("\(AdminAPI.Path.files)/\(file.id)")
+            if detail.claims?.contains(where: { $0.name == path.description }) == true { claimed.append(file.id) }
+        }
+        return claimed.count == 1 ? claimed[0] : nil
     }
 
     private static func host(_ link: String) -> String { link.split(separator: "/")[1].lowercased() }

@@ -73,17 +73,10 @@ struct UnpostCommand: AsyncParsableCommand {
         }
     }
 
-    /// Drafts and private episodes have no stable name, so their claims have to tell them from files with the same name.
     private static func resolve(_ word: String, at daemon: DaemonClient) async throws -> String {
         let resolved = try await StableNameLookup.resolve(word, at: daemon)
         guard resolved == word, let path = try? StableName(checking: word) else { return resolved }
-        let namesakes = try await daemon.files(matching: FileSearch(names: [path.name]))
-        var claimed: [FileID] = []
-        for file in namesakes where file.isPostedHere {
-            let detail: FileDetailView = try await daemon.ask("\(AdminAPI.Path.files)/\(file.id)")
-            if detail.claims?.contains(where: { $0.name == path.description }) == true { claimed.append(file.id) }
-        }
-        return claimed.count == 1 ? claimed[0].description : word
+        return try await StableNameLookup.file(claimedAs: path, at: daemon)?.description ?? word
     }
 
     /// - Parameter words: the arguments, with IDs in place of stable names.
