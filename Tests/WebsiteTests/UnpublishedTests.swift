@@ -35,6 +35,27 @@ struct UnpublishedTests {
         #expect(page.ranges(of: "<li>").count == 1 && page.contains("<audio"))
     }
 
+    @Test(arguments: ["one.vtt", "one.en.vtt"]) func `an earlier transcript waits for its episode, and leaves with it`(
+        name: String
+    ) async throws {
+        try await olga.publish(name, "words")
+        let episode = try await olga.publish("one.mp3", "sound", ["audience": "private"])
+        #expect(try await shows(name) == [false, false])
+        try await olga.submitParts(episode.page, ["audience": "everybody"])
+        #expect(try await shows(name) == [true, true])
+        try await olga.submit(episode.page + "/withdraw")
+        #expect(try await shows(name) == [false, false])
+    }
+
+    @Test func `a transcript that is a draft by itself stays one`() async throws {
+        let episode = try await olga.publish("one.mp3", "sound")
+        try await olga.publish("one.vtt", "words", ["audience": "draft"])
+        for audience in ["draft", "everybody", "private", "everybody"] {
+            try await olga.submitParts(episode.page, ["audience": audience])
+        }
+        #expect(try await shows("one.vtt") + shows("one.mp3") == [false, false, true, true])
+    }
+
     @Test func `only a narrower audience ends links`() async throws {
         let episode = try await olga.publish("one.mp3", "sound")
         try await olga.publish("one.vtt", "words")

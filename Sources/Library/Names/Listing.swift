@@ -23,7 +23,8 @@ public struct Listing: Equatable, Sendable {
 extension Records {
     public func listing(of channel: Channel, _ snapshot: NodeSnapshot) -> Listing {
         Listing(
-            channel: channel, collections: channel.collection == nil ? collections(of: channel.account) : [],
+            channel: channel,
+            collections: channel.collection == nil ? collections(of: channel.account).filter { $0.held == nil } : [],
             cover: imageLink(channel.image, snapshot), site: snapshot.siteURL(of: channel.account),
             offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents,
             items: listed(in: channel, snapshot).compactMap { item(of: $0, snapshot) })

@@ -8,6 +8,8 @@ extension Publication {
     public var isEpisode: Bool { ["audio/", "video/", "application/ogg"].contains(where: shownType.hasPrefix) }
     /// Whether it is of a kind that accompanies episodes, such as a transcript.
     public var isDocument: Bool { Self.documentTypes.contains(where: shownType.contains) }
+    /// Unlike slides or a cover, it is of no use without its episode.
+    fileprivate var isTranscript: Bool { ["vtt", "srt", "subrip", "ttml"].contains(where: shownType.contains) }
 }
 
 /// Finds the episode that a document accompanies: it has the same name with another ending, in the same collection.
@@ -25,20 +27,32 @@ public struct Companions {
                 abs(episode.shownDate.milliseconds - document.shownDate.milliseconds),
                 abs(episode.postedAt.milliseconds - document.postedAt.milliseconds))
         }
-        guard let namesakes = episodes[Self.stem(of: document)], document.standsAlone, !document.isWithdrawn,
+        guard let namesakes = Self.stems(of: document).lazy.compactMap({ episodes[$0] }).first, document.standsAlone,
+            !document.isWithdrawn,
             document.isDocument
         else { return nil }
         return namesakes.min { distance($0) < distance($1) }
     }
 
-    fileprivate static func stem(of publication: Publication) -> [String?] {
+    /// A transcript may have its language before the ending.
+    fileprivate static func stems(of publication: Publication) -> [[String?]] {
+        let stem = stem(of: publication)
+        guard publication.isTranscript, let name = stem[2]?.wholeMatch(of: #/(.+)\.[a-z]{2,3}(?:[-_]\w{2,4})?/#)?.1
+        else { return [stem] }
+        return [stem, [stem[0], stem[1], String(name)]]
+    }
+
+    private static func stem(of publication: Publication) -> [String?] {
         [publication.account, publication.collection, (publication.originalName ?? publication.name).withoutExtension]
     }
 }
 
 extension Records {
+    /// Those that follow it.
     public func companions(of episode: Publication) -> [Publication] {
-        Self.companions(of: episode, among: index.byAccount[episode.account] ?? [])
+        Self.companions(of: episode, among: index.byAccount[episode.account] ?? []).filter {
+            !$0.isOwnDraft(beside: episode)
+        }
     }
 
     /// A companion is listed when and where its episode is. One that its publisher holds back by itself stays so.
@@ -46,10 +60,23 @@ extension Records {
         var byStem: [[String?]: [Publication]]?
         let all = publications
         func namesakes(of publication: Publication) -> [Publication] {
-            byStem = byStem ?? Dictionary(grouping: all.all, by: Companions.stem)
-            return byStem?[Companions.stem(of: publication)] ?? []
+            byStem =
+                byStem
+                ?? all.all.reduce(into: [:]) {
+                    for stem in Companions.stems(of: $1) { $0[stem, default: []].append($1) }
+                }
+            return Companions.stems(of: publication).flatMap { byStem?[$0] ?? [] }
         }
-        for case (let old, let new?) in publications.changes where new.standsAlone && !new.isWithdrawn {
+        /// Those that have no other episode.
+        func transcripts(of episode: Publication) -> [Publication] {
+            let others = namesakes(of: episode).filter { $0.id != episode.id && $0.isListed && !$0.isWithdrawn }
+            return others.contains(where: \.isEpisode) ? [] : others.filter(\.isTranscript)
+        }
+        for case (let old, let new?) in publications.changes where new.standsAlone {
+            if new.isEpisode, old == nil ? !new.isListed : new.isWithdrawn && old?.isWithdrawn == false {
+                for transcript in transcripts(of: new) { publications[transcript.id]?.follow(new) }
+            }
+            guard !new.isWithdrawn else { continue }
             guard let old else {
                 if new.isListed, new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new),
                     !episode.isListed
@@ -65,9 +92,9 @@ extension Records {
             else { continue }
             for companion in Self.companions(of: old, among: namesakes(of: old)) {
                 publications[companion.id]?.collection = new.collection
-                if companion.hold != .draft || old.holdOfCompanions == .draft {
-                    publications[companion.id]?.follow(new)
-                }
+                let stays = companion.isOwnDraft(beside: old)
+                publications[companion.id]?.staysDraft = stays ? true : nil
+                if !stays { publications[companion.id]?.follow(new) }
             }
         }
     }
@@ -80,7 +107,11 @@ extension Records {
 }
 
 extension Publication {
-    fileprivate var holdOfCompanions: Hold? { role == .listed ? hold : .draft }
+    fileprivate var holdOfCompanions: Hold? { role == .listed && !isWithdrawn ? hold : .draft }
+
+    fileprivate func isOwnDraft(beside episode: Publication) -> Bool {
+        hold == .draft && (episode.holdOfCompanions != .draft || staysDraft == true)
+    }
 
     fileprivate mutating func follow(_ episode: Publication) {
         (hold, date) = (role == .listed ? episode.holdOfCompanions : nil, episode.shownDate)

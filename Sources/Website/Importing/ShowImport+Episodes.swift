@@ -29,6 +29,12 @@ extension ShowImport {
                 publication = publication ?? own.first { $0.episode?.importedAs == mark && inFeed[$0.guid] == nil }
             }
             if let old = publication {
+                // The advice at the end would send its listeners to a feed without it.
+                let place = Channel.key(account: account, collection: old.collection)
+                guard old.collection == collection || old.isWithdrawn || records.channels[place]?.isOwnShow != true
+                else {
+                    throw AdminError(.conflict, "This show is at “\(place)” already; import it there again.")
+                }
                 forCopies -= old.length
                 publication = try await repair(old, as: episode, of: show)
             } else if let file = try await audio(of: episode, copies: replicas ?? 0, show) {

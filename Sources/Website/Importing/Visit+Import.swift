@@ -8,11 +8,17 @@ import Synchronization
 // The owner's page that moves a show here.
 extension Visit {
     func importPage() -> WebResponse {
+        // A private show is published by importing it into the same place again.
+        let targets = site.imports.withLock {
+            $0.values.map { Channel.key(account: $0.job.account, collection: $0.job.collection) }
+        }
+        let held = targets.filter { records.channels[$0]?.held != nil }.min()
         let fields = [
             field("Address of its feed", "url", #"inputmode="url" placeholder="https://""#),
             fileField("Or a saved feed", "feed", hint: "An XML file of up to \(ImportRequest.feedLimit.shown)."),
             field(
-                "Account", "as", value: account.name, hint: "Or account/collection. They are created if necessary.",
+                "Account", "as", value: held ?? account.name,
+                hint: "Or account/collection. They are created if necessary.",
                 "required"),
             checkbox(
                 "Publish it for everybody, even if it is private at its old host (--publish)", "publish", isOn: false),
