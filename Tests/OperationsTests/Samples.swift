@@ -240,6 +240,8 @@ final class SampleOperator: StatusOperations, PublishingOperations, MemberOperat
 
     func change(_ values: [String: String]) async throws -> [String] { values.map { "\($0) is \($1)." } }
 
+    func wouldSilence(_ values: [String: String]) -> Bool { false }
+
     func save(_ change: ListChange) throws { throw AdminError(.conflict, "This node has no settings.") }
 
     func leave(within: Duration) async throws -> HandoverProgress {

@@ -22,7 +22,7 @@ from schedule import Schedule
 
 LOGS = Path(".build/test-logs")
 SCENES = LOGS / "scenes.txt"
-RELEASED = "../shared/released/8e25bc46/node.xz"
+RELEASED = "../shared/released/00f89fc2/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 SCENARIO_PARTS = 8
 # A debug build needs a whole processor to finish this crowd's handshakes within the node's time limit.

@@ -31,7 +31,7 @@ struct NotificationSender: NotificationOperations {
     func advice(after error: any Error) -> String {
         let place =
             settings.current.notify == nil
-            ? "the address on the page Settings, which has to be public" : "“notify” in node.yaml"
+            ? "the address and the password on the page Settings" : "“notify” in node.yaml"
         return "A notification could not be delivered (\(error)); check \(place)."
     }
 
@@ -50,7 +50,9 @@ struct NotificationSender: NotificationOperations {
             throw NotificationFailure(
                 description:
                     "the webhook answered \(answer.status)\(said.isEmpty || said.hasPrefix("<") ? "" : ": " + said)")
-        case .mail(let mail):
+        case .mail(var mail):
+            mail.domain =
+                settings.current.domain ?? settings.current.urlAuthority.flatMap { $0.address == nil ? $0.host : nil }
             let filled = NotificationTarget.filled(
                 mail, subject: "\(subject): \(sentence.prefix(60))\(sentence.count > 60 ? "…" : "")", text,
                 at: SystemClock.wallTime)

@@ -124,6 +124,16 @@ final class LiveSettings: LimitOperations {
         return notes
     }
 
+    func wouldSilence(_ values: [String: String]) -> Bool {
+        var given: [Settings.Key: String] = [:]
+        for key in Settings.Key.allCases where key.hasCommand { given[key] = values[key.rawValue] }
+        guard let new = try? SettingsEdit(given, in: data, launchOptions.withLock(\.self)).settings else {
+            return false
+        }
+        let billed = (try? OwnersFigures(values))?.amount ?? .zero
+        return billed >= new.allowance.limit || !new.exceeded(by: allowance.usage, since: current).isEmpty
+    }
+
     /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator; nil if
     /// somebody has edited the file meanwhile.
     private func write(_ values: [String: String]) throws(AdminError) -> (Settings, [String])? {

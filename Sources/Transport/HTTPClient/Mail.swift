@@ -20,6 +20,8 @@ public struct Mail: Equatable, Sendable {
     public var needsTLS = false
     /// A mail server on this machine rarely has a certificate for its loopback address.
     public var isLocal = false
+    /// For the greeting, if the machine's own name has no domain.
+    public var domain: String?
     /// See `HTTPClientRequest.refusesPrivate`.
     public var refusesPrivate = false
 
@@ -38,7 +40,7 @@ public struct Mail: Equatable, Sendable {
         }
         let encryption = needsTLS ? CURLUSESSL_ALL : isLocal ? CURLUSESSL_NONE : CURLUSESSL_TRY
         let texts = [
-            (CURLOPT_URL, "\(server)/\(Self.fullHostName)"), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"),
+            (CURLOPT_URL, "\(server)/\(fullHostName)"), (CURLOPT_PROXY, ""), (CURLOPT_MAIL_FROM, "<\(sender)>"),
             (CURLOPT_USERNAME, user),
             (CURLOPT_PASSWORD, password), (CURLOPT_CAINFO, authority),
         ]
@@ -75,7 +77,7 @@ public struct Mail: Equatable, Sendable {
     }
 
     /// For the greeting, in which strict servers refuse libcurl's name without a domain (RFC 5321, section 2.3.5).
-    private static var fullHostName: String {
+    private var fullHostName: String {
         var buffer = [CChar](repeating: 0, count: 256)
         gethostname(&buffer, buffer.count - 1)
         var name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
@@ -85,6 +87,6 @@ public struct Mail: Equatable, Sendable {
             name = found?.pointee.ai_canonname.map { String(cString: $0) } ?? name
             freeaddrinfo(found)
         }
-        return PeerProtocol.percentEncoded(name)
+        return PeerProtocol.percentEncoded(name.contains(".") ? name : domain ?? name)
     }
 }

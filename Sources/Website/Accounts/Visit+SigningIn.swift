@@ -107,7 +107,9 @@ extension Visit {
         let typed = form["name"]
         let session = try await site.library.change { records in
             let link = try Self.accessLink(secret, in: records, at: now)
-            if link?.isForOwner == true, records.accounts[name] != nil, records.accounts[name]?.password == nil {
+            if link?.isForOwner == true, records.accounts[name] != nil, records.accounts[name]?.password == nil,
+                !records.tokens.all.contains(where: { $0.account == name })
+            {
                 // `post --as` has made the account before the owner came.
                 records.endAccess(of: name)
                 records.accounts[name]?.role = .owner

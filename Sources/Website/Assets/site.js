@@ -449,7 +449,8 @@ async function sendNext() {
     // A folder's row stays: it has the link, and says what was left out.
     if (done.some(upload => upload instanceof FolderUpload)) return;
     if (done.length > 0 && inState("chosen", "paused").length === 0) {
-        location.href = `${done.length === 1 ? done[0].page : "/"}?done=posted`;
+        const mayWait = done.some(upload => upload.option("audience") === "draft" || upload.option("date") !== "");
+        location.href = `${done.length === 1 ? done[0].page : "/"}?done=${mayWait ? "saved" : "posted"}`;
     }
 }
 

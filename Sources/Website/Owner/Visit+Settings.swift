@@ -17,6 +17,7 @@ extension Visit {
         let groups = SettingField.Group.allCases.compactMap { group in
             own.markup(of: group, all.filter { $0.group == group })
         }
+        let question: Markup = refusal?.error.field == "anyway" ? .checkbox("Save anyway", "anyway", isOn: false) : ""
         let elsewhere = Markup.section(
             "More", nil,
             """
@@ -30,14 +31,14 @@ extension Visit {
                 title: "Settings", lead: "Changes apply at once, and are saved in <code>node.yaml</code>.",
                 content: """
                     \(each: notes.map { #"<p class="problem">\#($0)</p>"# })
-                    \(markup: postForm(to: Self.settingsPath, "\(each: groups)", button: "Save"))
+                    \(markup: postForm(to: Self.settingsPath, "\(each: groups)\(markup: .hidden("asks", "1"))\(markup: question)", button: "Save"))
                     \(markup: try notificationsSection())\(markup: elsewhere)
                     """, notice: notes.isEmpty ? nil : Notice.saved.markup))
     }
 
     private func markup(of group: SettingField.Group, _ settings: [SettingField]) -> Markup? {
         let (fields, isOpen): (Markup, Bool) = (
-            "\(each: settings.map(input))", settings.contains { $0.key == refusal?.error.field }
+            "\(each: settings.map(input))", settings.contains { [$0.key, "anyway"].contains(refusal?.error.field) }
         )
         return switch group {
         case .allowance: .section("How much to send", nil, fields)
@@ -62,12 +63,22 @@ extension Visit {
             let written = options.contains { $0.value == value } ? [] : [(value: value, text: value)]
             input = choice(setting.label, setting.key, written + options, chosen: value, hint: setting.hint)
         }
-        return "\(markup: input)\(markup: .hidden("was-" + setting.key, value))"
+        return
+            "\(markup: input)\(markup: .hidden("was-" + setting.key, refusal?.entered["was-" + setting.key] ?? value))"
     }
 
     func changeSettings() async throws -> WebResponse {
-        let fields = try site.node.operations.limits.fields
-        return try await save(fields.compactMap { field in try newValue(of: field).map { (field.key, $0) } })
+        let limits = try site.node.operations.limits
+        let values = try limits.fields.compactMap { field in try newValue(of: field).map { (field.key, $0) } }
+        guard !form.has("asks") || form.has("anyway") || !limits.wouldSilence(Dictionary(uniqueKeysWithValues: values))
+        else {
+            throw AdminError(
+                .conflict,
+                "Nothing was saved. With these values, nothing would be left to send: readers and this website would get no answer, and only "
+                    + "`\(program) allowance` on the server could undo that. Check the units, or tick “Save anyway”.",
+                field: "anyway")
+        }
+        return try await save(values)
     }
 
     /// Nil unless it was changed, since shown values are rounded, or follow from others.

@@ -35,6 +35,7 @@ struct InitCommand: AsyncParsableCommand {
         guard !PackagedService.runs(settings.data) else {
             try await PackagedService.waitUntilItRuns(try options.data.daemon())
             Terminal.remark("It is running; `\(program) status` shows how it is doing.")
+            try? await FirstSignIn.waitForCertificate(at: options.data.daemon(), settings)
             return await FirstSignIn.show(through: try options.data.daemon(), settings)
         }
         let run = "\(program) run\(try options.data.option())"

@@ -113,6 +113,7 @@ struct JoinCommand: AsyncParsableCommand {
                 if let terms { Terminal.remark(terms) }
             }
             try await PackagedService.waitUntilItRuns(daemon)
+            try? await FirstSignIn.waitForCertificate(at: daemon, options.settings())
         } else if !isRunning {
             let (settings, overrides) = (try options.settings(), options.overrides)
             // The flags are saved only for an existing node. A new node gets a node.yaml that already contains them.
@@ -122,6 +123,7 @@ struct JoinCommand: AsyncParsableCommand {
                     [terms] in
                     if let terms { Terminal.remark(terms) }
                     Task {
+                        try? await FirstSignIn.waitForCertificate(at: daemon, settings)
                         if case .join = goal { await Self.checkLinks(through: daemon) }
                         await FirstSignIn.show(through: daemon, settings)
                     }

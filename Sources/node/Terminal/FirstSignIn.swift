@@ -20,9 +20,6 @@ enum FirstSignIn {
             let accounts: [AccountView] = try await daemon.ask(AdminAPI.Path.accounts)
             let status: StatusView = try await daemon.ask(AdminAPI.Path.status)
             guard status.recovery?.isKeyShown == false, !accounts.contains(where: { $0.role == .owner }) else { return }
-            if let settings, settings.acme.isAgreed, !settings.isPrivate {
-                try await waitForCertificate(after: status, daemon)
-            }
             let owner: AccountView = try await daemon.tell(AdminAPI.Path.accounts, AccountRequest(.welcome, name: ""))
             let view: RecoveryKeyView = try await daemon.tell(AdminAPI.Path.recoveryKey, [String: String]())
             let server = settings?.url?.hasPrefix("https:") == true ? WebServer.installed : nil
@@ -37,8 +34,10 @@ enum FirstSignIn {
         }
     }
 
-    private static func waitForCertificate(after first: StatusView, _ daemon: DaemonClient) async throws {
-        var status = first
+    /// For a node that has just been created, so that its first links have https.
+    static func waitForCertificate(at daemon: DaemonClient, _ settings: Settings) async throws {
+        guard Terminal.canAsk, settings.acme.isAgreed, !settings.isPrivate else { return }
+        var status: StatusView = try await daemon.ask(AdminAPI.Path.status)
         var isSecure: Bool { (status.secureURL ?? status.url).hasPrefix("https:") }
         var alert: Alert? { status.troubles.first { $0.kind == .certificate } }
         guard !isSecure else { return }
@@ -64,6 +63,10 @@ enum FirstSignIn {
             "  \(link)", "", tunnelAdvice(for: link),
         ]
         for case let line? in lines { Terminal.remark(line) }
+        guard link.hasPrefix("http:") else { return }
+        Terminal.remark(
+            "Once it has a certificate, `\(program) account add --owner <name>` prints a link that works from everywhere."
+        )
     }
 
     /// Nil if the link works from everywhere.

@@ -60,6 +60,7 @@ def first_sign_in(program: str, folder: Folder, figures: Figures) -> None:
         anna.succeed("account", "add", "job")
         anna.succeed("account", "token", "project")
         [link] = re.findall(r"/-/welcome/\w+", said)
+        expect("the name of a build job at the link", Visitor(anna).submit(link, name="project", password=PASSWORD).status, 400)
         owner = Visitor(anna).enter(link, "Anna")
         roles = {each["name"]: each["role"] for each in anna.ask("account", "list")}
         expect("roles", roles, {"anna": "owner", "job": "publisher", "project": "publisher"})
@@ -93,6 +94,9 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         expect("the notice in a footer and an error", (page.find("Legal notice: (.*?)</p>"), notice in Visitor(node).request("GET", "/").text), (notice, True))
         owner.submit("/-/settings", **{"notice": "", "was-notice": notice, "was-accrues": "yes"})
         expect("  removed again", re.findall("Zürich|<footer| checked", owner.page("/-/settings").text), [])
+        typo = {"asks": "1", "providerShows": "900TB", "was-daily": "7GB", "daily": "7GB"}
+        page = owner.submit("/-/settings", **typo)
+        expect("a figure that would silence the node; what the tab has shown", (page.status, page.find(r'"was-daily" value="(\w+)"')), (409, "7GB"))
 
         token = owner.submit("/-/tokens", account="project").find(r"(potluck_project_\w+)")
         job = Visitor(node, {"Authorization": f"Bearer {token}"})
@@ -107,6 +111,9 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         node.succeed("source", "add", "site", str(folder.path / "site"))
         Visitor(node).request("GET", "/site/a.txt")
         expect("purges of a known and an unknown path", [owner.submit("/-/purge", path=path).status for path in ("site/", "site/b")], [303, 400])
+        node.succeed("post", str(folder.file("b.zip", 1000)))
+        expect("`unpost` of a namesake in the source", node.command("unpost", "site/b.zip").returncode, 1)
+        expect("the figure with “Save anyway”", owner.submit("/-/settings", anyway="on", **typo).status, 303)
 
 
 class Webhook(BaseHTTPRequestHandler):

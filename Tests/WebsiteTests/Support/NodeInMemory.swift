@@ -68,6 +68,8 @@ final class NodeInMemory: StatusOperations, PostingHost, LimitOperations, Notifi
     func repeatFailedChecks() {}
     func open(_ file: FileID) throws -> BlockingReader { try folder.blockingReader(of: file) }
 
+    func wouldSilence(_ values: [String: String]) -> Bool { false }
+
     func save(_ change: ListChange) throws { throw AdminError(.conflict, "This node has no lists.") }
 
     func change(_ values: [String: String]) throws -> [String] {
