@@ -32,7 +32,8 @@ extension SourcePaths {
         let answer = try await senderBySize(for: wish)
         guard answer != .unknown, !pieces.origin.habits.isRemote else { return answer }
         if isChecked { paths[wish.key]?.checkedUntil = clock.now() + Self.memoryOfCheck }
-        return isChecked || answer == .site && clock.now() < paths[wish.key]?.checkedUntil ?? .zero ? answer : .unchecked
+        return isChecked || answer == .site && clock.now() < paths[wish.key]?.checkedUntil ?? .zero
+            ? answer : .unchecked
     }
 
     private func senderBySize(for wish: Wish) async throws -> SiteAnswer {
