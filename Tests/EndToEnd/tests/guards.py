@@ -215,11 +215,11 @@ def settings(check, node: Node, *_) -> None:
         until(60, node.is_up, "the node runs")
         until(30, lambda: node.troubles("metrics") and node.troubles("diskSetting"), "status names port and disk")
     with (node.data / "node.yaml").open("a") as file:
-        file.write("\nkeep: 1GB\ndaily: 1GB\ncontact: olga@home.example\n")
+        file.write("\nkeep: 1GB\ndaily: 1GB\ntorrents: false\n")
     node.process.send_signal(signal.SIGHUP)
     until(30, lambda: node.troubles("ignoredSettings") and node.troubles("restartNeeded"), "the file is read")
     said = str(node.troubles("ignoredSettings") + node.troubles("restartNeeded"))
-    check("status names", [key for key in ("keep", "daily", "contact") if key in said], ["keep", "daily", "contact"])
+    check("status names", [key for key in ("keep", "daily", "torrents") if key in said], ["keep", "daily", "torrents"])
 
 
 def copies(check, node: Node, first: Node, second: Node) -> None:
