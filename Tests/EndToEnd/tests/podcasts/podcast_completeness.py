@@ -177,7 +177,7 @@ def bounds(scene: PodcastScene) -> None:
     for show, target, seconds in (bees, "two/bees", 1), (cars, "two", 2):
         show.add(audio=mp3(seconds), guid="1", title=show.name)
         run(scene, publish(show, length=str(len(show.audio[0].body))), target)
-    scene.expect("two shows with the same GUID", set(scene.audio("two")) == {bees.audio[0].body, cars.audio[0].body}, True)
+    scene.expect("two shows with the same GUID", [scene.audio("two/bees"), scene.audio("two")] == [[bees.audio[0].body], [cars.audio[0].body]], True)
     transcript = f'<podcast:transcript url="{cars.serve("1.vtt", Resource(TRANSCRIPT))}" type="text/vtt"/>'
     run(scene, publish(cars, item=transcript), "two")
     scene.expect("  a transcript that the old host adds later", b"transcript.vtt" in scene.feed("two"), True)
