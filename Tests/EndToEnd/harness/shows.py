@@ -54,7 +54,7 @@ class Show:
         return f"{self.host.url}{self.name}/{path}"
 
     def redirect(self, url: str, status: int = 302) -> str:
-        return self.serve(secrets.token_hex(4), Resource(status=status, fields={"Location": url}))
+        return self.serve(f"moved-{len(self.host.files)}", Resource(status=status, fields={"Location": url}))
 
     def add(self, path: str = "", audio: bytes = b"", redirects: int = 0, **tags: str | None) -> None:
         """Adds a newer episode. `tags` replace the usual elements; None removes one."""
