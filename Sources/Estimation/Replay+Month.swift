@@ -12,7 +12,7 @@ extension Replay {
     }
 
     /// About the most files and downloads that are simulated.
-    private static let limits = (files: 600.0, reads: 4000.0)
+    private static let limits = (files: 300.0, reads: 4000.0)
 
     /// Makes a month of a site's downloads. Bundles keep what the result depends on: the bytes, their times, and how often a copy
     /// is used. A shorter log is repeated with new files, since it does not show which files will be wanted again.
