@@ -39,11 +39,14 @@ struct UnpublishedTests {
         name: String
     ) async throws {
         try await olga.publish(name, "words")
-        let episode = try await olga.publish("one.mp3", "sound", ["audience": "private"])
+        let page = try await olga.request(
+            "POST", "/-/uploads?name=one.mp3&audience=private", Array("sound".utf8),
+            ["Potluck-Token": olga.token, "Upload-Complete": "?1"]
+        ).find(#/(/-/files/\w+)/#)
         #expect(try await shows(name) == [false, false])
-        try await olga.submitParts(episode.page, ["audience": "everybody"])
+        try await olga.submitParts(page, ["audience": "everybody"])
         #expect(try await shows(name) == [true, true])
-        try await olga.submit(episode.page + "/withdraw")
+        try await olga.submit(page + "/withdraw")
         #expect(try await shows(name) == [false, false])
     }
 
