@@ -91,7 +91,7 @@ def broken_downloads(scene: Scene) -> None:
     scene.begin()
     scene.ben.site.firewall("output", "tcp sport 443 ct reply bytes > 50000 drop")
     began = time.monotonic()
-    scene.expect("the first reader", scene.read(scene.reader()), "not ben")
+    scene.expect("the first readers", [scene.read(scene.reader()) for _ in range(2)], ["not ben"] * 2)
     until(TIMEOUT, lambda: scene.read(scene.reader()) == "anna" and scene.is_failing(), "readers stay away")
     scene.figures.number("it has lost its readers after", time.monotonic() - began, "s", 0)
     until(TIMEOUT, lambda: "fail at this node" in scene.ben.succeed("status"), "the friend is told")
