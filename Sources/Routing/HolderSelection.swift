@@ -165,17 +165,20 @@ struct HolderSelection {
     /// A node with few readers takes hardly any samples. It must not send them across an ocean to gain a second.
     private mutating func addRiskOfDistance() {
         var least = Double.infinity
-        for index in 0..<count { least = min(least, risk(at: index) ?? least) }
-        for index in 0..<count { options[index].time.start += risk(at: index).map { $0 - least } ?? 0 }
+        for index in 0..<count { least = min(least, risk(at: index, stretch: Self.roundTripError) ?? least) }
+        for index in 0..<count { options[index].time.start += risk(at: index).map { max(0, $0 - least) } ?? 0 }
     }
 
+    /// Round trips within this factor count as equal. With a large file, two milliseconds would otherwise decide between neighbours.
+    private static let roundTripError = 1.15
+
     /// Nil if the holder's place is unknown.
-    private func risk(at index: Int) -> Double? {
+    private func risk(at index: Int, stretch: Double = 1) -> Double? {
         guard options[index].kilometres != nil, let milliseconds = options[index].roundTripMilliseconds else {
             return nil
         }
         return estimate.size
-            * max(0, SlowPath.presumed.secondsPerByte(at: milliseconds / 1000) - 1 / estimate.readerRate)
+            * max(0, SlowPath.presumed.secondsPerByte(at: stretch * milliseconds / 1000) - 1 / estimate.readerRate)
     }
 
     /// The expected round trip in milliseconds. It is predicted from network coordinates if both the client and the
