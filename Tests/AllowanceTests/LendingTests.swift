@@ -47,6 +47,19 @@ import Testing
         #expect([10, 20, 30].map { kept(demand, onDay: $0) } == [30, 15, 45])
     }
 
+    @Test(arguments: [-3600, 60]) func `is enough for a busy day until the month has ended`(seconds: Int) {
+        let kept = learned(megabytes: Array(repeating: 500, count: 20)).kept(
+            limits, LedgerState(period: month, leased: .zero), hasPosted: true, members: 1000,
+            at: month.ends + .seconds(seconds))
+        #expect(kept.bytes / 100_000_000 == 7)
+    }
+
+    @Test func `on its first day does not depend on the date`() {
+        var demand = OwnDemand()
+        demand.add(borrowed: .megabytes(101))
+        #expect([0, 29].map { kept(demand, onDay: $0) } == [45, 45])
+    }
+
     @Test func `is more after a short history in a small network`() {
         #expect([2, 10, 1000].map { kept(learned(megabytes: [101, 101]), onDay: 2, members: $0) } == [53, 44, 42])
     }

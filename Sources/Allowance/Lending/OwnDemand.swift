@@ -16,12 +16,16 @@ public struct OwnDemand: Hashable, Sendable {
     private static let memory = Duration.seconds(14 * 86_400)
     /// The readers of a shorter time are taken for those of a whole day.
     private static let shortestObservation = Duration.seconds(86_400)
+    /// About what `observed` has faded to after a day.
+    private static let firstDay = shortestObservation * 9 / 10
     /// A node keeps at least this many times the expected demand.
     private static let margin = 1.5
     /// The same against members that borrow back what they have lent.
     private static let leastMargin = 1.4
     /// For surprises, a node keeps a part of what it may send to readers. The part falls in this range as time runs out.
     private static let floor = 1.0 / 16...1.0 / 4
+    /// Readers come in bursts, so the last hour of a month may need as much as its last day.
+    private static let leastPartLeft = 1.0 / 30
     /// A node without files keeps one in this many bytes, in case it posts one after a crowd has taken what is lent.
     private static let partForFirstFile: Int64 = 50
 
@@ -62,12 +66,16 @@ public struct OwnDemand: Hashable, Sendable {
         ByteCount(clamping: Double(taken.bytes) * period.partLeft(at: now) * ((period.ends - period.starts) / window))
     }
 
-    /// Whether so many bytes are probably enough for the rest of a period, and at least for a day like the last ones.
+    /// Whether so many bytes are probably enough for the rest of a period.
     public func isCovered(by remaining: ByteCount, in period: Period, at now: WallTime) -> Bool {
-        remaining
-            > max(
-                expected(in: period, at: now),
-                ByteCount(clamping: Double(taken.bytes) * (Self.shortestObservation / window)))
+        Double(remaining.bytes) > need(in: period, at: now)
+    }
+
+    /// Like `expected`, but cautious at the end of a period. On its first day, a node may have seen the readers of only a few
+    /// minutes, so it does not count on that end at all.
+    private func need(in period: Period, at now: WallTime) -> Double {
+        let partLeft = max(period.partLeft(at: now), observed < Self.firstDay ? 1 : Self.leastPartLeft)
+        return partLeft * Double(expected(in: period, at: period.starts).bytes)
     }
 
     /// How much of what it may send to readers now the node does not lend. It can be more than is left.
@@ -105,7 +113,7 @@ public struct OwnDemand: Hashable, Sendable {
         of ceiling: ByteCount, _ margin: Double, _ isLeast: Bool, in period: Period, at now: WallTime
     ) -> ByteCount {
         let floor = max(Self.floor.lowerBound, isLeast ? 0 : Self.floor.upperBound * period.partLeft(at: now))
-        let forReaders = margin * Double(expected(in: period, at: now).bytes)
+        let forReaders = margin * need(in: period, at: now)
         let size = ByteCount(clamping: max(forReaders, floor * Double(ceiling.bytes)))
         // Whole steps, so that the value does not change with every reading of the clock.
         let step = max(1, ceiling.bytes / 1024)
