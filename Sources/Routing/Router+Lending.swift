@@ -49,8 +49,12 @@ extension Router {
 
     /// Whether a holder may serve the file although its status shows too little.
     func mayHaveMore(_ node: RoutingNode, for file: RoutingFile, _ query: RoutingQuery) -> Bool {
-        if node.id == file.publisher { return node.remaining > .zero }
-        return node.remaining == LendingSignal.someBorrowers && query.tried.isEmpty
+        guard node.id == file.publisher else {
+            return node.remaining == LendingSignal.someBorrowers && query.tried.isEmpty
+        }
+        // A publisher that has just sent a reader here may have begun a new period since its status.
+        return node.remaining > .zero
+            || query.sender?.canServe == true && [nil, node.id.short].contains(query.sender?.node)
     }
 
     /// Whether a redirect would hide from this node that allowance is short. A publisher does not learn whether a holder

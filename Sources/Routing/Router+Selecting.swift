@@ -56,8 +56,8 @@ extension Router {
     /// The client has one redirect left, and the status of a third holder may be as stale as this node's was. A publisher that can
     /// serve its reader must not lose it that way.
     private func preferSender(of file: RoutingFile, for query: RoutingQuery, in selection: inout HolderSelection) {
-        guard let sender = query.sender, sender.canServe, query.hasHadItsPart || sender.node == file.publisher.short,
-            let holder = file.holders.first(where: { $0.id.short == sender.node && $0.id != own }),
+        guard let sender = willingSender(of: file, for: query), query.hasHadItsPart || sender == file.publisher.short,
+            let holder = file.holders.first(where: { $0.id.short == sender && $0.id != own }),
             let position = nodes.position(of: holder.id), case let entry = nodes.entries[position],
             reason(against: entry, holder, of: file, for: query, size: selection.size, remaining: entry.node.share)
                 == nil
@@ -67,6 +67,14 @@ extension Router {
             selection.admit(at: position, remaining: entry.node.remaining)
         }
         selection.prefer { $0.id == holder.id }
+    }
+
+    /// Most links lead to the publisher, and one whose status shows anything can probably afford a small response.
+    private func willingSender(of file: RoutingFile, for query: RoutingQuery) -> ShortID? {
+        guard let sender = query.sender, sender.canServe else { return nil }
+        let isAffordable =
+            Self.size(of: query, in: file) < Self.largeResponse && nodes[file.publisher]?.node.remaining != .zero
+        return sender.node ?? (isAffordable ? file.publisher.short : nil)
     }
 
     /// Admits the holders that may have more for this file than they lend to everybody. Returns whether there are any.

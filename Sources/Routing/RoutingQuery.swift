@@ -29,7 +29,7 @@ public struct RoutingQuery: Equatable, Sendable {
     public var network: UInt64?
     /// Only the publisher serves a crawler.
     public var isCrawler = false
-    /// The node that has just redirected the client here, if it has said so.
+    /// The node that has just redirected the client here, with its first redirect.
     public var sender: Sender?
     /// Whether the client has reached a limit of its groups here. It may have at other holders too.
     public var hasHadItsPart = false
@@ -57,11 +57,12 @@ public struct RoutingQuery: Equatable, Sendable {
     public var mirrors: [RoutingMirror] = []
 
     public struct Sender: Equatable, Sendable {
-        let node: ShortID
-        /// Whether it could have served this client itself. Its status does not show that.
+        /// Nil for small responses, and for large ones that an older node could not have sent itself.
+        let node: ShortID?
+        /// False if it has said that it cannot serve this client. Its status does not show that.
         let canServe: Bool
 
-        public init(_ node: ShortID, canServe: Bool) { (self.node, self.canServe) = (node, canServe) }
+        public init(_ node: ShortID?, canServe: Bool) { (self.node, self.canServe) = (node, canServe) }
     }
 
     /// The port of the link that the client has opened.

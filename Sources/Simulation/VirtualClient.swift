@@ -86,9 +86,10 @@ struct VirtualClient {
 
     /// Each person has a block of its own.
     func groups(atPublisher: Bool) -> ReaderGroups {
-        var groups = ReaderGroups()
         let block = isCrawler ? location.word : waster?.block ?? location.word
-        (groups[.block], groups[.address]) = (block, block &+ (waster?.kind == .block ? location.word % 256 : 0))
+        var groups = ReaderGroups(
+            address: block &+ (waster?.kind == .block ? location.word % 256 : 0), block: hasComeBack ? ~block : block,
+            isAtPublisher: atPublisher)
         (groups[.crawlers], groups[.file]) = (isCrawler ? 0 : nil, atPublisher ? file.bytes.words.0 : nil)
         return groups
     }

@@ -118,7 +118,9 @@ extension VirtualNetwork {
         let limit = limit(on: client, at: run)
         let hasHadItsPart = limit?.group.isCrowd == false
         if limit != nil { (query.ownRemaining, query.hasHadItsPart) = (.zero, hasHadItsPart) }
-        if client.tried.count == 1 { query.sender = client.sender.map { .init($0, canServe: !client.isFullAtSender) } }
+        if client.tried.count == 1 {
+            query.sender = .init(client.sender ?? client.wayBack?.node, canServe: !client.isFullAtSender)
+        }
         guard let decision = decide(query, at: run) else { return }
         var response = decision.action(hasWaited: query.hasWaited)
         if client.tried.isEmpty { clients[id]?.isFullAtSender = !decision.canServeHere }

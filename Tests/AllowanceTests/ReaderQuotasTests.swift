@@ -45,6 +45,14 @@ import Testing
         #expect(refused?.group == group && refused?.until == end)
     }
 
+    @Test mutating func `what a block takes of others' files leaves it those of the node itself`() {
+        let keys = [false, true].map { isAtPublisher -> [ReaderGroup: UInt64] in
+            [.block: ReaderGroups(address: 1, block: 2, isAtPublisher: isAtPublisher)[.block] ?? 0]
+        }
+        let (lent, own) = (loop(keys[0]), loop(keys[1]))
+        #expect(lent == 107 && (80...81).contains(own))
+    }
+
     @Test mutating func `a loop is remembered across days and a restart, until the next period`() throws {
         _ = loop([.block: 1])
         quotas = try ReaderQuotas(wireBytes: quotas.wireBytes)

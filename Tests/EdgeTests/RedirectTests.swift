@@ -34,7 +34,7 @@ import Testing
                 #expect(try await location(asked) == "http://other.example/" + wanted)
             }
         }
-        #expect(try await location("a", "Range: bytes=5-9") == "http://other.example/a?via")
+        #expect(try await location("a", "Range: bytes=5-9") == "http://other.example/a?via&full")
         world.route(other, url: "http://moved.example", remaining: .gigabytes(1))
         #expect(try await location("a") == "http://moved.example/a?via&from")
         await world.stop()

@@ -106,6 +106,27 @@ import Testing
         )
         #expect(Table.router(nodes, ownCopy: .complete).choice(query) == Table.id(wanted))
     }
+
+    @Test(arguments: [(300_000, 1, true, 1), (300_000, 0, true, 2), (300_000, 1, false, 2), (3_000_000, 1, true, 2)])
+    func `from an unnamed node goes to the publisher for a small response`(
+        size: Int, status: Int, canServe: Bool, wanted: Int
+    ) {
+        let nodes = [Table.node(1, Table.dallas, remaining: ByteCount(status)), Table.node(2, Table.berlin)]
+        var query = Table.query(from: Table.potsdam, bytes: 0..<Int64(size), tried: [0], ownRemaining: .zero)
+        query.sender = .init(nil, canServe: canServe)
+        #expect(Table.router(nodes, ownCopy: .complete).choice(query) == Table.id(UInt64(wanted)))
+    }
+
+    @Test(arguments: [true, false, nil]) func `is not refused for the publisher's old status`(canServe: Bool?) {
+        var query = Table.query(from: Table.potsdam, tried: [0], ownRemaining: .zero)
+        query.sender = .init(canServe == nil ? nil : Table.id(1).short, canServe: canServe ?? true)
+        let actions = [true, false].map {
+            Table.router([Table.node(1, Table.dallas, remaining: .zero, isProven: $0)], ownCopy: .complete)
+                .preview(query, at: Table.now).action(hasWaited: false)
+        }
+        let back = ClientAction.redirect(Table.id(1), url: "http://192.0.2.1:8080")
+        #expect(actions == (canServe == false ? [.exhausted, .exhausted] : [back, .wait]))
+    }
 }
 
 @Suite("A publisher whose allowance a crowd has just borrowed") struct DrainedTests {
@@ -152,5 +173,14 @@ import Testing
         #expect(choice(far: fast, near: .megabits(50)) == Table.id(2), "a few seconds are not worth an unknown path")
         fast.path = SlowPath(rate: .megabits(4), roundTrip: .milliseconds(120))
         #expect(choice(far: fast) == Table.id(2))
+    }
+
+    @Test(arguments: [Table.dallas, Table.tokyo]) func `shares its readers with one that is hardly farther`(
+        reader: Place
+    ) {
+        let coordinate = { NetworkCoordinate(x: 0, y: 0, z: 0, height: $0, error: 0) }
+        let nodes = [Table.node(2, Table.berlin, coordinate(5)), Table.node(3, Table.berlin, coordinate(75))]
+        let file = Table.file(length: .megabytes(60), holders: nodes.map { RoutingHolder(id: $0.id, isComplete: true) })
+        #expect(Table.router(nodes, file: file).explain(Table.query(from: reader), at: Table.now).equals == 2)
     }
 }

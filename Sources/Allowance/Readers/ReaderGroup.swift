@@ -51,6 +51,12 @@ public struct ReaderGroups: Sendable {
 
     public init() {}
 
+    /// - Parameter isAtPublisher: what readers take of others' files must not cost them the node's own, so it counts apart.
+    public init(address: UInt64, block: UInt64, isAtPublisher: Bool) {
+        self[.address] = isAtPublisher ? address : SeededGenerator.mix(address)
+        self[.block] = isAtPublisher ? block : SeededGenerator.mix(block)
+    }
+
     public subscript(group: ReaderGroup) -> UInt64? {
         get { keys[group.rawValue] == 0 ? nil : keys[group.rawValue] }
         // The lowest bits tell the kinds apart.

@@ -60,6 +60,12 @@ final class KnownReaders: Sendable {
         }
     }
 
+    /// Whether the reader has come back from a doubtful holder.
+    func needsSureHolder(_ reader: Reader, at now: () -> Instant) -> Bool {
+        state.withLock { $0.lessons[reader.hash] }.map { $0.needsSureHolder && now() - $0.at < Self.memory.lesson }
+            == true
+    }
+
     /// The sure holder from which the reader has just come back.
     func lastMissed(by reader: Reader, at now: Instant) -> ShortID? {
         state.withLock { $0.lessons[reader.hash] }.flatMap {

@@ -45,7 +45,9 @@ extension Connection {
     }
 
     func ticket(for file: borrowing RoutingFile) -> ReaderQuotas.Ticket {
-        services.readers.ticket(for: currentReader, file, isOwn: file.publisher == services.own)
+        let needsSureHolder = shared.knownReaders.needsSureHolder(.init(hash: currentReader.identity), at: services.now)
+        return services.readers.ticket(
+            for: currentReader, needsSureHolder: needsSureHolder, file, isOwn: file.publisher == services.own)
     }
 
     /// Reserves bytes for the reader's groups.

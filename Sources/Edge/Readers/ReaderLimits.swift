@@ -121,9 +121,12 @@ public final class ReaderLimits: Sendable {
         }
     }
 
-    func ticket(for reader: Reader, _ file: borrowing RoutingFile, isOwn: Bool) -> ReaderQuotas.Ticket {
-        var groups = ReaderGroups()
-        (groups[.address], groups[.block]) = (reader.address, reader.block)
+    /// - Parameter needsSureHolder: such readers are a block of their own, since they cannot go elsewhere as their neighbours can.
+    func ticket(for reader: Reader, needsSureHolder: Bool, _ file: borrowing RoutingFile, isOwn: Bool)
+        -> ReaderQuotas.Ticket
+    {
+        var groups = ReaderGroups(
+            address: reader.address, block: needsSureHolder ? ~reader.block : reader.block, isAtPublisher: isOwn)
         if reader.isCrawler, crawlers != .allow { groups[.crawlers] = 0 }
         if isOwn { (groups[.site], groups[.file]) = (reader.site, hash(file.id.bytes.words.0)) }
         return ReaderQuotas.Ticket(for: groups, length: file.length)

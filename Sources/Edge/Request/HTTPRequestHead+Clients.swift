@@ -44,11 +44,11 @@ extension HTTPRequestHead {
         // Safari and Apple's players begin with these two bytes.
         query.wantsAllParts = request.bytes == 0..<2
         guard !query.tried.isEmpty else { return }
+        let back = queryValue("back").flatMap { WayBack(text($0)) }
         // A player uses the address again when it seeks, and fails if it is then sent elsewhere.
-        if request.bytes.lowerBound == 0, let back = queryValue("back") { query.wayBack = WayBack(text(back)) }
-        if query.tried.count == 1, let node = node(in: "from") {
-            query.sender = RoutingQuery.Sender(node, canServe: queryValue("full") == nil)
-        }
+        if request.bytes.lowerBound == 0 { query.wayBack = back }
+        guard query.tried.count == 1, queryValue("via") != nil else { return }
+        query.sender = RoutingQuery.Sender(node(in: "from") ?? back?.node, canServe: queryValue("full") == nil)
     }
 
     private func isAgent(_ start: StaticString) -> Bool {

@@ -126,8 +126,8 @@ extension Redirect.Notes {
         if let sender {
             buffer.writeStaticString("&from=")
             buffer.write(hexadecimal: sender.word)
-            if isFull { buffer.writeStaticString("&full") }
         }
+        if isFull { buffer.writeStaticString("&full") }
         guard let back else { return }
         buffer.writeStaticString("&back=")
         buffer.write(decimal: Int64(back.milliseconds))

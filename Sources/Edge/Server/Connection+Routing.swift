@@ -18,8 +18,6 @@ extension Connection {
         let (now, isGet) = (services.now(), head.method == .get && !request.isLinkCheck)
         var query = query(for: request)
         (query.hasWaited, query.isOnlyForRedirect) = (request.isResolved || isSecondTry, isOnlyForRedirect)
-        if failure != nil { query.ownRemaining = .zero }
-        if case .overQuota = failure { query.hasHadItsPart = true }
         let reader = KnownReaders.Reader(hash: currentReader.identity)
         let wish = RecentRedirects.Reader(file: request.file.id, bytes: request.bytes, by: reader)
         var failed: KnownReaders.Visit?
@@ -31,6 +29,10 @@ extension Connection {
             current.witnessAgainst = shared.knownReaders.lastMissed(by: reader, at: now)
             if request.bytes.lowerBound == 0 { noteArrival() }
         }
+        // From now on, this reader counts in another group.
+        let failure = failed?.isSure == false && !isSecondTry ? limit(on: request) : failure
+        if failure != nil { query.ownRemaining = .zero }
+        if case .overQuota = failure { query.hasHadItsPart = true }
         let route = isGet ? services.routing.decide(query, at: now) : services.routing.preview(query, at: now)
         if !route.holdersToCheck.isEmpty {
             services.backend.redirecting(to: route.holdersToCheck, ByteCount(request.bytes.count))
@@ -40,7 +42,7 @@ extension Connection {
             ? ClientAction(route.choice, hasWaited: request.isResolved) : route.action(hasWaited: query.hasWaited)
         let notes = Redirect.Notes(
             back: route.wayBack, sender: route.isCounted && isGet ? services.own.short : nil,
-            isFull: !route.canServeHere)
+            isFull: !route.canServeHere && isGet && query.tried.isEmpty)
         if route.isShortageHidden, isGet, !isSecondTry, !query.hasHadItsPart {
             services.routing.traffic.turnedAway(from: request.file.id)
         }

@@ -45,9 +45,11 @@ public final class PublicServer: Sendable {
             return nil
         }
         let (ticket, allowance) = (
-            limits.ticket(for: reader, file, isOwn: false), shared.allowance(forReadersOf: file)
+            limits.ticket(for: reader, needsSureHolder: false, file, isOwn: file.publisher == services.own),
+            shared.allowance(forReadersOf: file)
         )
-        let end = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }?.until
+        let refusal = limits.withQuotas { $0.refusal(of: file.length.bytes, to: ticket, allowance) }
+        let end = refusal?.group.isCrowd == false ? refusal?.until : nil
         return end.map { .seconds(($0 - services.wallTime()).secondsRoundedUp) }
     }
 

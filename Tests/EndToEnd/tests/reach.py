@@ -86,6 +86,17 @@ def last_allowance(scene: Scene) -> None:
     scene.expect("an office, again, and for another file", [scene.read(office, link) for link in (None, None, other)], ["not ben", "anna", "anna"])
 
 
+def crowded_block(scene: Scene) -> None:
+    """An office's neighbours have had the part of their block at the publisher."""
+    scene.begin(port=8080, allowance="20MB/month", length=500_000)
+    served: list[str] = []
+    while len(served) < 12 and "ben" not in served:
+        served.append(scene.read(scene.internet.host("DE", families=(4,))))
+    scene.expect("the block goes on at the friend", set(served), {"anna", "ben"})
+    (office := scene.internet.host("DE", families=(4,))).reach_only(80, 443)
+    scene.expect("an office there, and again", [scene.read(office) for _ in range(2)], ["not ben", "anna"])
+
+
 def broken_downloads(scene: Scene) -> None:
     """The friend's connections stall after 50 kB, so its short answers still work."""
     scene.begin()
@@ -154,6 +165,6 @@ def getting(scene: Scene) -> None:
 
 
 SCENES = [
-    *separate(setup, named(ports, last_allowance, broken_downloads, lost_family, members_only), *NEEDS),
+    *separate(setup, named(ports, last_allowance, crowded_block, broken_downloads, lost_family, members_only), *NEEDS),
     *separate(setup, named(getting), *NEEDS, tier=Tier.ALL),
 ]
