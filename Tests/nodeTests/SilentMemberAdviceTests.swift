@@ -11,7 +11,7 @@ import Testing
 
     private func sentences(
         alive: Int = 0, suspect: Int = 0, dead: Int = 0, silent names: [String], withoutHTTP: [String] = [],
-        haveStopped: Bool? = nil, url: String = "http://192.0.2.1:9090"
+        haveStopped: Bool? = nil, isCutOff: Bool? = nil, url: String = "http://192.0.2.1:9090"
     ) -> [String] {
         var status = StatusView(
             id: NodeID(.zero), name: "attic", url: url, listen: "0.0.0.0:9090",
@@ -26,7 +26,7 @@ import Testing
         let closed = withoutHTTP.map {
             SilentMemberView(node: NodeReference(id: NodeID(.zero), name: $0), answersDatagrams: true)
         }
-        status.silentMembers = absent + closed
+        (status.silentMembers, status.isCutOff) = (absent + closed, isCutOff)
         return SilentMemberAdvice(status: status, option: " --data /srv").problems.map(\.sentence)
     }
 
@@ -55,6 +55,8 @@ import Testing
         // A member that has been slow to answer for long counts as silent.
         #expect(sentences(suspect: 1, silent: ["barn"]) == [sentence])
         #expect(sentences(suspect: 1, silent: []) == [])
+        // It hears nothing of those that are not its neighbours.
+        #expect(sentences(alive: 30, suspect: 1, silent: ["barn"], isCutOff: true) == [sentence])
     }
 
     @Test func `who was stopped is no sign that this node is cut off`() {

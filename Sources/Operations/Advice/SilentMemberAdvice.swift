@@ -45,7 +45,7 @@ struct SilentMemberAdvice {
                     + "without it."
                 : "\(absent.count) other members were stopped: \(named). This node goes on without them."
         }
-        if isAlone, members.dead + members.suspect > 0 {
+        if isAlone || status.isCutOff == true, members.dead + members.suspect > 0 {
             // If another process runs with this node's identity, members answer that process instead. Members do not
             // answer a banned node either. Both cases have their own message.
             guard status.ban == nil, !status.troubles.contains(where: { $0.kind == .twin }) else { return nil }

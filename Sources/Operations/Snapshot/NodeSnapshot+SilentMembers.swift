@@ -21,6 +21,11 @@ extension NodeSnapshot {
         return silent.isEmpty ? nil : Array(sorted.prefix(Self.namedLimit))
     }
 
+    var isCutOff: Bool {
+        let neighbours = overlay.membership.neighbours.compactMap { overlay.membership[$0] }
+        return neighbours.allSatisfy { $0.silentSince != nil } && neighbours.contains { !$0.hasStopped }
+    }
+
     private func view(ofSilent member: Member) -> SilentMemberView? {
         if let since = silentSince(member) {
             return SilentMemberView(

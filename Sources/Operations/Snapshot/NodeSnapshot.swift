@@ -36,7 +36,7 @@ public struct NodeSnapshot: Sendable {
             requests: waiting.isEmpty ? nil : waiting, ownRequest: facts.ownApplication, move: facts.move,
             support: facts.support == SupportView() ? nil : facts.support, reach: reach,
             unusualReaders: facts.unusualReaders.isEmpty ? nil : facts.unusualReaders,
-            clocks: facts.clocks.isEmpty ? nil : Array(facts.clocks.prefix(32)))
+            clocks: facts.clocks.isEmpty ? nil : Array(facts.clocks.prefix(32)), isCutOff: isCutOff ? true : nil)
     }
 
     /// The free disk space that this node reports to other members. It includes the space of copies that are no longer

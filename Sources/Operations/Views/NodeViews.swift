@@ -76,6 +76,8 @@ public struct StatusView: Codable, Equatable, Sendable {
     public var unusualReaders: [UnusualReadersView]?
     /// At most 32, the worst first.
     public var clocks: [ClockDifferenceView]?
+    /// True if none of this node's neighbours answers. It then hears nothing of the other members, which still count as alive.
+    public var isCutOff: Bool?
 }
 
 /// A member that does not answer this node, or that answers only datagrams.
