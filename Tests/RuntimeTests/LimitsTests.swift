@@ -57,13 +57,14 @@ struct LimitsTests {
             try settings(["allowance": "100GB/month", "share": "1GB", "daily": "100MB"]))
         let now = WallTime(milliseconds: 1_792_929_600_000)
         var allowanceLimits = limits.current.limits
-        func pause(spent: ByteCount, size: ByteCount) -> Duration {
+        func pause(spent: ByteCount, size: ByteCount, isClockDoubted: Bool = false) -> Duration {
             let usage = AllowanceSnapshot(
                 limits: allowanceLimits, spent: ClassTotals(serving: spent), reserved: .zero, durable: .zero,
                 wanted: .zero, periodNumber: 0
             )
-            return limits.pause(until: size, usage, at: now)
+            return limits.pause(until: size, usage, at: now, isClockDoubted: isClockDoubted)
         }
+        #expect(pause(spent: .megabytes(840), size: .megabytes(100), isClockDoubted: true) == .seconds(180))
         #expect(pause(spent: .megabytes(84), size: .megabytes(10)) == .seconds(12 * 3600))
         #expect(pause(spent: .megabytes(840), size: .megabytes(100)) == .seconds(12 * 3600 + 6 * 86_400))
         allowanceLimits = AllowanceLimits(share: .gigabytes(1))

@@ -15,7 +15,11 @@ final class SendingLimits: Sendable {
 
     /// How long clients have to wait until this many bytes may be sent to them. If only the daily limit prevents
     /// sending, they wait until midnight, otherwise until more is granted.
-    func pause(until size: ByteCount, _ usage: AllowanceSnapshot, at now: WallTime) -> Duration {
+    /// - Parameter isClockDoubted: a period or day that has begun by the calendar may then be about to begin in the ledger.
+    func pause(until size: ByteCount, _ usage: AllowanceSnapshot, at now: WallTime, isClockDoubted: Bool = false)
+        -> Duration
+    {
+        guard !isClockDoubted else { return min(.seconds(180), pause(until: size, usage, at: now)) }
         let (values, used) = (current, usage.spent + usage.reserved)
         // The allowance pays for packet headers too.
         let isOfDay =

@@ -71,8 +71,10 @@ extension NodeRunner {
                 fileStore.reportUnreadable(file, error, isOwn: routing.file(file)?.publisher == identity.nodeID)
             },
             reportProxies: { [alerts] in alerts.raise($0) },
-            untilAffordable: { [owner = self.limits, allowance] size in
-                owner.pause(until: size, allowance.usage, at: SystemClock.wallTime)
+            untilAffordable: { [owner = self.limits, allowance, alerts] size in
+                owner.pause(
+                    until: size, allowance.usage, at: SystemClock.wallTime,
+                    isClockDoubted: alerts.current.contains { $0.kind == .clock })
             },
             verification: CachingPieceVerifier(
                 manifest: { [fileStore, copies = supportedCopies] file in
