@@ -212,7 +212,10 @@ extension Connection {
                 $0.writeEntityTag(resource.tag)
                 $0.writeSharing()
             }
-        case .notModified: return respond(bare: .notModified) { resource.writeValidity(into: &$0) }
+        case .notModified:
+            // A cache would otherwise give its compressed copy the strong tag of the plain one.
+            let isWeak = resource.version != nil && head.value(of: "if-none-match")?.hasPrefix("W/") == true
+            return respond(bare: .notModified) { resource.writeValidity(into: &$0, isWeak: isWeak) }
         case .met: break
         }
         let request = FileRequest(head, for: resource, from: client, isResolved: isResolved)

@@ -32,7 +32,8 @@ def compression(scene: Scene) -> None:
             until(TIMEOUT, lambda: is_compressed("DE", scene.node.url), "the node compresses")
             until(TIMEOUT, lambda: is_compressed("JP", scene.others[1].url), "so does a member")
             tag = scene.get(link, **GZIP).response.headers["ETag"]
-            expect("  unchanged", scene.get(link, **GZIP, **{"If-None-Match": tag}).status, 304)
+            again = scene.get(link, **GZIP, **{"If-None-Match": tag})
+            expect("  unchanged, and still with a weak tag", (again.status, again.response.headers["ETag"][:2]), (304, "W/"))
             expect("  resumed", scene.get(link, **GZIP, Range="bytes=9-", **{"If-Range": tag}).outcome(text), "right")
             expect("  a range", scene.get(link, **GZIP, Range="bytes=9-").outcome(text[9:]), "right")
             expect("  without gzip", scene.get(link).outcome(text), "right")
