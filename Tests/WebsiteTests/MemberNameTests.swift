@@ -132,6 +132,19 @@ import Transport
         #expect(try await member.visitor.page("/paul/").status == HTTPError(GoneReason.denied).status)
     }
 
+    @Test func `lack a collection that has come in unpublished`() async throws {
+        try await paul.publish("1.mp3", "sound")
+        for isHeld in [true, false] {
+            try await publisher.library.change { records in
+                var channel = Channel(account: "paul", collection: "bonus", title: "Bonus", at: "http://192.0.2.1")
+                channel.held = isHeld ? channel.details : nil
+                records.channels.save(channel)
+            }
+            try await share(publisher)
+            #expect(try await member.visitor.request("GET", "/paul/").text.contains("Bonus") == !isHeld)
+        }
+    }
+
     @Test func `give each reader the files of the index that it has`() async throws {
         var files: [FileID] = []
         for version in 1...2 {

@@ -24,10 +24,16 @@ extension Records {
     public func listing(of channel: Channel, _ snapshot: NodeSnapshot) -> Listing {
         Listing(
             channel: channel,
-            collections: channel.collection == nil ? collections(of: channel.account).filter { $0.held == nil } : [],
+            collections: channel.collection == nil ? collections(of: channel.account).filter(isShown) : [],
             cover: imageLink(channel.image, snapshot), site: snapshot.siteURL(of: channel.account),
             offersTorrents: channel.offersTorrents == true && snapshot.facts.offersTorrents,
             items: listed(in: channel, snapshot).compactMap { item(of: $0, snapshot) })
+    }
+
+    /// Even the name of a collection that has come in unpublished may be private, until it has something for readers.
+    func isShown(_ channel: Channel) -> Bool {
+        channel.collection == nil || channel.held == nil
+            || index.byAccount[channel.account]?.contains { $0.isListed && $0.collection == channel.collection } == true
     }
 
     func item(of publication: Publication, _ snapshot: NodeSnapshot) -> Listing.Item? {

@@ -41,7 +41,9 @@ public struct OwnNames: Sendable {
             }
         }
         try add(
-            records.channels.all.filter { since[$0.account] != nil && sources[$0.account] == nil }.map {
+            records.channels.all.filter {
+                since[$0.account] != nil && sources[$0.account] == nil && records.isShown($0)
+            }.map {
                 (NameKey.channel.of($0.account, $0.collection ?? ""), Array(try encoder.encode(entry(of: $0))))
             })
         var plainLinks: [FileID: String] = [:]
