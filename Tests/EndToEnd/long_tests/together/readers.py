@@ -74,9 +74,21 @@ class Readers:
             failed.append(reading)
             if not excuse or len(failed) == ATTEMPTS:
                 self.record.fault(Check.ALONE, f"{reader} fails with {link.url}: {'; then '.join(map(str, failed))}")
+                self.keep_evidence(link, reader, reading)
                 return False
             self.record.count(f"readers who try again: {excuse}")
             time.sleep(1)
+
+    def keep_evidence(self, link: Link, reader: Reader, reading: Reading) -> None:
+        """Writes down what the nodes on a reader's way think of its failure."""
+        address = reader.machine.addresses[max(reader.machine.addresses)]
+        commands = ("why", reading.url if "/f/" in reading.url else link.url, "--from", address), ("allowance",)
+        lines = [f"After {reading.began - self.record.began:.0f} s, {reader}: {' '.join(reading.urls)}"]
+        for server in dict.fromkeys(map(self.world.at, reading.urls)):
+            outcomes = [server.command(*command) for command in commands] if isinstance(server, Server) else []
+            lines += [f"{server.name}: {outcome.stdout}{outcome.stderr}" for outcome in outcomes]
+        with (self.world.folder.path / "failures.log").open("a") as file:
+            file.write("\n".join(lines) + "\n")
 
     def browse(self, chance: random.Random) -> None:
         while not self.record.is_over.wait(0.4 if self.favourite else 2):

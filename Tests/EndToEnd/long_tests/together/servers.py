@@ -197,6 +197,8 @@ class World:
         self["supporter"].succeed("join", "--support", founder.succeed("invite", "--supporter"))
         self["proxied"].succeed("source", "add", "downloads", str(self.source))
         until(TIMEOUT, self.is_whole, "all members know each other")
+        # The other publishers soon keep everything, since they have a month's readers within minutes.
+        founder.succeed("allowance", "--keep", "600MB")
         founder.succeed("lists", "friends", "--add", "stored", "slow")
 
     def is_whole(self) -> bool:
