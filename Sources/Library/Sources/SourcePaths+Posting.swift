@@ -157,6 +157,11 @@ extension SourcePaths {
 
     var records: [String: SourceRecord] { paths.compactMapValues(\.posted?.record) }
 
+    /// Asks no origin. Of several files whose links differ in their queries, the one without comes first.
+    func postedFile(at path: String) -> FileID? {
+        records.filter { TreePath.composed(Self.segments(of: $0.key)) == path }.min { $0.key < $1.key }?.value.file
+    }
+
     /// Ends the files whose bytes are not here, as after a restore.
     func endMissing() async {
         for (key, record) in records

@@ -17,10 +17,11 @@ extension Library {
 
     public func file(at name: StableName) async throws -> FileID {
         let stored = StableName(account: name.account, name: TreePath.composed([name.name]))
-        guard let file = try await trees.files(at: stored).files.first else {
+        if let file = try await trees.files(at: stored).files.first { return file.file }
+        guard let file = try? await sources.paths(of: name.account).postedFile(at: stored.name) else {
             throw AdminError(.unknown, "No file has the path “\(name.description.excerpt)”.")
         }
-        return file.file
+        return file
     }
 
     /// Posts files for a later change. No path leads to them yet.

@@ -31,6 +31,10 @@ enum StableNameLookup {
         guard let answer = try? await HTTPClient().send(request) else {
             throw CommandError("The server \(node.printable) does not answer as a node does; check the link.")
         }
+        guard ![429, 503].contains(answer.status) else {
+            throw CommandError(
+                "The server \(node.printable) cannot send “\(name.description.excerpt)” now; try again later.")
+        }
         let fields = answer.head.fields
         // A file of a tree or a source is sent or redirected at its path.
         if let file = fields.value(of: "etag").flatMap({ FileID($0.filter { $0 != "\"" }) }) {
@@ -58,12 +62,9 @@ enum StableNameLookup {
     /// The ID of the file that the text leads to, if it is a stable name or link. Otherwise the text itself.
     static func resolve(_ text: String, at daemon: DaemonClient?) async throws -> String {
         if let file = await file(named: text, at: daemon) { return file.description }
-        if let daemon, let path = try? StableName(checking: text),
-            let sources: [SourceView] = try? await daemon.ask(AdminAPI.Path.sources),
-            sources.contains(where: { $0.name == path.account })
-        {
+        if let daemon, let path = await pathInSource(text, at: daemon) {
             // Otherwise its last part would be taken for the name of another file.
-            guard let file = try await file(claimedAs: path, at: daemon) else {
+            guard let file = await file(named: path.description, at: daemon) else {
                 throw CommandError(
                     "The source “\(path.account)” has no posted file “\(path.name.excerpt)”; it posts a file when somebody has downloaded it."
                 )
@@ -73,7 +74,17 @@ enum StableNameLookup {
         return try await link(behind: text)?.description ?? text
     }
 
-    /// For drafts, private episodes and the files of sources, which only their claims tell from files with the same name.
+    /// Nil unless the text is a path or a link below a source of the running node.
+    private static func pathInSource(_ text: String, at daemon: DaemonClient) async -> StableName? {
+        let linked = text.contains("?") ? nil : StableName(link: text)
+        guard let path = linked ?? (try? StableName(checking: text)),
+            let sources: [SourceView] = try? await daemon.ask(AdminAPI.Path.sources)
+        else { return nil }
+        return sources.contains { $0.name == path.account && (linked == nil || host($0.link) == host(text)) }
+            ? path : nil
+    }
+
+    /// For drafts and private episodes, which only their claims tell from files with the same name.
     static func file(claimedAs path: StableName, at daemon: DaemonClient) async throws -> FileID? {
         let namesakes = try await daemon.files(
             matching: FileSearch(names: Array(TreePath.segments(of: path.name).suffix(1))))
