@@ -26,8 +26,6 @@ struct OwnersFigures {
         if spent == nil, shown == nil { return nil }
     }
 
-    var amount: ByteCount? { shown ?? spent.flatMap(\.self) }
-
     func enter(into bill: inout Bill, at now: WallTime) {
         if let spent { bill.declared = spent }
         if let shown { bill.show(shown, at: now) }

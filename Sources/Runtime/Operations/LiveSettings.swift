@@ -130,8 +130,8 @@ final class LiveSettings: LimitOperations {
         guard let new = try? SettingsEdit(given, in: data, launchOptions.withLock(\.self)).settings else {
             return false
         }
-        let billed = (try? OwnersFigures(values))?.amount ?? .zero
-        return billed >= new.allowance.limit || !new.exceeded(by: allowance.usage, since: current).isEmpty
+        return !bill.leavesRoom(with: new, try? OwnersFigures(values))
+            || !new.exceeded(by: allowance.usage, since: current).isEmpty
     }
 
     /// Saves the values of a command. Returns the settings that were in force, and sentences for the operator; nil if
