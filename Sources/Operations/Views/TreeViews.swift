@@ -121,6 +121,8 @@ public struct TokenView: Codable, Equatable, Sendable {
     public var createdAt: WallTime
     /// `potluck_<account>_<secret>`; only for a new token.
     public var token: String?
+    /// True if its account has just been created for it.
+    public var isNewAccount: Bool?
     /// The URL at which it can be used.
     public var node: String
 

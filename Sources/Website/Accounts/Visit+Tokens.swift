@@ -27,7 +27,7 @@ extension Visit {
             Page(
                 title: "Tokens", lead: "With a token, a program such as a build job publishes files for one account.",
                 content: """
-                    \(markup: new)\(markup: .list(items))\(markup: pages)
+                    \(markup: new.map { "<div data-once>\(markup: $0)</div>" })\(markup: .list(items))\(markup: pages)
                     \(markup: postForm(to: Self.tokensPath, "\(if: account.role == .owner, name)", button: "Make a token"))
                     """, hasScript: true))
     }

@@ -5,7 +5,8 @@ import Primitives
 extension Website {
     public func perform(_ request: TokenRequest) async throws -> [TokenView] {
         let (url, now) = (try await node.current().signInURL, now())
-        if request.action == .add { try await addAccountIfMissing(StableName.account(typed: request.account)) }
+        let isNewAccount =
+            try await request.action == .add ? addAccountIfMissing(StableName.account(typed: request.account)) : false
         return try await library.change { records in
             func view(_ token: Token) -> TokenView { TokenView(id: token.id, createdAt: token.createdAt, node: url) }
             let name = try records.account(named: request.account).name
@@ -22,7 +23,7 @@ extension Website {
                 let token = Token(key: Secret.hash(secret), account: name, createdAt: now)
                 records.tokens.save(token)
                 var new = view(token)
-                new.token = secret
+                (new.token, new.isNewAccount) = (secret, isNewAccount ? true : nil)
                 return [new]
             case .revoke:
                 guard

@@ -52,6 +52,16 @@ for (const form of all("form[data-question]")) {
     form.addEventListener("submit", event => confirm(form.dataset.question) || event.preventDefault());
 }
 
+// Reloading the page then does not send its form again.
+if (all("[data-once]").length > 0) history.replaceState(null, "", location.href);
+
+const players = /** @type {HTMLMediaElement[]} */ (all("audio, video"));
+for (const player of players) {
+    player.addEventListener("play", () => {
+        for (const other of players) if (other !== player) other.pause();
+    });
+}
+
 // Replaces the sections that have changed. Updates cost allowance, so they stop while the page is hidden.
 /** @param {URL} url */
 function follow(url) {

@@ -56,7 +56,8 @@ extension Visit {
                     \(markup: items.isEmpty && !hasIndex ? #"<p class="quiet">\#(text.word(.noFiles))</p>"# : .list(items))
                     \(markup: pages)\(markup: index)
                     """, language: text,
-                head: head(of: listing), isListed: true, cover: listing.cover?.path)
+                head: head(of: listing), isListed: true,
+                hasScript: shown.count { PlayerKind($0.publication.shownType) != nil } > 1, cover: listing.cover?.path)
         }
     }
 

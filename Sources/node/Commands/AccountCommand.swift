@@ -122,6 +122,9 @@ struct AccountCommand: AsyncParsableCommand {
                 case .revoke: Terminal.print("The token \(first.id) is revoked.")
                 case .add:
                     Terminal.print(first.token ?? "")
+                    if first.isNewAccount == true {
+                        Terminal.remark("There was no account “\(name)”, so it has been created.")
+                    }
                     Terminal.remark(
                         "This token has the ID \(first.id), and is shown only once. With it in \(RemoteNode.tokenVariable), "
                             + "`\(program) post --node \(first.node)` publishes files and folders for the account “\(name)”."

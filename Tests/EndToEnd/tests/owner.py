@@ -6,6 +6,7 @@ import shlex
 import socket
 import subprocess
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -58,7 +59,8 @@ def first_sign_in(program: str, folder: Folder, figures: Figures) -> None:
     with running(anna), running(ben):
         expect("`init` has printed the key", anna.succeed("recovery-key") in said, True)
         anna.succeed("account", "add", "job")
-        anna.succeed("account", "token", "project")
+        remarks = [anna.command("account", "token", name).stderr for name in ("job", "project")]
+        expect("`account token` says whether it has made an account", ["created" in remark for remark in remarks], [False, True])
         [link] = re.findall(r"/-/welcome/\w+", said)
         expect("the name of a build job at the link", Visitor(anna).submit(link, name="project", password=PASSWORD).status, 400)
         owner = Visitor(anna).enter(link, "Anna")
@@ -97,6 +99,9 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         typo = {"asks": "1", "providerShows": "900TB", "was-daily": "7GB", "daily": "7GB"}
         page = owner.submit("/-/settings", **typo)
         expect("a figure that would silence the node; what the tab has shown", (page.status, page.find(r'"was-daily" value="(\w+)"')), (409, "7GB"))
+        half = {"asks": "1", "allowance": "10GB/month", "providerShows": "5GB", "periodStarts": str(time.gmtime(time.time() - 3600).tm_mday)}
+        expect("  so would a grant by the hour", owner.submit("/-/settings", accrues="on", **half).status, 409)
+        expect("  a harmless change", owner.submit("/-/settings", asks="1", replicas="2").status, 303)
 
         token = owner.submit("/-/tokens", account="project").find(r"(potluck_project_\w+)")
         job = Visitor(node, {"Authorization": f"Bearer {token}"})
@@ -113,6 +118,11 @@ def forms(program: str, folder: Folder, figures: Figures) -> None:
         expect("purges of a known and an unknown path", [owner.submit("/-/purge", path=path).status for path in ("site/", "site/b")], [303, 400])
         node.succeed("post", str(folder.file("b.zip", 1000)))
         expect("`unpost` of a namesake in the source", node.command("unpost", "site/b.zip").returncode, 1)
+        (folder.path / "site/c d.zip").write_bytes((original := folder.file("original.zip", 300_000)).read_bytes())
+        node.succeed("post", str(original))
+        link = "/site/c%20d.zip"
+        until(TIMEOUT, lambda: Visitor(node).request("GET", link) and node.command("show", "site/c d.zip").returncode == 0, "the source has posted it")
+        expect("`show` of its link, if its bytes came under another name", "original.zip" in node.succeed("show", node.url + link), True)
         expect("the figure with “Save anyway”", owner.submit("/-/settings", anyway="on", **typo).status, 303)
 
 
