@@ -92,8 +92,8 @@ class Watch:
             is_served, last = False, first
             while link.is_live and not is_served and time.monotonic() < first.began + MINUTE and not self.record.is_over.wait(4):
                 is_served, last = self.readers.read(link)
-                # A node that has been cut off or restarted meanwhile gets a minute to notice the cause.
-                if self.world.at(last.url).failed_at > first.began:
+                # A node that has been cut off meanwhile gets a minute to notice that.
+                if not (site := self.world.at(last.url)).machine.is_connected and site.failed_at > first.began:
                     first = last
             if is_served or not link.is_live or self.record.is_over.is_set():
                 continue
@@ -107,12 +107,7 @@ class Watch:
     def reasons(self, link: Link, reading: Reading) -> set[str]:
         """What `status` says at the publisher and at the node that has failed the reader."""
         reasons, failing = set(), self.world.at(reading.url)
-        asked = {link.publisher, failing} - {self.world.mirror}
-        # With more members than neighbours, a released version may not say that it is cut off, so a member has to.
-        if all(map(self.readers.alone.is_released, asked)):
-            silent = self.world["slow"].ask("status").get("silentMembers", [])
-            reasons |= {"a released member does not answer"} if f'"{failing.name}"' in json.dumps(silent) else set()
-        for server in asked:
+        for server in {link.publisher, failing} - {self.world.mirror}:
             outcome = server.command("status", "--json")
             if outcome.returncode != 0:
                 reasons |= {"is not running"} if "running" in outcome.stderr else set()
