@@ -134,6 +134,13 @@ import Transport
 
     @Test func `lack a collection that has come in unpublished`() async throws {
         try await paul.publish("1.mp3", "sound")
+        try await paul.publish("2.mp3", "for friends")
+        try await publisher.library.change { records in
+            for var publication in records.publications.all where publication.name == "2.mp3" {
+                (publication.collection, publication.list) = ("bonus", [NodeID(.zero)])
+                records.publications.save(publication)
+            }
+        }
         for isHeld in [true, false] {
             try await publisher.library.change { records in
                 var channel = Channel(account: "paul", collection: "bonus", title: "Bonus", at: "http://192.0.2.1")

@@ -33,7 +33,9 @@ extension Records {
     /// Even the name of a collection that has come in unpublished may be private, until it has something for readers.
     func isShown(_ channel: Channel) -> Bool {
         channel.collection == nil || channel.held == nil
-            || index.byAccount[channel.account]?.contains { $0.isListed && $0.collection == channel.collection } == true
+            || index.byAccount[channel.account]?.contains {
+                $0.isListed && $0.list == nil && $0.collection == channel.collection
+            } == true
     }
 
     func item(of publication: Publication, _ snapshot: NodeSnapshot) -> Listing.Item? {
