@@ -63,13 +63,13 @@ enum StableNameLookup {
     static func resolve(_ text: String, at daemon: DaemonClient?) async throws -> String {
         if let file = await file(named: text, at: daemon) { return file.description }
         if let daemon, let path = await pathInSource(text, at: daemon) {
-            // Otherwise its last part would be taken for the name of another file.
-            guard let file = await file(named: path.description, at: daemon) else {
+            if let file = await file(named: path.description, at: daemon) { return file.description }
+            // A link also shows the ID of a file that is not posted. A path's last part would be taken for the name of another file.
+            guard StableName(link: text) != nil else {
                 throw CommandError(
                     "The source “\(path.account)” has no posted file “\(path.name.excerpt)”; it posts a file when somebody has downloaded it."
                 )
             }
-            return file.description
         }
         return try await link(behind: text)?.description ?? text
     }
