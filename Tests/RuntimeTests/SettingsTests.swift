@@ -8,7 +8,7 @@ import Testing
 @testable import Runtime
 
 /// Reads settings from text instead of a file.
-private func read(
+func readSettings(
     _ overrides: [String: String] = [:], environment: [String: String] = [:], yaml: String? = nil
 ) throws(SettingsError) -> Settings {
     let file: SettingsFile? =
@@ -16,11 +16,11 @@ private func read(
     return try Settings(SettingsLayers(overrides: overrides, environment: environment, file: file), data: "/data")
 }
 
-private func complaint(
+func settingsComplaint(
     _ overrides: [String: String] = [:], environment: [String: String] = [:], yaml: String? = nil
 ) -> String? {
     do throws(SettingsError) {
-        _ = try read(overrides, environment: environment, yaml: yaml)
+        _ = try readSettings(overrides, environment: environment, yaml: yaml)
         return nil
     } catch {
         return error.description
@@ -30,7 +30,7 @@ private func complaint(
 @Suite struct `Settings that nobody touched` {
     @Test
     func `are those of the manual`() throws {
-        let settings = try read()
+        let settings = try readSettings()
         #expect(settings.data == "/data")
         #expect((1...Settings.nameLimit).contains(settings.name.utf8.count))
         #expect(settings.listen == Endpoint("[::]:8080"))
@@ -52,27 +52,27 @@ private func complaint(
 
     @Test
     func `follow from others`() throws {
-        let settings = try read(["listen": "127.0.0.1:9000", "allowance": "50MB/day"])
+        let settings = try readSettings(["listen": "127.0.0.1:9000", "allowance": "50MB/day"])
         #expect(settings.isPrivate)
         #expect(settings.url == "http://127.0.0.1:9000")
         #expect(settings.advertise == HostAndPort("127.0.0.1:9000"))
         #expect(settings.share == .megabytes(40))
 
-        let behindProxy = try read(["listen": "[::]:9000", "url": "https://Potluck.example.org/"])
+        let behindProxy = try readSettings(["listen": "[::]:9000", "url": "https://Potluck.example.org/"])
         #expect(behindProxy.url == "https://potluck.example.org")
         #expect(behindProxy.advertise == HostAndPort("potluck.example.org:9000"))
         #expect(!behindProxy.isPrivate)
 
-        let onSix = try read(["listen": "[::1]:9000"])
+        let onSix = try readSettings(["listen": "[::1]:9000"])
         #expect(onSix.url == "http://[::1]:9000")
         #expect(onSix.advertise == HostAndPort("[::1]:9000"))
     }
 
     @Test
     func `leave a tenth of the free disk to copies, and no less after a restart`() throws {
-        #expect(try read().diskBudget(free: .gigabytes(100), held: .zero) == .gigabytes(10))
-        #expect(try read().diskBudget(free: .gigabytes(90), held: .gigabytes(10)) == .gigabytes(10))
-        #expect(try read(["disk": "3GB"]).diskBudget(free: .gigabytes(90), held: .zero) == .gigabytes(3))
+        #expect(try readSettings().diskBudget(free: .gigabytes(100), held: .zero) == .gigabytes(10))
+        #expect(try readSettings().diskBudget(free: .gigabytes(90), held: .gigabytes(10)) == .gigabytes(10))
+        #expect(try readSettings(["disk": "3GB"]).diskBudget(free: .gigabytes(90), held: .zero) == .gigabytes(3))
     }
 }
 
@@ -81,7 +81,7 @@ private func complaint(
     func `take precedence: command line, environment, file`() throws {
         let yaml = "name: file\nreplicas: 1\nlocation: DE\n"
         let environment = ["NODE_NAME": "environment", "NODE_REPLICAS": "2", "NODE_LISTEN": "", "NODE_OPTIONS": "x"]
-        let settings = try read(["name": "flag"], environment: environment, yaml: yaml)
+        let settings = try readSettings(["name": "flag"], environment: environment, yaml: yaml)
         #expect(settings.name == "flag")
         #expect(settings.replicas == 2)
         #expect(settings.location == CountryPlaces.place(of: "DE"))
@@ -109,9 +109,11 @@ private func complaint(
         let keyed = try values.map { name, text in (try #require(Settings.Key(rawValue: name)), text) }
         let settings =
             switch layer {
-            case 0: try read(values)
-            case 1: try read(environment: Dictionary(uniqueKeysWithValues: keyed.map { ($0.environmentVariable, $1) }))
-            default: try read(yaml: keyed.map { $0.line($1) }.joined(separator: "\n"))
+            case 0: try readSettings(values)
+            case 1:
+                try readSettings(
+                    environment: Dictionary(uniqueKeysWithValues: keyed.map { ($0.environmentVariable, $1) }))
+            default: try readSettings(yaml: keyed.map { $0.line($1) }.joined(separator: "\n"))
             }
         #expect(settings.name == "Küche")
         #expect(settings.contact == "Anna <anna@example.org>" && settings.notice == "Küche, Weg 1: 'Hof'")
@@ -153,14 +155,14 @@ private func complaint(
               types: [audio/]
             lists: {friends: [\(node)], family: [\(node)]}
             """
-        let settings = try read(environment: ["NODE_ACCEPT": "audio/", "NODE_DENY": "nobody"], yaml: yaml)
+        let settings = try readSettings(environment: ["NODE_ACCEPT": "audio/", "NODE_DENY": "nobody"], yaml: yaml)
         let publisher = try #require(NodeID(node))
         #expect(
             settings.policy
                 == HoldingPolicy(
                     longestFile: .gigabytes(2), mediaTypes: ["video/", "application/pdf"], publishers: [publisher],
                     denied: [publisher], deniedMediaTypes: ["audio/"], publisherPercent: 25))
-        #expect(try read(yaml: "accept: {largest: 2GB}").policy.publisherPercent == 10)
+        #expect(try readSettings(yaml: "accept: {largest: 2GB}").policy.publisherPercent == 10)
         #expect(settings.lists == ["friends": [publisher], "family": [publisher]])
     }
 
@@ -190,7 +192,7 @@ private func complaint(
         ("name: a\nlists: {a: b, a: c}", "/data/node.yaml:2: “a” is here twice; keep one"),
     ])
     func `are refused with the line of the word that is wrong`(yaml: String, start: String) {
-        let sentence = complaint(yaml: yaml)
+        let sentence = settingsComplaint(yaml: yaml)
         #expect(sentence?.hasPrefix(start) == true, "\(sentence ?? "")")
         #expect(sentence?.hasSuffix(".") == true)
     }
@@ -199,9 +201,10 @@ private func complaint(
     func `hold no list that is longer than a posting can name`() {
         let node = String(repeating: "a", count: 52)
         let nodes = Array(repeating: node, count: 65).joined(separator: ", ")
-        #expect(complaint(yaml: "lists: {all: [\(nodes)]}")?.contains("“all” has 65 nodes; write 1 to 64") == true)
+        #expect(
+            settingsComplaint(yaml: "lists: {all: [\(nodes)]}")?.contains("“all” has 65 nodes; write 1 to 64") == true)
         let lists = (0..<65).map { "l\($0): [\(node)]" }.joined(separator: ", ")
-        #expect(complaint(yaml: "lists: {\(lists)}")?.contains("65 lists are too many") == true)
+        #expect(settingsComplaint(yaml: "lists: {\(lists)}")?.contains("65 lists are too many") == true)
     }
 
     @Test
@@ -214,167 +217,14 @@ private func complaint(
 
     @Test
     func `keep Norway a country, and a path in the file inside the data directory`() throws {
-        #expect(try read(yaml: "location: NO").location == CountryPlaces.place(of: "NO"))
-        #expect(try read(yaml: "name: 1e3").name == "1e3")
-        #expect(try read(yaml: "geo: city.mmdb").geo == "/data/city.mmdb")
-        #expect(try read(yaml: "accessLog: access.log").accessLog == "/data/access.log")
-        #expect(try read(yaml: "trustedProxies:\n- 10.0.0.1\n- 10.1.0.0/16").trustedProxies.count == 2)
-        #expect(try read(yaml: "# nothing but a remark\n").replicas == 3)
-        #expect(try read(yaml: "").replicas == 3)
-        #expect(try read(yaml: "pulse: auto\ngeo: AUTO\nlocation: Auto").pulse == nil)
-    }
-}
-
-@Suite struct `Settings that cannot be` {
-    @Test(arguments: [
-        ("name", ""), ("name", String(repeating: "x", count: 65)), ("name", "a\tb"),
-        ("contact", String(repeating: "x", count: 1001)), ("notice", String(repeating: "ä", count: 501)),
-        ("notice", "a\nb"),
-        ("listen", "8080"), ("listen", "localhost:8080"), ("listen", "0.0.0.0:0"), ("listen", "0.0.0.0:99999"),
-        ("url", "example.org"), ("url", "ftp://example.org"), ("url", "http://example.org/path"),
-        ("url", "http://user@example.org"), ("url", "http://"), ("url", "http://example.org:0"),
-        ("url", "http://1.2.3"), ("advertise", "example.org"), ("advertise", "::1:80"), ("private", "maybe"),
-        ("location", "Berlin"), ("location", "91,0"), ("location", "1,2,3"), ("location", "D1"), ("location", "XX"),
-        ("allowance", "1,000GB"), ("allowance", "10GB/fortnight"), ("allowance", "0/month"), ("allowance", "/month"),
-        ("allowance", "-5GB/month"), ("allowance", "99999999PB/month"), ("share", "80%"), ("share", "0"),
-        ("share", "ten"), ("disk", "-1"), ("disk", "much"), ("replicas", "-1"), ("replicas", "256"),
-        ("replicas", "2.5"), ("open", "1"), ("pulse", "1"), ("pulse", "0.5s"), ("pulse", "11m"), ("pulse", "nan s"),
-        ("pulse", "9999999999999999h"), ("trustedProxies", "10.0.0.0/33"), ("trustedProxies", "10.0.0.0/8,proxy"),
-        ("trustedProxies", "10.0.0.0/"), ("log", "loud"),
-    ])
-    func `are refused in one sentence that names their place`(name: String, text: String) throws {
-        let key = try #require(Settings.Key(rawValue: name))
-        let fromFlag = try #require(complaint([name: text]))
-        #expect(fromFlag.hasPrefix("\(key.flag): “"))
-        let fromFile = try #require(complaint(yaml: "# one\n\n" + key.line(text)))
-        #expect(fromFile.hasPrefix("/data/node.yaml:3: \(name): "))
-        if !text.isEmpty {
-            let fromEnvironment = try #require(complaint(environment: [key.environmentVariable: text]))
-            #expect(fromEnvironment.hasPrefix("\(key.environmentVariable): “"))
-        }
-        for sentence in [fromFlag, fromFile] {
-            #expect(sentence.hasSuffix(".") && !sentence.contains("\n"))
-            #expect(sentence.contains("write"))
-        }
-    }
-
-    @Test(arguments: [
-        (
-            "name: a\nalowance: 5GB/month",
-            "/data/node.yaml:2: there is no setting “alowance”; did you mean “allowance”?"
-        ),
-        (
-            "name: a\nname: b",
-            "/data/node.yaml:2: “name” is here twice; keep one of them."
-        ),
-        ("just a sentence", "/data/node.yaml:1: write one setting per line, such as “name: kitchen”."),
-        ("- name\n- listen", "/data/node.yaml:1: write one setting per line, such as “name: kitchen”."),
-        (
-            "\nname:\n  first: a",
-            "/data/node.yaml:2: name: this takes one value; write for example “name: kitchen”."
-        ),
-        ("name: [a, b]", "/data/node.yaml:1: name: this takes one value; write for example “name: kitchen”."),
-        ("disk:\n", "/data/node.yaml:1: disk: a value is missing; write for example “disk: 20GB”."),
-        ("disk: ~", "/data/node.yaml:1: disk: a value is missing; write for example “disk: 20GB”."),
-        (
-            "trustedProxies: [[10.0.0.1]]",
-            "/data/node.yaml:1: trustedProxies: every item of the list must be a single value; "
-                + "write “trustedProxies: [\"10.0.0.0/8\"]”."
-        ),
-        ("[a]: b", "/data/node.yaml:1: a key is one word; see the comments that “node init” writes."),
-    ])
-    func `are refused with the line of the file`(yaml: String, expected: String) {
-        #expect(complaint(yaml: yaml) == expected)
-    }
-
-    @Test func `name a certificate in one line or in several`() throws {
-        let expected = Settings.CertificateFiles(certificate: "/data/a.pem", key: "/b/a.key")
-        #expect(try read(yaml: "tls: {certificate: a.pem, key: /b/a.key}").tls == expected)
-        #expect(try read(yaml: "tls:\n  certificate: a.pem\n  key: /b/a.key\n").tls == expected)
-        #expect(try read(yaml: "tlsCertificate: a.pem\ntlsKey: /b/a.key").tls == expected)
-        #expect(
-            complaint(yaml: "tlsCertificate: a.pem")
-                == "/data/node.yaml:1: tlsCertificate: a certificate needs its private key; set tlsKey too.")
-        #expect(
-            complaint(yaml: "tlsKey: a.key\ntls: {key: b.key}")
-                == "/data/node.yaml:2: “tlsKey” is here twice; keep one of them.")
-    }
-
-    @Test func `name a certificate authority`() throws {
-        let settings = try read(yaml: "acme: {directory: 'https://acme.example/dir', email: a@example.org, agree: no}")
-        #expect(
-            settings.acme
-                == Settings.AuthoritySettings(
-                    directory: "https://acme.example/dir", email: "a@example.org", isAgreed: false))
-        #expect(
-            complaint(yaml: "acme: {directory: acme.example}")
-                == "/data/node.yaml:1: acme: “acme.example” is not the URL of an ACME directory.")
-    }
-
-    @Test(arguments: ["http://a.example", "a", "a..b", "192.0.2.1", "a_b.example", "a.example:80"])
-    func `include domains that are none`(text: String) {
-        #expect(complaint(["domain": text])?.contains("is not a host name; write for example") == true)
-        #expect(complaint(["networkName": text])?.contains("write for example cdn.friends.example") == true)
-    }
-
-    @Test func `include a network's name that is the node's own`() {
-        let sentence = complaint(["domain": "a.example", "networkName": "A.example"])
-        #expect(sentence?.contains("a.example is this node's own name already") == true)
-        #expect(complaint(["url": "http://a.example", "networkName": "a.example"]) != nil)
-    }
-
-    @Test(arguments: ["provider", "interfaces", "networkNames"])
-    func `include what only later versions know`(key: String) throws {
-        let sentence = try #require(complaint(yaml: "name: a\n\(key): x"))
-        #expect(sentence.hasPrefix("/data/node.yaml:2: there is no setting “\(key)”; "))
-    }
-
-    @Test(arguments: ["name: \"a", "name: a\n\tlisten: b", "{", "name: a: b", "%x"])
-    func `include text that is not YAML`(text: String) throws {
-        let sentence = try #require(complaint(yaml: text))
-        #expect(sentence.hasPrefix("/data/node.yaml:"))
-        #expect(sentence.contains("not YAML") && !sentence.contains("\n"))
-    }
-
-    @Test
-    func `include a share above the allowance, wherever the two stand`() {
-        #expect(
-            complaint(["share": "9GB"], yaml: "allowance: 8GB/month")
-                == "--share: a share of 9.00 GB is more than the allowance of 8.00 GB per month; "
-                + "lower the share or raise the allowance.")
-        #expect(
-            complaint(["allowance": "8GB/month"], yaml: "\nshare: 9GB")?.hasPrefix("/data/node.yaml:2: share") == true)
-        #expect(complaint(["share": "8GB", "allowance": "8GB/day"]) == nil)
-    }
-
-    @Test(arguments: ["http://127.0.0.1:8080", "http://192.168.1.2", "http://[fd00::1]:8080", "http://0.0.0.0:80"])
-    func `include addresses that nobody outside can use`(url: String) {
-        #expect(complaint(["url": url])?.hasPrefix("--url: nodes elsewhere cannot use ") == true)
-        #expect(complaint(yaml: "\nurl: \"\(url)\"")?.hasPrefix("/data/node.yaml:2: url: nodes elsewhere") == true)
-        #expect(complaint(["url": url, "private": "true"]) == nil)
-        #expect(complaint(["listen": "10.1.2.3:8080"])?.hasPrefix("--listen: nodes elsewhere") == true)
-    }
-
-    @Test
-    func `are quoted on one line that no terminal stumbles over`() throws {
-        for text in ["a\tb", "a\u{7}b", "a\r\nb", "a\u{85}b", "a\u{2028}b", "a\u{202E}b"] {
-            let sentence = try #require(complaint(["location": text]))
-            #expect(sentence.isPrintable, "\(sentence.debugDescription)")
-        }
-        let accents = "a" + String(repeating: "\u{301}", count: 100_000)
-        #expect(try #require(complaint(["location": accents])).utf8.count < 1000)
-    }
-
-    @Test(arguments: ["a\u{85}b", "a\u{2028}b", "a\u{202E}b", "a\tb"])
-    func `are no name where other nodes would refuse the card`(name: String) {
-        #expect(complaint(["name": name]) != nil)
-    }
-
-    @Test
-    func `include more proxies than anybody has`() {
-        let many = Array(repeating: "10.0.0.1", count: Settings.listLimit + 1)
-        #expect(complaint(["trustedProxies": many.joined(separator: ",")])?.contains("too long") == true)
-        #expect(complaint(["trustedProxies": many.dropLast().joined(separator: ",")]) == nil)
+        #expect(try readSettings(yaml: "location: NO").location == CountryPlaces.place(of: "NO"))
+        #expect(try readSettings(yaml: "name: 1e3").name == "1e3")
+        #expect(try readSettings(yaml: "geo: city.mmdb").geo == "/data/city.mmdb")
+        #expect(try readSettings(yaml: "accessLog: access.log").accessLog == "/data/access.log")
+        #expect(try readSettings(yaml: "trustedProxies:\n- 10.0.0.1\n- 10.1.0.0/16").trustedProxies.count == 2)
+        #expect(try readSettings(yaml: "# nothing but a remark\n").replicas == 3)
+        #expect(try readSettings(yaml: "").replicas == 3)
+        #expect(try readSettings(yaml: "pulse: auto\ngeo: AUTO\nlocation: Auto").pulse == nil)
     }
 }
 
@@ -387,7 +237,7 @@ private func complaint(
             #expect(text.contains("(\(key.flag), \(key.environmentVariable))") == !key.isInFileOnly)
         }
         #expect(text.split(separator: "\n").allSatisfy { $0.hasPrefix("#") && $0.count <= 102 })
-        #expect(try read(yaml: text) == read())
+        #expect(try readSettings(yaml: text) == readSettings())
     }
 
     @Test
@@ -396,7 +246,7 @@ private func complaint(
         let used = lines.map { line in
             Settings.Key.allCases.contains { line.hasPrefix("#\($0.rawValue): ") } ? line.dropFirst() : line
         }
-        let settings = try read(yaml: used.joined(separator: "\n"))
+        let settings = try readSettings(yaml: used.joined(separator: "\n"))
         #expect(settings.name == "kitchen")
         #expect(settings.allowance == Settings.Quota(limit: .gigabytes(10), period: .month))
         #expect(settings.share == .gigabytes(8))
@@ -417,7 +267,7 @@ private func complaint(
                 "name": name, "listen": "[::1]:9000", "trustedProxies": "::1, 127.0.0.0/8", "allowance": "50MB/month",
             ]
             let text = try Settings.file(overrides: overrides)
-            #expect(try read(yaml: text) == read(overrides), "\(name)")
+            #expect(try readSettings(yaml: text) == readSettings(overrides), "\(name)")
         }
     }
 
@@ -441,15 +291,5 @@ private func complaint(
     ])
     func `are nothing where they are not`(text: String) {
         #expect(HostAndPort(text) == nil)
-    }
-}
-
-struct MisspeltVariableTests {
-    @Test func `a misspelt variable is named, and those of other programs are not`() throws {
-        let environment = ["NODE_ALLOWENCE": "1GB", "NODE_ENV": "x", "NODE_PATH": "x", "NODE_NAME": "anna"]
-        #expect(
-            try read(environment: environment).warnings == [
-                "The variable NODE_ALLOWENCE has no effect; did you mean NODE_ALLOWANCE?"
-            ])
     }
 }
