@@ -70,9 +70,10 @@ extension NetworkTests {
 
         @Test
         func `by kill -9 with full buffers: what the kernel goes on sending is on the books`() async throws {
-            try await TestNetwork.with(Self.plan) { network in
+            // A node whose disk is slow keeps larger leases on purpose. The file and its copy fit into a container's 64 MB.
+            try await TestNetwork.with(Self.plan, isInMemory: true) { network in
                 let node = network.founder
-                let link = try await node.post(try network.makeFile("film.bin", .mebibytes(32)), replicas: 0)
+                let link = try await node.post(try network.makeFile("film.bin", .mebibytes(16)), replicas: 0)
                 let clients = try await Self.stalled(at: node, link)
                 // The lease halves each second. It also looks small while a larger one is being written, and a smaller
                 // one reaches the disk later, so it has to stay small for a while.

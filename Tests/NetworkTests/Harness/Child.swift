@@ -93,9 +93,9 @@ extension Outcome {
 struct TemporaryDirectory: Sendable {
     let url: URL
 
-    init(_ purpose: String) throws {
+    init(_ purpose: String, isInMemory: Bool = false) throws {
         let name = "potluck-\(purpose)-\(UUID().uuidString.prefix(8))"
-        url = FileManager.default.temporaryDirectory.appending(path: name)
+        url = (isInMemory ? URL(filePath: "/dev/shm") : FileManager.default.temporaryDirectory).appending(path: name)
         try FileManager.default.createDirectory(at: url, withIntermediateDirectories: false)
     }
 

@@ -49,8 +49,11 @@ struct TestNetwork: Sendable {
 
 extension TestNetwork {
     /// Runs a network while the body runs, and always ends its processes.
-    static func with(_ plans: [NodePlan], _ body: (TestNetwork) async throws -> Void) async throws {
-        let directory = try TemporaryDirectory("net")
+    /// - Parameter isInMemory: whether the nodes' writes take no time, however busy the machine's disk is.
+    static func with(_ plans: [NodePlan], isInMemory: Bool = false, _ body: (TestNetwork) async throws -> Void)
+        async throws
+    {
+        let directory = try TemporaryDirectory("net", isInMemory: isInMemory)
         try Readers.writeCountryTable(into: directory.url)
         let ports = try FreePorts.take(plans.count)
         let network = TestNetwork(
