@@ -39,10 +39,7 @@ struct UnpublishedTests {
         name: String
     ) async throws {
         try await olga.publish(name, "words")
-        let page = try await olga.request(
-            "POST", "/-/uploads?name=one.mp3&audience=private", Array("sound".utf8),
-            ["Potluck-Token": olga.token, "Upload-Complete": "?1"]
-        ).find(#/(/-/files/\w+)/#)
+        let page = try await upload("one.mp3", for: "private")
         #expect(try await shows(name) == [false, false])
         try await olga.submitParts(page, ["audience": "everybody"])
         #expect(try await shows(name) == [true, true])
@@ -75,6 +72,7 @@ struct UnpublishedTests {
             "POST", "/-/uploads?name=one.mp3&audience=draft&title=Unannounced", Array("sound".utf8),
             ["Potluck-Token": olga.token, "Upload-Complete": "?1"])
         #expect(reply.text.contains("published already"))
+        #expect(site.website.library.records.uploads.all.allSatisfy { $0.publication != nil })
         #expect(try await shows("Unannounced") == [false, false])
     }
 
@@ -111,5 +109,60 @@ struct UnpublishedTests {
         #expect(
             tokens.flatMap { ["a.example/feeds/\($0).rss", "a.example/?\($0)", "anchor.fm/rss?u=\($0)"] }.filter(
                 isPublic) == [])
+    }
+
+    @Test(arguments: [("everybody", "private"), ("private", "draft")], [true, false])
+    func `notes that are held back by themselves do not appear with their episode`(
+        audiences: (episode: String, notes: String), comeFirst: Bool
+    ) async throws {
+        if comeFirst { try await upload("one.txt", for: audiences.notes) }
+        let page = try await upload("one.mp3", for: audiences.episode)
+        if !comeFirst { try await upload("one.txt", for: audiences.notes) }
+        for audience in ["private", "everybody"] { try await olga.submitParts(page, ["audience": audience]) }
+        #expect(try await shows("one.txt") + shows("one.mp3") == [false, false, true, true])
+    }
+
+    @Test func `the documents of a cancelled episode become drafts`() async throws {
+        let episode = try await olga.publish("one.mp3", "sound", ["date": "2090-01-01T10:00"])
+        for name in ["one.vtt", "one.txt"] { try await olga.publish(name, name) }
+        try await olga.submit(episode.page + "/withdraw")
+        #expect(site.website.library.records.publications.all.filter(\.isDocument).map(\.hold) == [.draft, .draft])
+    }
+
+    @Test(arguments: [["audience": "private"], ["audience": "draft"], ["date": "2090-01-01T10:00"]])
+    func `an old tab does not publish an episode again`(hiding: [String: String]) async throws {
+        let episode = try await olga.publish("one.mp3", "sound")
+        var fields = ["title": "Corrected"]
+        for match in try await olga.page(episode.page).text.matches(of: #/name="shown-(\w+)" value="([^"]*)"/#) {
+            for prefix in ["", "shown-"] { fields[prefix + match.1] = String(match.2) }
+        }
+        #expect(fields["audience"] == "everybody" && fields["date"]?.isEmpty == false)
+        for form in [hiding, fields] { try await olga.submitParts(episode.page, form) }
+        #expect(try await shows("one.mp3") == [false, false])
+        #expect(try await olga.page(episode.page).text.contains("Corrected"))
+    }
+
+    @Test(arguments: [
+        ["audience": "private"], ["audience": "draft"], ["audience": "everybody", "date": "2090-01-01T10:00"],
+    ])
+    func `an upload can be held back after it has begun`(hiding: [String: String]) async throws {
+        _ = try await olga.request(
+            "POST", "/-/uploads?name=one.mp3", [],
+            ["Potluck-Token": olga.token, "Upload-Complete": "?0", "Upload-Length": "5"])
+        let path = "/-/uploads/" + (try #require(site.website.library.records.uploads.all.first).id)
+        try await olga.submit(path, hiding)
+        _ = try await olga.request(
+            "PATCH", path, Array("sound".utf8),
+            ["Potluck-Token": olga.token, "Content-Type": "application/partial-upload", "Upload-Offset": "0"])
+        #expect(site.website.library.records.publications.all.map(\.isListed) == [false])
+    }
+
+    /// Returns the path of its page. Unlike `publish`, this needs no link, which a private file lacks in these tests.
+    @discardableResult
+    private func upload(_ name: String, for audience: String) async throws -> String {
+        try await olga.request(
+            "POST", "/-/uploads?name=\(name)&audience=\(audience)", Array(name.utf8),
+            ["Potluck-Token": olga.token, "Upload-Complete": "?1"]
+        ).find(#/(/-/files/\w+)/#)
     }
 }

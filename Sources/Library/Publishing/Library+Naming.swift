@@ -12,6 +12,7 @@ extension Library {
         let (title, summary) = try (
             PublishedText.title(request.title ?? ""), PublishedText.description(request.description ?? "")
         )
+        if request.isCorrection == true, !name.isPath { try await checkCorrection(of: name, by: request.file) }
         let replacesTerms = request.replacesTerms == true
         let added = try await transact(changingPaths: name.isPath) { change -> Publication? in
             let link = try change.takeLink(to: request.file, for: name.account)
@@ -40,6 +41,23 @@ extension Library {
         guard let added, added.media == nil, let media = try? await added.examine(open(added)) else { return }
         try await change {
             if $0.publications[added.id]?.file == added.file { $0.publications[added.id]?.media = media }
+        }
+    }
+
+    /// A refused correction may be meant for a draft, so the link by which it has just come in ends.
+    private func checkCorrection(of name: StableName, by file: FileID) async throws {
+        do {
+            _ = try records.corrected(by: name)
+        } catch {
+            try await transact { change in
+                for link in try change.liveClaims(on: file)
+                where link.kind == .link && link.owner.account == name.account
+                    && change.now - link.since < .seconds(600)
+                {
+                    try change.remove(link)
+                }
+            }
+            throw error
         }
     }
 

@@ -51,7 +51,14 @@ extension Records {
     /// Those that follow it.
     public func companions(of episode: Publication) -> [Publication] {
         Self.companions(of: episode, among: index.byAccount[episode.account] ?? []).filter {
-            !$0.isOwnDraft(beside: episode)
+            !$0.isHiddenByItself(beside: episode)
+        }
+    }
+
+    /// Call this before a public episode takes its companions to a narrower audience. Those that are there already do not come back with it.
+    public mutating func noteHiddenByThemselves(among companions: [Publication]) {
+        for companion in companions {
+            publications[companion.id]?.staysDraft = companion.role == .unlisted ? true : nil
         }
     }
 
@@ -76,8 +83,15 @@ extension Records {
             if new.isEpisode, old == nil ? !new.isListed : new.isWithdrawn && old?.isWithdrawn == false {
                 for transcript in transcripts(of: new) { publications[transcript.id]?.follow(new) }
             }
+            if let old, old.hold == .scheduled, new.isWithdrawn {
+                for companion in Self.companions(of: old, among: namesakes(of: old)) where companion.hold == .scheduled
+                {
+                    publications[companion.id]?.follow(new)
+                }
+            }
             guard !new.isWithdrawn else { continue }
             guard let old else {
+                if !new.isListed { noteOwnDrafts(meeting: new, among: namesakes(of: new)) }
                 if new.isListed, new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new),
                     !episode.isListed
                 {
@@ -92,10 +106,21 @@ extension Records {
             else { continue }
             for companion in Self.companions(of: old, among: namesakes(of: old)) {
                 publications[companion.id]?.collection = new.collection
-                let stays = companion.isOwnDraft(beside: old)
+                let stays = companion.isHiddenByItself(beside: old)
                 publications[companion.id]?.staysDraft = stays ? true : nil
                 if !stays { publications[companion.id]?.follow(new) }
             }
+        }
+    }
+
+    /// The documents that follow a private episode are drafts too, so those that were uploaded as drafts have to be marked.
+    private mutating func noteOwnDrafts(meeting new: Publication, among namesakes: [Publication]) {
+        let companions = Companions(among: namesakes)
+        for draft in new.isEpisode ? namesakes : [new] where draft.hold == .draft && draft.isDocument {
+            guard let episode = companions.episode(of: draft), episode.role == .unlisted,
+                [episode.id, draft.id].contains(new.id)
+            else { continue }
+            publications[draft.id]?.staysDraft = true
         }
     }
 
@@ -109,8 +134,9 @@ extension Records {
 extension Publication {
     fileprivate var holdOfCompanions: Hold? { role == .listed && !isWithdrawn ? hold : .draft }
 
-    fileprivate func isOwnDraft(beside episode: Publication) -> Bool {
-        hold == .draft && (episode.holdOfCompanions != .draft || staysDraft == true)
+    fileprivate func isHiddenByItself(beside episode: Publication) -> Bool {
+        if role == .unlisted { return staysDraft == true }
+        return hold == .draft && (episode.holdOfCompanions != .draft || staysDraft == true)
     }
 
     fileprivate mutating func follow(_ episode: Publication) {

@@ -127,13 +127,15 @@ class Upload {
         this.url = earlier.dataset.upload || "";
         this.name.value = earlier.children[0].textContent || "";
         // The upload keeps its earlier options, so it goes on only when its audience has been shown.
-        this.fix(new FormData());
+        const options = new FormData();
+        options.set("audience", earlier.dataset.audience || "");
+        this.fix(options);
         this.stop("paused");
         this.status.textContent = `Begun earlier, for ${earlier.dataset.audience}`;
         (all("#unfinished li").length === 1 && earlier.closest("section") || earlier).remove();
     }
 
-    // From now on, the name and the options cannot be changed.
+    // From now on, the name and the options cannot be changed, except to hold the file back.
     /** @param {FormData} options */
     fix(options) {
         this.options = options;
@@ -143,6 +145,21 @@ class Upload {
     /** @param {string} name */
     option(name) {
         return String(this.options && this.options.get(name) || "");
+    }
+
+    // Whether the form holds back what this upload would publish, and was not filled in for a later upload.
+    isOverruled() {
+        const [audience, date] = ["audience", "date"].map(name => field(this.form, name).value);
+        const isUsed = uploads.slice(uploads.indexOf(this))
+            .some(upload => upload.option("audience") === audience && upload.option("date") === date);
+        return this.option("audience") === "everybody" && (audience !== "everybody" || date !== "") && !isUsed;
+    }
+
+    async holdBack() {
+        const names = ["token", "audience", "date", "title"];
+        const fields = new URLSearchParams(names.map(name => [name, field(this.form, name).value]));
+        this.check(await this.ask("POST", this.url, {}, fields));
+        for (const [name, value] of fields) if (this.options) this.options.set(name, value);
     }
 
     enqueue() {
@@ -215,6 +232,9 @@ class Upload {
 
     // Creates the upload if necessary, and returns how many bytes the node has.
     async begin() {
+        if (this.file.size === 0 && /^(audio|video)\//.test(/** @type {File} */ (this.file).type)) {
+            throw new Refusal("This file is empty; choose another.");
+        }
         if (!this.url) {
             const query = new URLSearchParams({name: this.name.value, fingerprint: this.fingerprint});
             for (const name of ["title", "collection", "audience", "date", "days", "copies"]) {
@@ -242,6 +262,7 @@ class Upload {
             await part.slice(0, 1).arrayBuffer().catch(() => {
                 throw new Refusal("The file has changed or is gone; remove it, and choose it again.");
             });
+            if (isLast && this.isOverruled()) await this.holdBack();
             if (this.state !== "sending") return;
             const fields = {
                 "Content-Type": "application/partial-upload",
@@ -262,6 +283,10 @@ class Upload {
             if (response.status === 413 && part.size > smallestPart) {
                 this.part = largestPart = smallestPart;
                 continue;
+            }
+            if (response.status === 409 && !response.getResponseHeader("Upload-Offset") && isLast) {
+                // If the node has discarded the upload, its name and its options can be changed again.
+                if ((await this.ask("HEAD", this.url)).status === 404) this.url = "";
             }
             if (response.status !== 409 || !response.getResponseHeader("Upload-Offset")) this.check(response);
             if (response.status === 200) return JSON.parse(response.responseText);
@@ -348,6 +373,7 @@ async function droppedFolder(directory, folder = emptyFolder(directory.name), pr
 
 // For one file while the node can be reached: a refusal of a large file can look like a lost connection.
 const attemptLimit = 5;
+const alwaysPublic = "Folders are always public and never expire; choose “Everybody”, “Never” and no date.";
 
 // Sends a folder's files one by one, and then their paths, so that all appear at once. An interrupted file starts again.
 class FolderUpload extends Upload {
@@ -375,7 +401,7 @@ class FolderUpload extends Upload {
     /** @returns {Promise<number>} how many bytes the node has. */
     async begin() {
         if (this.option("audience") !== "everybody" || this.option("days") || this.option("date")) {
-            throw new Refusal("Folders are always public and never expire; choose “Everybody”, “Never” and no date.");
+            throw new Refusal(alwaysPublic);
         }
         if (this.files.length === 0) throw new Refusal("This folder has no files to publish.");
         const odd = this.files.find(({path}) => /\p{Cc}/u.test(path));
@@ -400,6 +426,7 @@ class FolderUpload extends Upload {
             if (this.state !== "sending") return;
             offset += entry.file.size;
         }
+        if (this.isOverruled()) throw new Refusal(alwaysPublic);
         this.status.textContent = "Publishing";
         const tree = await this.sendPaths(this.files);
         const missing = new Set(tree.missing);
@@ -459,7 +486,7 @@ async function sendNext() {
     // A folder's row stays: it has the link, and says what was left out.
     if (done.some(upload => upload instanceof FolderUpload)) return;
     if (done.length > 0 && inState("chosen", "paused").length === 0) {
-        const mayWait = done.some(upload => upload.option("audience") === "draft" || upload.option("date") !== "");
+        const mayWait = done.some(upload => upload.option("audience") !== "everybody" || upload.option("date") !== "");
         location.href = `${done.length === 1 ? done[0].page : "/"}?done=${mayWait ? "saved" : "posted"}`;
     }
 }

@@ -26,7 +26,8 @@ extension Visit {
             choice(
                 "Audience", "audience", (present.isEmpty ? [("", "As it is")] : []) + audiences(snapshot),
                 chosen: present),
-            dateField(publication.dateInForm),
+            dateField(publication.dateInForm), shownValue(of: "audience", present),
+            shownValue(of: "date", publication.dateInForm?.fieldText(in: site.settings.timeZone()) ?? ""),
             choice("The link expires", "days", lifetimes(endingAt: publication.endsAt), chosen: ""),
             field("Copies on other nodes", "copies", value: "\(publication.copies ?? snapshot.facts.replicas)", number),
             choice("In the feed", "inFeed", feedChoices, chosen: (publication.feedChoice ?? .always).rawValue),
@@ -42,6 +43,12 @@ extension Visit {
         let form = postForm(
             to: "/-/files/\(publication.id)", hasFiles: true, "\(each: fields.compactMap(\.self))", button: "Save")
         return #"<div id="details">\#(markup: .section("Details", nil, form))</div>"#
+    }
+
+    /// An old tab must not publish what was hidden in another one. See `Form.isEdited`.
+    private func shownValue(of field: String, _ value: String) -> Markup {
+        let name = Form.shownPrefix + field
+        return .hidden(name, refusal.flatMap { $0.entered.has(name) ? $0.entered[name] : nil } ?? value)
     }
 
     func lifetimes(endingAt end: WallTime?) -> [(value: String, text: String)] {
@@ -85,7 +92,7 @@ extension Visit {
         let edited = try edited(old, by: form, usualCopies: snapshot.facts.replicas)
         guard !old.hasEnded(at: now) else { throw AdminError(.gone, "This file was withdrawn, or has expired.") }
         let (file, present) = (files.first { $0.field == "file" }, audience(of: old, snapshot))
-        let wanted = form["audience"].isEmpty ? present : form["audience"]
+        let wanted = form["audience"].isEmpty || !form.isEdited("audience") ? present : form["audience"]
         guard file?.offset != 0 else {
             throw AdminError(.unusable, "This file is empty; choose another.", field: "file")
         }
@@ -106,6 +113,9 @@ extension Visit {
         }
         // If this is interrupted, no companion is more public than its episode.
         let companions = options.changesAudience == true ? records.companions(of: old) : []
+        if old.role == .listed, !companions.isEmpty {
+            try await site.library.change { $0.noteHiddenByThemselves(among: companions) }
+        }
         if options.role != .listed { try await give(companions, audienceOf: options) }
         if let file {
             let owner = old.account
@@ -197,7 +207,7 @@ extension Visit {
         new.collection = try form.collection(of: old.account, in: records)
         // The field has no seconds.
         new.date =
-            form.has("date") && form["date"] != old.dateInForm?.fieldText(in: zone)
+            form.isEdited("date") && form["date"] != old.dateInForm?.fieldText(in: zone)
             ? try form.date(in: zone) : old.dateInForm
         if form["days"] == "never" {
             new.endsAt = nil

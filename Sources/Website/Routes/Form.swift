@@ -43,6 +43,11 @@ struct Form: Equatable, Sendable {
 
     func has(_ name: String) -> Bool { fields[name] != nil }
 
+    /// Begins the name of a hidden field that has the value with which another one was shown.
+    static let shownPrefix = "shown-"
+
+    func isEdited(_ name: String) -> Bool { has(name) && fields[name] != fields[Self.shownPrefix + name] }
+
     var title: String { get throws(AdminError) { try PublishedText.title(self["title"]) } }
     var description: String { get throws(AdminError) { try PublishedText.description(self["description"]) } }
 

@@ -72,11 +72,20 @@ extension Visit {
         return try await append(in: turn)
     }
 
-    /// Sets the description, which may be too long for the URL that creates the upload.
+    /// Sets the description, which may be too long for the URL that creates the upload. With `audience`, it takes over what the
+    /// publisher has chosen since the upload began.
     func describeUpload() async throws -> WebResponse {
-        let (id, summary) = (try ownUpload().id, try form.description)
-        try await site.library.change {
-            if $0.uploads[id]?.publication == nil { $0.uploads[id]?.options.summary = summary }
+        let upload = try ownUpload()
+        var options = upload.options
+        if form.has("audience") {
+            try options.choose(audience: form["audience"], by: account, try await site.node.recent())
+            options.date = [options.date, try form.date(in: site.settings.timeZone())].compactMap(\.self).max()
+            if !form["title"].isEmpty { options.title = try form.title }
+        } else {
+            options.summary = try form.description
+        }
+        try await site.library.change { [options] in
+            if $0.uploads[upload.id]?.publication == nil { $0.uploads[upload.id]?.options = options }
         }
         return WebResponse(.noContent)
     }
@@ -101,7 +110,14 @@ extension Visit {
         }
         try checkLength(endingAt: offset)
         guard isComplete else { return progress(.noContent, of: upload, at: offset, isComplete: false) }
-        let publication = try await site.library.publish(upload: upload.id)
+        let publication: Publication
+        do {
+            publication = try await site.library.publish(upload: upload.id)
+        } catch let error as AdminError where error.kind == .conflict {
+            // Only another name or audience can help, and these need a new upload.
+            try? await site.library.uploads.discard(upload.id)
+            throw error
+        }
         let link = publication.link(in: try await site.node.recent())?.description ?? ""
         var response = progress(.ok, of: upload, at: offset, isComplete: true)
         response.contentType = "application/json"
@@ -176,7 +192,7 @@ extension Visit {
             var published: [Publication] = []
             for (file, options) in zip(files, options) { published.append(try await publish(file, with: options)) }
             return .redirect(
-                to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", published[0].hold == nil ? .posted : nil
+                to: published.count == 1 ? "/-/files/\(published[0].id)" : "/", published[0].isListed ? .posted : nil
             )
         }
     }

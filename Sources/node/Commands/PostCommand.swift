@@ -191,7 +191,8 @@ struct PostCommand: AsyncParsableCommand {
             let rest = sources[posted.count...]
             let views = try await sender.postNext(of: rest)
             posted += views
-            for view in views where !json { Terminal.print(view.link) }
+            // A refused correction is not posted, and so has no link.
+            for view in views where !json && !episode.correction { Terminal.print(view.link) }
             if let stableName { posted[0].stableLink = try await assign(stableName, to: views[0], daemon) }
             for (view, source) in zip(views, rest) { await remark(on: view, from: source, daemon) }
             try await remark(onNamesakesOf: views, daemon)
@@ -258,6 +259,7 @@ struct PostCommand: AsyncParsableCommand {
         request.replacesTerms = replace ? true : nil
         let view: StableNameView = try await daemon.tell(AdminAPI.Path.names, request)
         if episode.correction {
+            if !json { Terminal.print(file.link) }
             Terminal.remark("This file has taken the place of the earlier one; feeds show no new entry.")
         }
         Terminal.remark("\(view.link) leads to this file until you post another one under that name.")

@@ -63,6 +63,11 @@ def posting(scene: PodcastScene) -> None:
     token = scene.node.succeed("account", "token", "remote")
     variables = {"POTLUCK_TOKEN": token, "NODE_DATA": str(scene.folder.path / "none")}
     post_episodes(scene, "remote", ["--node", scene.node.url], variables)
+    for audience in "everybody", "draft":
+        scene.owner.publish("twice.mp3", mp3(), audience=audience)
+    outcome = scene.node.command("post", "--as", "olga/twice.mp3", "--correction", scene.file("refused.mp3", mp3()))
+    scene.expect("a correction that may be meant for a draft", (outcome.returncode, outcome.stdout), (1, ""))
+    scene.expect("  its file is offered", "refused.mp3" in scene.node.succeed("list"), False)
 
 
 def post_episodes(
