@@ -8,7 +8,7 @@ public import Primitives
 /// guaranteed to others. Answers may use all but the overlay's part, since a redirect is the best use of a byte. The
 /// overlay may not exceed its part. A day's limit is divided in the same way, and applies in addition to the period's.
 public struct AllowanceLimits: Hashable, Sendable {
-    private let whole: ClassBudgets
+    var whole: ClassBudgets
     let ofDay: ClassBudgets?
     /// The bytes of each period that are only for readers of this node's own files; nil if `OwnDemand` decides.
     public let keep: ByteCount?

@@ -5,6 +5,8 @@ struct ClassBudgets: Hashable, Sendable {
     let total: ByteCount
     /// For each class, the bytes that are set aside for it.
     let guarantees: ClassTotals
+    /// The part of the reserve for future copies that readers may take; see `unearnedReserve`.
+    var releasedReserve = ByteCount.zero
 
     /// A negative total counts as zero.
     init(_ total: ByteCount) {
@@ -44,13 +46,25 @@ struct ClassBudgets: Hashable, Sendable {
             kept.answers = max(kept.answers, used.answers + guarantees.answers.percent(Self.aheadPercent))
         }
         if isNew, kind == .serving {
-            let ahead = self.guarantees.replication.percent(Self.aheadPercent)
-            kept.replication = max(kept.replication, used.replication + ahead)
+            kept.replication = max(kept.replication, used.replication + max(.zero, reserveForCopies - releasedReserve))
         }
         let unclaimed = total - (kept.sum - kept[kind]) - used[kind]
         let own = guarantees[kind] - used[kind]
         return max(.zero, min(unused, ceiling(kind) - used[kind], max(own, unclaimed)))
     }
+
+    /// The part of the reserve for future copies with which a publisher's readers would get less than they would without members.
+    /// - Parameters:
+    ///   - copied: what copies have cost so far.
+    ///   - borrowed: what other nodes have sent to these readers in return.
+    func unearnedReserve(copied: ByteCount, borrowed: ByteCount) -> ByteCount {
+        let loss = max(.zero, copied + reserveForCopies - guarantees.replication - borrowed)
+        // Whole steps, so that the limits do not change with every download.
+        let step = max(1, reserveForCopies.bytes / 10)
+        return min(reserveForCopies, ByteCount((loss.bytes + step - 1) / step * step))
+    }
+
+    private var reserveForCopies: ByteCount { guarantees.replication.percent(Self.aheadPercent) }
 
     /// The part of their guarantees that is kept for future copies and answers, however many were sent.
     private static let aheadPercent: Int64 = 50

@@ -16,6 +16,8 @@ public struct Ledger: Sendable {
     private var throughput = LeaseSizer()
     /// Whether limits may still wait for the disk on their way to the meter. Newer ones must not overtake them.
     private var areLimitsUnderWay = false
+    /// See `Event.borrowed`.
+    private var borrowed: ByteCount?
 
     /// The smallest lease, except near the end of the allowance (`finalLease`). A smaller one would not be worth its
     /// write to disk.
@@ -43,6 +45,8 @@ public struct Ledger: Sendable {
         /// The usage when the next period or day may have begun; nil once it is certain that it has not.
         case overlap(AllowanceSnapshot?)
         case limits(AllowanceLimits)
+        /// What other nodes have sent to this node's readers in the period; nil if it offers no file. It may be reported repeatedly.
+        case borrowed(ByteCount?)
         /// The result of `AllowanceMeter.close`: nothing is sent after it.
         case stop(AllowanceSnapshot)
     }
@@ -87,6 +91,9 @@ public struct Ledger: Sendable {
         case .day(let day, let usage): begin(day, after: usage, into: &actions)
         case .overlap(let usage): noteOverlap(after: usage, into: &actions)
         case .limits(let limits): amend(limits, into: &actions)
+        case .borrowed(let size):
+            borrowed = size
+            amend(limits, into: &actions)
         case .stop(let usage): settle(usage, into: &actions)
         }
     }
@@ -166,6 +173,8 @@ public struct Ledger: Sendable {
     private mutating func amend(_ limits: AllowanceLimits, into actions: inout [Action]) {
         var limits = limits
         limits.day = state.day
+        limits.whole.releasedReserve =
+            borrowed.map { limits.whole.unearnedReserve(copied: state.leased.replication, borrowed: $0) } ?? .zero
         guard limits != self.limits else { return }
         if limits.invalidatesRefunds(from: self.limits) { periodNumber &+= 1 }
         self.limits = limits

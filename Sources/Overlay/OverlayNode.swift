@@ -253,6 +253,8 @@ public struct OverlayNode: Sendable {
     }
 
     mutating func reportCapacity(at now: Instant) {
+        ledger.handle(
+            .borrowed(catalogue.hasPosted ? lending.debts.borrowers.given : nil), at: now, into: &ledgerActions)
         let lent = divideAllowance()
         let receivable = ledger.limits.longestCopy(lendable: lendable, beside: ledger.state.leased)
         let forCopies = ledger.limits.room(for: .replication, beside: ledger.state.leased)

@@ -299,4 +299,18 @@ final class LedgerTests {
         #expect(may.retryAdvice(at: WallTime(milliseconds: 1_999_999)) == .seconds(1))
         #expect(may.retryAdvice(at: WallTime(milliseconds: 5_000_000)) == .seconds(1))
     }
+
+    @Test(
+        arguments: [(40, 0, 860), (100, 0, 860), (100, 20, 840), (100, 500, 810), (100, nil, 810), (200, 0, 760)]
+            as [(Int64, Int64?, Int64)])
+    func `readers leave something for later copies only as far as earlier ones have paid off`(
+        copied: Int64, borrowed: Int64?, forReaders: Int64
+    ) {
+        let (limits, spent) = (AllowanceLimits(share: .gigabytes(1)), ClassTotals(replication: .megabytes(copied)))
+        ledger = Ledger(limits: limits, period: may, restored: LedgerState(period: may, leased: spent))
+        let actions = handle(.borrowed(borrowed.map { .megabytes($0) }))
+        #expect(actions == (ledger.limits == limits ? [] : [.amend(ledger.limits)]))
+        #expect(handle(.limits(limits)).isEmpty)
+        #expect(ledger.limits.room(for: .serving, beside: spent) == .megabytes(forReaders))
+    }
 }

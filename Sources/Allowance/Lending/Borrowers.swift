@@ -77,6 +77,9 @@ public struct Borrowers: Equatable, Sendable {
     /// What all branches have taken in this period.
     public var taken: ByteCount { ByteCount(clamping: borrowers.reduce(0) { $0 + $1.taken }) }
 
+    /// What all branches have sent to this node's readers in this period.
+    public var given: ByteCount { ByteCount(clamping: borrowers.reduce(0) { $0 + $1.given }) }
+
     /// Takes time quadratic in the number of branches with readers, but only while they want more than is lent.
     /// - Parameters:
     ///   - most: the most that is held back to repay the loans.
