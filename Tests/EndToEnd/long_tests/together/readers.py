@@ -87,6 +87,9 @@ class Readers:
         for server in dict.fromkeys(map(self.world.at, reading.urls)):
             outcomes = [server.command(*command) for command in commands] if isinstance(server, Server) else []
             lines += [f"{server.name}: {outcome.stdout}{outcome.stderr}" for outcome in outcomes]
+        self.write_evidence(lines)
+
+    def write_evidence(self, lines: list[str]) -> None:
         with (self.world.folder.path / "failures.log").open("a") as file:
             file.write("\n".join(lines) + "\n")
 
@@ -177,6 +180,7 @@ class Readers:
         sender = self.world.at(reading.url)
         if reading.body == gone.content and reading.began - max(sender.steady_since, gone.publisher.steady_since) > gone.grace:
             self.record.fault(Check.WITHDRAWN, f"{sender.name} serves {gone.path} of {gone.publisher.name} after {reading.began - gone.since:.0f} s")
+            self.write_evidence([f"{gone.publisher.name} has withdrawn {gone.path}:", gone.publisher.command("allowance").stdout])
 
     def ask_for_secret(self, server: Server, link: Link) -> None:
         content, name = link.versions[-1].content, link.path.rpartition("/")[2]
