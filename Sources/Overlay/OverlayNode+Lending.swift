@@ -41,15 +41,18 @@ extension OverlayNode {
     public var keptForOwnFiles: ByteCount { lending.forOwnFiles }
 
     /// The names of this node's files whose readers were turned away lately, and that still no holder can afford.
-    public var refusedFiles: [String] {
-        lending.refusals.keys.compactMap { file in
+    /// - Parameter failing: files whose readers have just got an error. For these it does not count what other holders seem to have,
+    ///   since they may hold it back, or send the readers back.
+    public func refusedFiles(failing: Set<FileID> = []) -> [String] {
+        failing.union(lending.refusals.keys).compactMap { file in
             guard let route = catalogue.route(of: file) else { return nil }
             // The allowance pays for packet headers too.
             let cost = route.posting.length + route.posting.length / 16
             let forOtherFiles =
                 ReaderGroup.file.leaves(of: min(ledger.limits.ceiling(.serving), ledger.limits.most))
                 + lending.withheld.forVouching
-            return remaining - forOtherFiles < cost && candidates(of: route).isEmpty ? route.posting.name : nil
+            let isWithoutHelp = failing.contains(file) || candidates(of: route).isEmpty
+            return remaining - forOtherFiles < cost && isWithoutHelp ? route.posting.name : nil
         }.sorted()
     }
 

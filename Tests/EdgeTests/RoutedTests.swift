@@ -89,6 +89,7 @@ struct RoutedTests {
         #expect(response.status == 503)
         #expect(response["Retry-After"] == "4321")
         #expect(response["Refresh"] == nil, "no reader leaves a page open that long")
+        #expect(world.routing.failingFiles.current(at: .zero) == [world.file])
         #expect(world.routing.traffic.take() == [ReaderTraffic(file: world.file, region: nil, size: .zero)])
         #expect(world.allowance.usage.spent == ClassTotals(answers: ByteCount(response.byteCount)))
         #expect(world.allowance.usage.reserved == .zero)

@@ -32,7 +32,7 @@ import Testing
         #expect(service.lostByJoining == 0)
         // The shares pay for 344. Most of the rest is held back for the one lender with a file.
         #expect((260..<300).contains(service.publishers[1].served))
-        #expect(world.network.nodes[3].process?.overlay.refusedFiles.count == 1)
+        #expect(world.network.nodes[3].process?.overlay.refusedFiles().count == 1)
     }
 
     @Test func `a crowd that returns is served, although near holders hold back their rest for a lender`() throws {
@@ -110,5 +110,36 @@ import Testing
         ).network
         let isHeld = network.workload.posted.map { $0.map { network.holders(of: $0).contains(2) } }
         #expect(isHeld.prefix(2) == [true, true] && isHeld.count { $0 == true } == 10, "\(isHeld)")
+    }
+
+    @Test(arguments: ["300MB", "100GB"])
+    func `copies of an archive leave its publisher enough for its readers, and a crowd still gets one`(share: String)
+        throws
+    {
+        var world = try world(
+            """
+            days: 2
+            nodes: [{name: station, share: 1GB}, {name: friend, share: \(share)}]
+            clients: [Berlin]
+            files:
+              - {name: old, count: 120, length: 10MB, publisher: station, posted: 10min..1h}
+              - {name: hit, length: 10MB, publisher: station, posted: 2h}
+            demand: {requests: 20/day, crowds: [{file: hit, at: 3h, for: 1h, requests: 8}]}
+            """, hours: 36)
+        #expect(world.report().service.lostByJoining == 0)
+        #expect((ByteCount.megabytes(200) ... .megabytes(500)).contains(world.network.measures.spent[0].replication))
+        #expect(world.network.replicaHolders(ofFile: 120) == [1])
+    }
+
+    @Test func `a file whose readers fail is named, although a holder seems to have allowance`() throws {
+        let network = try world(
+            """
+            nodes: [{name: home, share: 100MB}, {name: friend, share: 8GB}]
+            files: [{name: film, length: 50MB, publisher: home, posted: 10min}]
+            """, hours: 1
+        ).network
+        let (overlay, file) = try (#require(network.nodes[0].process?.overlay), #require(network.workload.posted[0]))
+        #expect(network.replicaHolders(ofFile: 0) == [1])
+        #expect(overlay.refusedFiles().isEmpty && overlay.refusedFiles(failing: [file]).count == 1)
     }
 }

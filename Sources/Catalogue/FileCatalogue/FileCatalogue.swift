@@ -21,6 +21,7 @@ public struct FileCatalogue: Sendable {
     /// The members whose whole branches are excluded, because several of their invitees have sent wrong bytes.
     var invitersOfLiars: Set<NodeID> = []
     var publisherShares: DiskQuotaRefusals
+    var unrepaidCopies = UnrepaidCopies()
     var capacity = RemainingAllowanceAndDisk()
     var lookUps: TrackerLookUps
     var downloads: ReplicaDownloads

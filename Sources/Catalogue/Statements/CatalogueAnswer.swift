@@ -42,7 +42,7 @@ public enum CatalogueAnswer: Hashable, Sendable {
         case notTracker = 8
         /// The node is about to leave, or cannot get the file from the holders that the offer names.
         case unable = 9
-        /// This publisher's files already take up their share of the node's disk.
+        /// This publisher's files already take up their share of the node's disk, or too few of them are read.
         case publisherShare = 10
     }
 

@@ -35,6 +35,7 @@ struct KnownMembers: Sendable {
     // The allowance and the free disk space are rounded down, as in the members' statuses.
     private var remaining: [QuantisedByteCount] = []
     private var freeDisk: [QuantisedByteCount] = []
+    private var shares: [QuantisedByteCount] = []
     private var since: [Instant] = []
     /// Only the few speeds that are known.
     private var speeds: [NodeID: LineSpeed] = [:]
@@ -69,6 +70,7 @@ struct KnownMembers: Sendable {
         places.reserveCapacity(count)
         remaining.reserveCapacity(count)
         freeDisk.reserveCapacity(count)
+        shares.reserveCapacity(count)
         since.reserveCapacity(count)
     }
 
@@ -84,6 +86,7 @@ struct KnownMembers: Sendable {
             places.insert(facts.place ?? Self.unknownPlace, at: index)
             remaining.insert(QuantisedByteCount(facts.remaining), at: index)
             freeDisk.insert(QuantisedByteCount(facts.freeDisk), at: index)
+            shares.insert(QuantisedByteCount(facts.share ?? .zero), at: index)
             since.insert(facts.since, at: index)
             return nil
         }
@@ -94,6 +97,7 @@ struct KnownMembers: Sendable {
         places[index] = facts.place ?? Self.unknownPlace
         remaining[index] = QuantisedByteCount(facts.remaining)
         freeDisk[index] = QuantisedByteCount(facts.freeDisk)
+        shares[index] = QuantisedByteCount(facts.share ?? .zero)
         since[index] = facts.since
         return before
     }
@@ -111,6 +115,7 @@ struct KnownMembers: Sendable {
         places.remove(at: index)
         remaining.remove(at: index)
         freeDisk.remove(at: index)
+        shares.remove(at: index)
         since.remove(at: index)
         return before
     }
@@ -269,6 +274,7 @@ extension KnownMembers: RandomAccessCollection {
             remaining: remaining[index].byteCount, freeDisk: freeDisk[index].byteCount, since: since[index],
             isUnproven: flags.contains(.isUnproven), isSilent: flags.contains(.isSilent))
         facts.hasPlenty = flags.contains(.hasPlenty)
+        if case let share = shares[index].byteCount, share > .zero { facts.share = share }
         if flags.contains(.hasSpeed) { facts.speed = speeds[facts.id] ?? .unknown }
         return facts
     }

@@ -73,9 +73,19 @@ extension Connection {
         case .notFound where mayWaitForMove, .retry where mayWaitForMove: waitForMove(request.link)
         case .notFound: refuse(HTTPError(.notFound, "No node of this network knows this file."))
         case .gone(let reason): refuse(HTTPError(reason))
-        case .serve, .exhausted: refuseExhausted(request, query)
-        case .retry(let pause, let reason): askToRetry(after: pause, "\(reason.sentence).")
+        case .serve, .exhausted:
+            noteFailure(of: request, query)
+            refuseExhausted(request, query)
+        case .retry(let pause, let reason):
+            noteFailure(of: request, query)
+            askToRetry(after: pause, "\(reason.sentence).")
         }
+    }
+
+    private func noteFailure(of request: FileRequest, _ query: RoutingQuery) {
+        guard request.file.publisher == services.own, head.method == .get, !request.isLinkCheck, !query.isCrawler
+        else { return }
+        services.routing.failingFiles.note(request.file.id, at: services.now())
     }
 
     /// Refuses the reader, and says when a holder might be able to afford the file.

@@ -12,6 +12,7 @@ public final class RoutingTable: Sendable {
     private let refusalForHTTPS = Mutex<(holders: [NodeID], at: Instant)?>(nil)
     /// Counts the bytes sent to readers. The count determines how many copies a file needs.
     public let traffic = FileDemandCounter()
+    public let failingFiles = FailingFiles()
 
     public init(_ router: sending Router) {
         self.router = Mutex(router)

@@ -108,7 +108,7 @@ public struct MemberWithoutCopyView: Codable, Equatable, Sendable {
         case unreached
         /// Its operator does not want such files.
         case declined
-        /// It has reached its disk limit for files of this publisher.
+        /// It has reached its limit for files of this publisher: of disk, or of unread copies.
         case publisherShare
         /// Only this node has the file, and others cannot reach this node at its URL.
         case sourceUnreached

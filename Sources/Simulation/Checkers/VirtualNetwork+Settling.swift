@@ -73,7 +73,9 @@ extension VirtualNetwork {
         let publishers = Set(postings.map(\.publisher))
         let copies = holders.filter { !publishers.contains(nodes[$0].id) }
         // A node may decline a copy if the node has no room, or its operator denies the file. It may also decline if
-        // the publisher's quota on the node's disk is used up.
+        // the publisher's quota on the node's disk is used up, or if its first copies have cost more than they may (`UnrepaidCopies`).
+        let share = nodes[index(of: postings[0].publisher)].process?.overlay.membership.own.card.value.monthlyShare
+        let mostUnread = share.map { QuantisedByteCount($0).byteCount / 3 } ?? .max
         let willing = core.filter { index in
             let node = nodes[index]
             guard !publishers.contains(node.id), postings.contains(where: { $0.permits(node.id) }),
@@ -82,6 +84,9 @@ extension VirtualNetwork {
             else { return false }
             let left = node.allowance(forFilesOf: postings[0].publisher)
             let publisherShare = node.freeDisk.percent(HoldingPolicy.publisherPercentDefault)
+            guard !copies.isEmpty || node.disk.taken(by: publishers) < max(length * 4, min(left, mostUnread)) else {
+                return false
+            }
             return left / 20 > length && node.freeDisk / 20 > length
                 && node.disk.taken(by: branches(of: publishers, seenFrom: index)) + length <= publisherShare
         }

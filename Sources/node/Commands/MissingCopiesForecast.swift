@@ -76,8 +76,9 @@ enum MissingCopiesForecast: Equatable {
                 "declined it because their operators refuse it \(rules), and are asked again within ten minutes"
             ),
             (
-                { $0.obstacle == .publisherShare }, "has reached its disk limit for this publisher",
-                "have reached their disk limits for this publisher"
+                { $0.obstacle == .publisherShare },
+                "has reached its limit for this publisher (of disk, or of unread copies in a month)",
+                "have reached their limits for this publisher (of disk, or of unread copies in a month)"
             ),
             ({ $0.obstacle == nil && $0.state == .away }, "does not answer", "do not answer"),
             (

@@ -20,6 +20,10 @@ extension FileCatalogue {
             if isOver, tracker != own, !withdrawals[file].isEmpty { send(file, to: tracker, everything: true) }
             return .declined(objection)
         }
+        let share = members[posting.publisher]?.share
+        guard
+            unrepaidCopies.admits(offer.value, reads: reads ?? 0, share: share, lendable: capacity.replication, at: now)
+        else { return .declined(posting.length > capacity.replication ? .noAllowance : .publisherShare) }
         guard !downloads.isFull, makeTableRoom(for: file, by: posting.publisher) else {
             return .declined(.busy)
         }
@@ -29,6 +33,11 @@ extension FileCatalogue {
         begin(offer.value)
         guard downloads[file] != nil else { return .declined(.unable) }
         publisherShares.noteRoom(for: posting.publisher)
+        // Nodes that are no members could fill the table.
+        if share != nil, offer.value.isFirstCopy {
+            unrepaidCopies.add(posting.length, paidBy: posting.publisher, at: now)
+            downloads[file]?.payment = (posting.publisher, posting.length)
+        }
         if let reads {
             files[file]?.readership = ServedBytes(at: now)
             files[file]?.readership?.reads.add(Double(reads), at: now)
@@ -243,7 +252,8 @@ extension FileCatalogue {
     /// Gives up a file of which nothing is on disk yet. This node has announced no copy and might not know the holders.
     /// So it forgets the file at once, and looks it up when the next client requests it.
     mutating func abandon(_ file: FileID) {
-        guard downloads[file] != nil else { return }
+        guard let download = downloads[file] else { return }
+        if let (publisher, size) = download.payment { unrepaidCopies.repay(size, to: publisher) }
         downloads.end(file)
         treatAsLookedUp(file, for: .zero)
     }

@@ -51,7 +51,8 @@ extension FileCatalogue {
         let distances = ReaderDistances(demand.regions(expected: need.expected, at: now), from: supplies)
         let excluded = Set(holders.map(\.holder) + placement.offers.all.map(\.member))
         let open = candidates(
-            for: posting, beside: excluded, distances, leastSaving: reason == .nearness ? Constants.leastSaving : 0
+            for: posting, beside: excluded, distances, leastSaving: reason == .nearness ? Constants.leastSaving : 0,
+            isUrgent: areReadersWaiting
         ).filter { Double($0.remaining.bytes) >= leastRemaining && ($0.hasPlenty || reason != .early) }
         var (left, chosen) = (need.expected - need.supply, [NodeID]())
         for member in open.prefix(count) where chosen.isEmpty || left > 0 {
@@ -63,12 +64,15 @@ extension FileCatalogue {
 
     /// Members that can take another copy. Those that would shorten the readers' round trips most come first. The
     /// saving counts only for as many downloads as the member's allowance covers.
+    /// - Parameter isUrgent: whether to include members that have declined another file of the publisher.
     private func candidates(
-        for posting: Posting, beside excluded: Set<NodeID>, _ distances: ReaderDistances, leastSaving: Double
+        for posting: Posting, beside excluded: Set<NodeID>, _ distances: ReaderDistances, leastSaving: Double,
+        isUrgent: Bool
     ) -> [MemberFacts] {
         let largest = Double(max(1, members.lazy.map(\.remaining.bytes).max() ?? 1))
         var open: [(member: MemberFacts, value: Double)] = []
-        for member in members where isOpen(member, to: posting) && !excluded.contains(member.id) {
+        for member in members where isAble(member, toHold: posting) && !excluded.contains(member.id) {
+            guard isUrgent || !hasDeclined(member.id, with: posting) else { continue }
             let remaining = Double(member.remaining.bytes)
             let saving = distances.saving(at: member.place, remaining: remaining)
             guard saving >= leastSaving else { continue }

@@ -17,8 +17,7 @@ extension FileCatalogue {
     func mayBorrowSpace(for offer: FileOffer) -> Bool {
         let posting = offer.posting
         return rules.policy.lendsSpareDisk
-            && (offer.holders.contains { $0 != posting.publisher }
-                || members[posting.publisher].map { $0.remaining >= posting.length } ?? false)
+            && (!offer.isFirstCopy || members[posting.publisher].map { $0.remaining >= posting.length } ?? false)
     }
 
     /// Makes room for the file with space that other branches have borrowed.
