@@ -6,7 +6,7 @@ const all = selector => Array.from(document.querySelectorAll(selector));
 /** @param {string} id */
 const byID = id => /** @type {HTMLElement} */ (document.getElementById(id));
 /** @type {(form: HTMLElement, name: string) => HTMLInputElement} */
-const field = (form, name) => /** @type {HTMLInputElement} */ (form.querySelector(`input[name=${name}]`));
+const field = (form, name) => /** @type {HTMLInputElement} */ (form.querySelector(`[name=${name}]`));
 /** @param {XMLHttpRequest} response */
 const isText = response => (response.getResponseHeader("Content-Type") || "").startsWith("text/plain");
 /** @param {number} seconds */
