@@ -69,6 +69,7 @@ class Day:
         link = self.read_feed()
         self.count(page, link)
         self.withdraw(link)
+        self.hold_back()
 
     def join(self) -> None:
         self.browser.open(self.owner.submit("/-/accounts", action="invite").find(r'readonly value="([^"]+)"'))
@@ -177,6 +178,17 @@ class Day:
         rows = self.browser.run("return [...document.querySelectorAll('#downloads tr')].map(row => row.innerText)")
         row = next(row.split() for row in rows if row.startswith("Germany"))
         self.check("complete and partial, without a reload", row, ["Germany", "1", "0"])
+
+    def hold_back(self) -> None:
+        """The audience is chosen only when the upload has begun."""
+        (secret := self.folder / "secret.txt").write_text("Not yet\n")
+        self.browser.open(self.site)
+        self.browser.wait_for_text("Your files")
+        self.browser.type("[name=files]", str(secret))
+        self.browser.wait_for_text("Making the copies costs")
+        self.browser.run("document.querySelector('#publish').click(); document.querySelector('[name=audience]').value = 'draft'")
+        self.browser.wait_for_text("This is a draft")
+        self.check("the name of a late draft answers", self.reader.request("GET", f"/{self.name}/secret.txt").status, 404)
 
     def withdraw(self, link: str) -> None:
         self.browser.press("Withdraw this file")
