@@ -133,8 +133,8 @@ struct UnpublishedTests {
     func `an old tab does not publish an episode again`(hiding: [String: String]) async throws {
         let episode = try await olga.publish("one.mp3", "sound")
         var fields = ["title": "Corrected"]
-        for match in try await olga.page(episode.page).text.matches(of: #/name="shown-(\w+)" value="([^"]*)"/#) {
-            for prefix in ["", "shown-"] { fields[prefix + match.1] = String(match.2) }
+        for match in try await olga.page(episode.page).text.matches(of: #/name="was-(\w+)" value="([^"]*)"/#) {
+            for prefix in ["", "was-"] { fields[prefix + match.1] = String(match.2) }
         }
         #expect(fields["audience"] == "everybody" && fields["date"]?.isEmpty == false)
         for form in [hiding, fields] { try await olga.submitParts(episode.page, form) }
@@ -155,6 +155,14 @@ struct UnpublishedTests {
             "PATCH", path, Array("sound".utf8),
             ["Potluck-Token": olga.token, "Content-Type": "application/partial-upload", "Upload-Offset": "0"])
         #expect(site.website.library.records.publications.all.map(\.isListed) == [false])
+    }
+
+    @Test(arguments: [("audience", "private"), ("audience", "draft"), ("date", "2090-01-01T10:00")])
+    func `an old tab that shows a hidden episode publishes nothing`(field: String, value: String) async throws {
+        let episode = try await olga.publish("one.mp3", "sound")
+        try await olga.submitParts(episode.page, ["title": "Unannounced", field: value, "was-" + field: value])
+        #expect(try await shows("Unannounced") == [false, false])
+        #expect(try await olga.page(episode.page).text.contains("Unannounced"))
     }
 
     /// Returns the path of its page. Unlike `publish`, this needs no link, which a private file lacks in these tests.

@@ -92,7 +92,9 @@ extension Visit {
         let edited = try edited(old, by: form, usualCopies: snapshot.facts.replicas)
         guard !old.hasEnded(at: now) else { throw AdminError(.gone, "This file was withdrawn, or has expired.") }
         let (file, present) = (files.first { $0.field == "file" }, audience(of: old, snapshot))
-        let wanted = form["audience"].isEmpty || !form.isEdited("audience") ? present : form["audience"]
+        // What is saved in an old tab is no more public than that tab says.
+        let staysHidden = present != "everybody" && !form.isEdited("audience")
+        let wanted = form["audience"].isEmpty || staysHidden ? present : form["audience"]
         guard file?.offset != 0 else {
             throw AdminError(.unusable, "This file is empty; choose another.", field: "file")
         }
@@ -205,9 +207,10 @@ extension Visit {
         (new.title, new.summary) = try form.texts(after: (old.title, old.summary))
         try records.checkRoom(forDescription: new.summary, replacing: old.summary, by: old.account)
         new.collection = try form.collection(of: old.account, in: records)
+        let staysHeld = old.hold != nil && !form.isEdited("date")
         // The field has no seconds.
         new.date =
-            form.isEdited("date") && form["date"] != old.dateInForm?.fieldText(in: zone)
+            form.has("date") && !staysHeld && form["date"] != old.dateInForm?.fieldText(in: zone)
             ? try form.date(in: zone) : old.dateInForm
         if form["days"] == "never" {
             new.endsAt = nil

@@ -44,7 +44,7 @@ struct Form: Equatable, Sendable {
     func has(_ name: String) -> Bool { fields[name] != nil }
 
     /// Begins the name of a hidden field that has the value with which another one was shown.
-    static let shownPrefix = "shown-"
+    static let shownPrefix = "was-"
 
     func isEdited(_ name: String) -> Bool { has(name) && fields[name] != fields[Self.shownPrefix + name] }
 
