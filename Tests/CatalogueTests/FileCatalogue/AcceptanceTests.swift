@@ -118,6 +118,18 @@ struct AcceptanceTests {
     }
 
     @Test
+    func `asks for the manifest again as soon as its only holder is back`() {
+        let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)
+        var bench = CatalogueHarness(own: own, members: [Sample.facts(origin)])
+        let asked = bench.offer(manifest.posting, heldBy: origin)
+        bench.tell(.member(Sample.facts(origin, isAlive: false)))
+        bench.tell(.failed(asked.calls[0].id, .unreachable))
+        #expect(bench.wait(.seconds(5)).calls.isEmpty)
+        let again = bench.tell(.member(Sample.facts(origin))).calls.filter { $0.request == .manifest(manifest.file) }
+        #expect(again.map(\.to) == [origin])
+    }
+
+    @Test
     func `declines for a while what nobody could describe, and takes it again afterwards`() {
         let manifest = Sample.manifest(length: .mebibytes(1), publisher: origin)
         let tracker = Sample.node(51)
@@ -126,7 +138,7 @@ struct AcceptanceTests {
         let asked = bench.ask(offer, from: tracker)
         bench.tell(.member(Sample.facts(origin, isAlive: false)))
         bench.tell(.failed(asked.calls[0].id, .unreachable))
-        bench.wait(.seconds(5))
+        bench.wait(FileCatalogue.Constants.manifestPatience)
         bench.tell(.member(Sample.facts(origin)))
         #expect(bench.answer(offer, from: tracker) == .declined(.unable))
         let other = Sample.manifest(length: .mebibytes(1), publisher: origin, seed: 2)

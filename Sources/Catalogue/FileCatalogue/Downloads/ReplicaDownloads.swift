@@ -172,8 +172,10 @@ struct ManifestSearch: Sendable {
             guard underWay < limit else { return .wait(until: nil) }
             guard hedgeAt <= now else { return .wait(until: hedgeAt) }
         }
-        let alive = holders.filter(isAlive)
-        guard !alive.isEmpty, now < began + FileCatalogue.Constants.manifestPatience else { return .giveUp }
+        let (alive, end) = (holders.filter(isAlive), began + FileCatalogue.Constants.manifestPatience)
+        guard !holders.isEmpty, now < end else { return .giveUp }
+        // A holder that was named a moment ago may count as dead only until its next datagram arrives.
+        guard !alive.isEmpty else { return .wait(until: end) }
         defer { asked += 1 }
         return .ask(alive[asked % alive.count])
     }
