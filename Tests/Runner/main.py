@@ -25,8 +25,12 @@ SCENES = LOGS / "scenes.txt"
 RELEASED = "../shared/released/00f89fc2/node.xz"
 PROCESSORS = min(8, len(os.sched_getaffinity(0)))
 SCENARIO_PARTS = 8
-# A debug build needs a whole processor to finish this crowd's handshakes within the node's time limit.
-SENSITIVE_SCENES = {("resources", "crowd")}
+SENSITIVE_SCENES = {
+    # A debug build needs a whole processor to finish this crowd's handshakes within the node's time limit.
+    ("resources", "crowd"),
+    # A publisher measures its friends, and rightly keeps its readers from one that lacks processor time.
+    ("clients", "light"), ("clients", "heavy"),
+}  # fmt: skip
 
 
 class Run:

@@ -81,6 +81,7 @@ class Scene:
         self.alone.succeed("post", "--as", "anna/", str(root))
         self.joined.succeed("post", "--as", "anna/", "--wait", "--replicas", "2", str(root))
         reader, name = internet.host("US"), f"anna/{clients[0].name}/{clients[0].path}"
+        self.why = "why", name, "--from", reader.addresses[4]
         figures.expect("the publisher knows where readers are", self.joined.locates(reader, name), True)
         self.redirect = float(reader.run(f"curl -sI -o /dev/null -w %{{time_total}} {self.joined.url}/{quote(name)}"))
         figures.figure("one redirect", seconds(self.redirect))
@@ -115,6 +116,8 @@ def compare(client: Client, scene: Scene) -> None:
     sent = min(outcome.bytes_from_friends for outcome in joined)
     if client.must_be_redirected:
         figures.promise("friends have sent", megabytes(sent), f"at least {megabytes(LENGTH // 2)}", sent >= LENGTH // 2)
+        if sent < LENGTH // 2:
+            print(scene.joined.succeed(*scene.why))
     else:
         figures.figure("friends have sent", megabytes(sent))
     time_alone, time_joined = (statistics.median(one.seconds for one in outcomes) for outcomes in (alone, joined))
