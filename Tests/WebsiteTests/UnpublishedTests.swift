@@ -47,6 +47,32 @@ struct UnpublishedTests {
         #expect(try await shows(name) == [false, false])
     }
 
+    @Test(arguments: ["draft", "private"], [true, false])
+    func `a transcript without a collection joins its episode in one`(audience: String, comesFirst: Bool) async throws {
+        try await olga.submit("/-/feeds", ["title": "Night", "kind": "show"])
+        if comesFirst { try await olga.publish("one.vtt", "words") }
+        let page = try await upload("one.mp3&collection=night", for: audience)
+        if !comesFirst { try await olga.publish("one.vtt", "words") }
+        #expect(try await shows("one.vtt") + shows("one.vtt", at: "/olga/night/") == [false, false, false, false])
+        try await olga.submitParts(page, ["audience": "everybody", "collection": "night"])
+        #expect(try await shows("one.vtt") + shows("one.vtt", at: "/olga/night/") == [false, false, true, true])
+    }
+
+    @Test func `a draft in another show takes no transcript from its namesake`() async throws {
+        try await olga.submit("/-/feeds", ["title": "Night", "kind": "show"])
+        for name in ["one.mp3", "one.vtt"] { try await olga.publish(name, "public \(name)") }
+        try await upload("one.mp3&collection=night", for: "draft")
+        #expect(try await shows("one.vtt") == [true, true])
+    }
+
+    @Test func `a new show is named only with its first public episode`() async throws {
+        try await olga.submit("/-/feeds", ["title": "Night", "kind": "show"])
+        let page = try await upload("one.mp3&collection=night", for: "draft")
+        #expect(try await !site.visitor.page("/olga/").text.contains("Night"))
+        try await olga.submitParts(page, ["audience": "everybody", "collection": "night"])
+        #expect(try await site.visitor.page("/olga/").text.contains("Night"))
+    }
+
     @Test func `a transcript that is a draft by itself stays one`() async throws {
         let episode = try await olga.publish("one.mp3", "sound")
         try await olga.publish("one.vtt", "words", ["audience": "draft"])

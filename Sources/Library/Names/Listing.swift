@@ -30,9 +30,10 @@ extension Records {
             items: listed(in: channel, snapshot).compactMap { item(of: $0, snapshot) })
     }
 
-    /// Even the name of a collection that has come in unpublished may be private, until it has something for readers.
+    /// Even the name of a new show, or of a collection that has come in unpublished, may be private until it has something for readers.
     func isShown(_ channel: Channel) -> Bool {
-        channel.collection == nil || channel.held == nil
+        let mayBePrivate = channel.held != nil || channel.isOwnShow == true && channel.movedTo == nil
+        return channel.collection == nil || !mayBePrivate
             || index.byAccount[channel.account]?.contains {
                 $0.isListed && $0.list == nil && $0.collection == channel.collection
             } == true

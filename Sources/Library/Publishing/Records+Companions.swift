@@ -12,12 +12,13 @@ extension Publication {
     fileprivate var isTranscript: Bool { ["vtt", "srt", "subrip", "ttml"].contains(where: shownType.contains) }
 }
 
-/// Finds the episode that a document accompanies: it has the same name with another ending, in the same collection.
+/// Finds the episode that a document accompanies: it has the same name with another ending, in the same collection. A document
+/// without a collection may belong to an episode in any, since the form for uploads folds that choice away.
 public struct Companions {
     private let episodes: [[String?]: [Publication]]
 
     public init(among all: [Publication]) {
-        episodes = Dictionary(grouping: all.filter { $0.standsAlone && !$0.isWithdrawn && $0.isEpisode }, by: Self.stem)
+        episodes = Self.byStem(all.filter { $0.standsAlone && !$0.isWithdrawn && $0.isEpisode })
     }
 
     /// Many episodes may have one name, so the nearest in time counts.
@@ -34,16 +35,19 @@ public struct Companions {
         return namesakes.min { distance($0) < distance($1) }
     }
 
-    /// A transcript may have its language before the ending.
-    fileprivate static func stems(of publication: Publication) -> [[String?]] {
-        let stem = stem(of: publication)
-        guard publication.isTranscript, let name = stem[2]?.wholeMatch(of: #/(.+)\.[a-z]{2,3}(?:[-_]\w{2,4})?/#)?.1
-        else { return [stem] }
-        return [stem, [stem[0], stem[1], String(name)]]
+    fileprivate static func byStem(_ all: some Sequence<Publication>) -> [[String?]: [Publication]] {
+        all.reduce(into: [:]) { for stem in stems(of: $1) { $0[stem, default: []].append($1) } }
     }
 
-    private static func stem(of publication: Publication) -> [String?] {
-        [publication.account, publication.collection, (publication.originalName ?? publication.name).withoutExtension]
+    /// The most exact first. A transcript may have its language before the ending.
+    fileprivate static func stems(of publication: Publication) -> [[String?]] {
+        var names = [(publication.originalName ?? publication.name).withoutExtension]
+        if publication.isTranscript, let name = names[0].wholeMatch(of: #/(.+)\.[a-z]{2,3}(?:[-_]\w{2,4})?/#)?.1 {
+            names.append(String(name))
+        }
+        let inAnyCollection = publication.isEpisode || publication.collection == nil ? names : []
+        return names.map { [publication.account, publication.collection, $0] }
+            + inAnyCollection.map { [publication.account, $0] }
     }
 }
 
@@ -67,17 +71,14 @@ extension Records {
         var byStem: [[String?]: [Publication]]?
         let all = publications
         func namesakes(of publication: Publication) -> [Publication] {
-            byStem =
-                byStem
-                ?? all.all.reduce(into: [:]) {
-                    for stem in Companions.stems(of: $1) { $0[stem, default: []].append($1) }
-                }
+            byStem = byStem ?? Companions.byStem(all.all)
             return Companions.stems(of: publication).flatMap { byStem?[$0] ?? [] }
         }
         /// Those that have no other episode.
         func transcripts(of episode: Publication) -> [Publication] {
             let others = namesakes(of: episode).filter { $0.id != episode.id && $0.isListed && !$0.isWithdrawn }
-            return others.contains(where: \.isEpisode) ? [] : others.filter(\.isTranscript)
+            let listed = Companions(among: others)
+            return others.filter { $0.isTranscript && listed.episode(of: $0) == nil }
         }
         for case (let old, let new?) in publications.changes where new.standsAlone {
             if new.isEpisode, old == nil ? !new.isListed : new.isWithdrawn && old?.isWithdrawn == false {
@@ -92,10 +93,9 @@ extension Records {
             guard !new.isWithdrawn else { continue }
             guard let old else {
                 if !new.isListed { noteOwnDrafts(meeting: new, among: namesakes(of: new)) }
-                if new.isListed, new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new),
-                    !episode.isListed
-                {
-                    publications[new.id]?.follow(episode)
+                if new.isDocument, let episode = Companions(among: namesakes(of: new)).episode(of: new) {
+                    publications[new.id]?.collection = episode.collection
+                    if new.isListed, !episode.isListed { publications[new.id]?.follow(episode) }
                 }
                 continue
             }
@@ -141,5 +141,6 @@ extension Publication {
 
     fileprivate mutating func follow(_ episode: Publication) {
         (hold, date) = (role == .listed ? episode.holdOfCompanions : nil, episode.shownDate)
+        collection = episode.collection
     }
 }

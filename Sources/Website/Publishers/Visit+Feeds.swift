@@ -34,7 +34,8 @@ extension Visit {
     private func kindField(isOwnShow: Bool) -> Markup {
         choice(
             "Kind", "kind", [("show", "A show of its own"), ("part", "Also in your main feed")],
-            chosen: isOwnShow ? "show" : "part")
+            chosen: isOwnShow ? "show" : "part",
+            hint: "Your page links to a show of its own once that has a public episode. Its address works before.")
     }
 
     func addCollection() async throws -> WebResponse {

@@ -44,6 +44,8 @@ extension Visit {
             publication.endsAt.map { "expires on \($0.shownDate)" },
             posting.file.isPrivate ? "private" : nil,
         ].compactMap(\.self).joined(separator: " · ")
+        // The browser cannot know that a document follows an unpublished episode.
+        let isHeldUpload = Notice(rawValue: form["done"]) == .posted && !publication.isListed
         return respond(
             .ok,
             Page(
@@ -57,7 +59,7 @@ extension Visit {
                     \(markup: .section("Downloads", Self.countingAdvice, live[3].markup))
                     \(if: publication.standsAlone, detailsForm(of: publication, snapshot))
                     \(markup: copies)\(markup: earlierVersions(of: publication, snapshot))\(markup: withdrawal)
-                    """, hasScript: true))
+                    """, notice: isHeldUpload ? Notice.saved.markup : nil, hasScript: true))
     }
 
     private func state(of publication: Publication) -> Markup? {
