@@ -7,7 +7,7 @@ import ServiceLifecycle
 import Transport
 
 /// Checks whether others can reach this node, by asking members to contact it. If they cannot, tells the operator what
-/// to change.
+/// to change. A node without members tries its own URL.
 struct ReachabilityCheck: Service {
     let inbox: Inbox
     let client: PeerClient
@@ -47,6 +47,7 @@ struct ReachabilityCheck: Service {
     private struct Backoffs {
         var silence = Backoff(from: firstPause * 2)
         var blocked = Backoff(from: shortPause)
+        var lookedAloneAt: Instant?
     }
 
     func run() async throws {
@@ -101,7 +102,13 @@ struct ReachabilityCheck: Service {
     private func look(_ backoffs: inout Backoffs) async -> Duration {
         guard let own = statementVerifier.card(of: node) else { return Self.firstPause }
         let members = await inbox.membersToAsk()
-        guard !members.isEmpty else { return Self.firstPause }
+        guard !members.isEmpty else {
+            if backoffs.lookedAloneAt.map({ clock.now - $0 >= Self.glancePause }) ?? true {
+                backoffs.lookedAloneAt = clock.now
+                await lookAlone()
+            }
+            return Self.firstPause
+        }
         var reports: [DialBackResult] = []
         for card in members where reports.count < Self.answersWanted {
             if let report = await ask(card, about: own) { reports.append(report) }
@@ -112,6 +119,23 @@ struct ReachabilityCheck: Service {
         let next = reachability.isBlocked ? backoffs.blocked.next(upTo: Self.blockedPause) : Self.longPause
         tell(reachability, next: next)
         return next
+    }
+
+    /// Without members, this node can try only a web server on its own machine.
+    private func lookAlone() async {
+        let advertised = advertised()
+        guard advertised.settings.url != nil, !advertised.settings.standardPorts else { return }
+        var answer = await selfRequest.ask()
+        if answer != nil, answer != .thisNode {
+            guard (try? await worker.pause(for: Self.restartPause)) != nil else { return }
+            answer = await selfRequest.ask()
+        }
+        guard let answer else { return }
+        guard answer != .thisNode else { return alerts.clear(.portBlocked) }
+        let complaint =
+            "This node does not reach itself at \(advertised.url), so its links probably fail. Check that your web server runs, "
+            + "with the configuration that `\(program) web-server <server>` prints, and with a certificate for that name."
+        alerts.raise(.portBlocked, Self.sentence(complaint, next: Self.glancePause))
     }
 
     /// Adds the time of the next check to a complaint, for operators who have just opened a port.

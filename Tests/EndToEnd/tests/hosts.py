@@ -1,5 +1,7 @@
 """Nodes that are set up by variables, and started without a terminal."""
 
+import subprocess
+
 from harness.network import Node, Plan, free_ports, until
 from harness.scenes import named, separate
 from harness.tools import output
@@ -36,4 +38,18 @@ def one_command(scene: Scene) -> None:
         scene.expect(f"a download from {node.name}", download(link).outcome(content), "right")
 
 
-SCENES = separate(setup, named(variables, one_command))
+def missing_web_server(scene: Scene) -> None:
+    """A node without members has the URL of a web server that starts only later."""
+    port, front = free_ports(2)
+    node = Node(scene.program, Plan("anna", "DE"), scene.folder, port)
+    scene.stack.callback(node.stop)
+    node.succeed("init", *node.settings, "--no-certificate", "--url", f"http://127.0.0.1:{front}")
+    start(node)
+    until(TIMEOUT, lambda: node.troubles("portBlocked"), "`status` says that the URL fails")
+    scene.expect("it names the remedy", "web-server" in node.troubles("portBlocked")[0], True)
+    server = scene.stack.enter_context(subprocess.Popen(["socat", f"TCP-LISTEN:{front},bind=127.0.0.1,fork", f"TCP:127.0.0.1:{port}"]))
+    scene.stack.callback(server.terminate)
+    until(TIMEOUT, lambda: not node.troubles("portBlocked"), "the problem ends")
+
+
+SCENES = separate(setup, named(variables, one_command)) + separate(setup, named(missing_web_server), "socat")
