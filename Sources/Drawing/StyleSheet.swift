@@ -65,6 +65,7 @@ public enum StyleSheet {
         th:first-child{text-align:left;white-space:normal;min-width:150px}
         thead th{color:var(--quiet);border-bottom-color:var(--faint);position:sticky;top:0;background:var(--paper)}
         .plots .plain{display:block}.plain .scroll{max-height:none}
+        .plain thead th{white-space:normal}.plain th:first-child{min-width:64px;overflow-wrap:anywhere}
         footer{margin-top:24px;padding-top:20px;padding-bottom:56px;color:var(--quiet);font-size:14px}
         footer p{max-width:50em;margin:0 0 8px}
         code{font:13px/1.4 ui-monospace,SFMono-Regular,Menlo,Consolas,"Liberation Mono",monospace;\

@@ -55,7 +55,7 @@ extension Estimate {
 
     public var comparison: MarkupTable {
         MarkupTable(
-            heads: ["readers served", "friends like you", "idle friends", "which save you"],
+            heads: ["readers served", "friends like you", "idle friends", "they save you"],
             rows: networks.map { network in
                 let served = [network.served, network.servedWithIdleFriends].map {
                     "\(NumberFormat.count($0)) of \(NumberFormat.count(network.readers))"
@@ -96,11 +96,25 @@ extension Estimate {
             bytes % 1_000_000_000 == 0 || bytes > 100_000_000_000
                 ? "\(bytes / 1_000_000_000)GB" : "\(bytes / 1_000_000)MB"
         }
-        let limits = allowanceBytes.map { " --allowance \(size($0))/month --share \(size(shareBytes ?? 0))" } ?? ""
-        return [
-            "\(program) init\(limits) --url https://potluck.\(host.trimmingPrefix("www.")) --trusted-proxies 127.0.0.1",
+        // With these flags, `init` does not ask whether the site's own traffic counts.
+        let limits = allowanceBytes.map {
+            " --allowance \(size($0))/month --share \(size(shareBytes ?? 0)) --interface auto"
+        }
+        let name = "potluck.\(host.trimmingPrefix("www."))"
+        // Only Caddy starts without the certificate that its configuration needs.
+        let certificate = server == "caddy" ? [] : ["certbot certonly --\(server) -d \(name)"]
+        let node = [
+            "\(program) init\(limits ?? "") --url https://\(name) --trusted-proxies 127.0.0.1",
             "\(program) web-server \(server)",
-        ] + sources + ["\(program) web-server \(server) --old-links", "\(program) invite"]
+        ]
+        return certificate + node + sources + ["\(program) web-server \(server) --old-links", "\(program) invite"]
+    }
+
+    /// The commands as a user types them, after a heading. Empty if there are none.
+    public var setup: [String] {
+        let heading =
+            "To set it up, add a DNS name for the node. blog.md in the manual says where the printed lines go:"
+        return commands.isEmpty ? [] : [heading] + commands.map { "  sudo " + $0 }
     }
 
     /// A page without scripts or external resources.
@@ -122,7 +136,8 @@ extension Estimate {
                 }
             }
             page.element("footer") { page in
-                for command in commands { page.element("p") { $0.element("code", words: command) } }
+                for heading in setup.prefix(1) { page.element("p", words: heading) }
+                for command in setup.dropFirst() { page.element("p") { $0.element("code", words: command) } }
             }
         }
     }

@@ -90,7 +90,9 @@ public struct Replay {
         outcome.saved = Double(sent.reduce(0) { $0 + $1.serving.bytes } - sent[0].sum.bytes) / scale
         let report = network.report(name: "", summary: "", seed: topology.seed)
         outcome.plots = [report.servicePlot, report.spendingPlot].compactMap(\.self)
-        for index in outcome.plots.indices { outcome.plots[index].take += " Each day stands for \(Self.pace)." }
+        for index in outcome.plots.indices {
+            outcome.plots[index].take += " Each day stands for \(Self.pace), and one download can stand for several."
+        }
         return outcome
     }
 

@@ -92,6 +92,13 @@ struct EstimateTests {
         }
     }
 
+    @Test func `the commands get a certificate before the web server needs it, and count the site's traffic`() throws {
+        let lines = month + ["www.a.example " + line("/files/1/a.iso", 4_000_000_000)]
+        let commands = try estimate(lines, allowance: .gigabytes(3)).commands
+        #expect(commands.first == "certbot certonly --nginx -d potluck.a.example")
+        #expect(commands.dropFirst().first?.contains(" --interface auto --url https://potluck.a.example ") == true)
+    }
+
     @Test func `friends like oneself help with a crowd, but not with too many readers on every day`() throws {
         let results = try [{ _ in 9 }, { $0 % 30 + 1 }].map { (day: (Int) -> Int) in
             let reads = (0..<300).map { line("/a.zip", 5_000_000, day: day($0), minute: $0, reader: $0) }

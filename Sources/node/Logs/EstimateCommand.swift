@@ -114,15 +114,10 @@ struct EstimateCommand: ParsableCommand {
         for (name, value) in estimate.facts { sheet.append(name, value) }
         var parts = [
             [estimate.headline] + sheet.lines, lines(estimate.heaviest(3)),
-            lines(estimate.comparison) + estimate.assumptions,
+            lines(estimate.comparison) + estimate.assumptions, estimate.setup,
         ]
-        if estimate.verdict == .helps {
-            parts.append(
-                ["To set it up (existing-sites.md in the manual says where the printed lines go):"]
-                    + estimate.commands.map { "  sudo " + $0 })
-            if allowance == nil {
-                parts.append(["To see what friends would add, give your limit, as in --allowance 100GB/month."])
-            }
+        if estimate.verdict == .helps, allowance == nil {
+            parts.append(["To see what friends would add, give your limit, as in --allowance 100GB/month."])
         }
         for line in parts.filter({ !$0.isEmpty }).joined(separator: [""]) { Terminal.print(line) }
     }
