@@ -17,7 +17,8 @@ struct URLProofs: Sendable {
     /// The pause after a failure. It doubles with each further failure.
     static let firstPause = Duration.seconds(5)
     static let longestPause = Duration.seconds(900)
-    /// A member is asked at most this often in a minute, however many cards it signs.
+    /// A member is asked at most this often in a minute, however many cards it signs. If its old URL has taken all these questions,
+    /// a new one gets one more.
     static let askedPerMinute = 4
     /// The shortest pause after a failure.
     static let leastPause = Duration.seconds(1)
@@ -63,8 +64,8 @@ struct URLProofs: Sendable {
         /// The URL to which the last question was sent, and when.
         var asked: (url: String, at: Instant)?
         /// The number of questions to the member within a minute, and when that minute began. The minute is counted
-        /// from the first of these questions.
-        var minute: (from: Instant, count: Int)?
+        /// from the first of these questions, which went to `url`.
+        var minute: (from: Instant, count: Int, url: String)?
         var isUnderWay = false
         var isQueued = false
         var notBefore = Instant(nanoseconds: .min)
@@ -89,7 +90,8 @@ struct URLProofs: Sendable {
         func earliest(at now: Instant) -> Instant {
             guard let asked, let minute else { return now }
             let end = minute.from + .seconds(60)
-            let isFull = minute.count >= URLProofs.askedPerMinute && now < end
+            let hasJustMoved = asked.url == minute.url && url != minute.url
+            let isFull = minute.count >= URLProofs.askedPerMinute + (hasJustMoved ? 1 : 0) && now < end
             return max(asked.at + URLProofs.leastPause, isFull ? end : now)
         }
 
@@ -212,15 +214,16 @@ struct URLProofs: Sendable {
     mutating func changed(_ card: ContactCard, at now: Instant) {
         guard var entry = entries[card.nodeID], entry.version < card.version else { return }
         entry.version = card.version
-        if entry.failures > 0 { entry.notBefore = entry.earliest(at: now) }
-        entry.failures = 0
-        entry.postponements = 0
         if entry.url != card.url {
             entry.url = card.url
             entry.proven = nil
             entry.heard = nil
             entry.silentSince = nil
+            entry.notBefore = min(entry.notBefore, entry.earliest(at: now))
         }
+        if entry.failures > 0 { entry.notBefore = entry.earliest(at: now) }
+        entry.failures = 0
+        entry.postponements = 0
         entries[card.nodeID] = entry
         if entry.proven == nil { remind(at: max(now, entry.notBefore)) }
     }
@@ -339,9 +342,9 @@ struct URLProofs: Sendable {
             // them.
             if entry.proven == nil || entry.failures > 0 {
                 if let minute = entry.minute, now - minute.from < .seconds(60) {
-                    entries[id]?.minute = (minute.from, minute.count + 1)
+                    entries[id]?.minute = (minute.from, minute.count + 1, minute.url)
                 } else {
-                    entries[id]?.minute = (now, 1)
+                    entries[id]?.minute = (now, 1, entry.url)
                 }
             }
             underWay += 1

@@ -226,6 +226,20 @@ import Testing
         #expect((20...40).contains(count))
     }
 
+    @Test func `one new URL is asked at once, although the old one has taken the minute's questions`() {
+        var proofs = URLProofs()
+        let asked = [1, 1, 1, 1, 1, 2, 3, 1].enumerated().map { second, port in
+            let (now, card) = (
+                start + .seconds(second), card(version: UInt64(second + 1), url: "http://192.0.2.1:\(port)")
+            )
+            proofs.changed(card, at: now)
+            proofs.want(card, at: now)
+            defer { _ = proofs.ended(Self.id, .silent, at: now) }
+            return proofs.takeAsked().count
+        }
+        #expect(asked == [1, 1, 1, 1, 0, 1, 0, 0])
+    }
+
     @Test func `a proof says nothing about a URL that came meanwhile`() {
         var proofs = URLProofs()
         proofs.want(card(), at: start)
