@@ -32,7 +32,7 @@ final class Recovery: RecoveryOperations {
         let isBanned = overlay.membership.ownBan != nil
         var view = RecoveryView()
         view.isKeyShown = isKeyShown.withLock(\.self)
-        let changes = catchUp.context.changes.published
+        let changes = vault.changeCount
         let (state, isInService) = (catchUp.current.state, catchUp.current.isInService)
         let readable = Set(buckets.store.stores.filter(\.value.bucket.isReadable).keys)
         vault.shared.withLock { shared in

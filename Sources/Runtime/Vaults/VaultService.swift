@@ -54,9 +54,20 @@ final class VaultService: Service {
     private let context: IndexContext
     private let held: HeldIndexes
     private let worker = Worker()
+    private let settingsChanges: Mutex<(stamp: Int, count: Int)>
 
     init(_ catchUp: CatchUpService, held: HeldIndexes) {
         (self.catchUp, context, self.held) = (catchUp, catchUp.context, held)
+        settingsChanges = Mutex((catchUp.files.stamp(of: []), 0))
+    }
+
+    /// Grows with each change that the vault has to get at once, whether of the records or of the settings.
+    var changeCount: Int {
+        settingsChanges.withLock { changes in
+            let stamp = catchUp.files.stamp(of: [])
+            if stamp != changes.stamp { changes = (stamp, changes.count + 1) }
+            return context.changes.published + changes.count
+        }
     }
 
     func run() async throws {
@@ -149,7 +160,7 @@ final class VaultService: Service {
         }
         var hasher = Hasher()
         hasher.combine([
-            progress.sources.changes, context.changes.published, context.losses,
+            progress.sources.changes, changeCount, context.losses,
             catchUp.files.stamp(of: progress.fileNames),
         ])
         hasher.combine([now / Self.refresh.counts, bound.most.bytes, progress.superseded.milliseconds])
@@ -161,10 +172,11 @@ final class VaultService: Service {
     }
 
     private func rebuild(after last: Progress, _ bound: SpendingBound) async throws -> Progress {
+        let changes = changeCount
         let content = await context.building.perform { [catchUp] in catchUp.files.read() }
         catchUp.handle(
             .reading(settingsDigest: VaultFiles.settingsDigest(in: content), mark: last.mark, at: SystemClock.wallTime))
-        let (changes, state) = (context.changes.published, try await catchUp.save().state)
+        let state = try await catchUp.save().state
         let readAt = WallTime(milliseconds: state.readAt)
         let (built, read) = try await context.building.perform { [self] in
             var read = (digest: Bytes32.zero, steps: [Lineage.Step]())
@@ -264,7 +276,7 @@ final class VaultService: Service {
     }
 
     private func noteUnsaved(_ progress: Progress) {
-        let changes = context.changes.published
+        let changes = changeCount
         shared.withLock { shared in
             let times = shared.holders.map(\.time) + [shared.store?.time].compactMap(\.self)
             if let time = shared.version?.pointer.time, times.contains(time),
